@@ -92,6 +92,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::SharedSlot
         | PlantedBug::BlindPickup
         | PlantedBug::LostPosition
+        | PlantedBug::OwnHomes
         | PlantedBug::AnyPin
         | PlantedBug::EjectedWaiters
         | PlantedBug::ForgottenPosition => {}
@@ -226,15 +227,13 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::SingleCarrier => ("fipple_stream.lua", "LOSSES_MAX = 20", "LOSSES_MAX = 1"),
         PlantedBug::SharedSlot => ("fipple_park.lua", r#"place:gsub("%.", " ")"#, "1"),
         PlantedBug::BlindPickup => ("fipple_pickup.lua", r#"lamps[value("presence_id")]"#, "true"),
-        PlantedBug::LostPosition => (
-            "fipple_queue.lua",
-            r#"session:execute("fifo","#,
-            "if callers == 0 then \
-               session:setVariable('fifo_orbit_exten', '_continue_:3') \
-               session:execute('fifo', queue .. ' in') \
-               session:setVariable('fifo_orbit_exten', '') \
-             end \
-             session:execute('fifo',",
+        PlantedBug::LostPosition => {
+            ("fipple_dispatcher.lua", "one.entered_ms < other", "one.entered_ms > other")
+        }
+        PlantedBug::OwnHomes => (
+            "fipple_features.lua",
+            "path_of(account), new.text",
+            r#"path_of(account), (new.text:gsub("\nhomes [^\n]*", ""))"#,
         ),
         PlantedBug::AnyPin => ("fipple_pins.lua", r#"argv[1] == "right""#, "true"),
         PlantedBug::EjectedWaiters => {
@@ -424,6 +423,7 @@ mod tests {
             PlantedBug::SharedSlot,
             PlantedBug::BlindPickup,
             PlantedBug::LostPosition,
+            PlantedBug::OwnHomes,
             PlantedBug::AnyPin,
             PlantedBug::EjectedWaiters,
         ] {

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from media import SOUNDS
-from office import Office
+from office import Office, transfer
 from peer import answers
 from provider import address
 from tenant import step
@@ -207,6 +207,61 @@ def test_overflow_by_length_and_by_wait(center, caller):
     office.hang_up()
     total = office.report(2)["total"]
     assert (total["offered"], total["overflowed"], total["service_level"]) == (2, 2, 0)
+
+
+def test_a_caller_who_hangs_up_has_abandoned_and_stays_anonymous(center, provider):
+    office = center(["102"])
+    caller = provider.trunk.call(f"{office.did}300", None, office.customer, None, ["Privacy: id"])
+    rung = office.rung("102")
+    assert [it["number"] for it in office.board()["waiting"]] == ["anonymous"]
+    caller.hang_up()
+    wait_for("the phone stops ringing", lambda: rung.has_ended, 2)
+    assert office.report(1)["total"]["abandoned"] == office.board()["today"]["abandoned"] == 1
+
+
+@pytest.mark.parametrize("agent", ["101", "102"])
+@pytest.mark.parametrize("kind", ["blind", "attended"])
+def test_an_agent_transfers_a_caller_back_into_the_queue(center, agent, kind):
+    office = center([agent])
+    caller, first = office.connect("customer", "300", agent)
+    target = "300" if kind == "blind" else office.dial(agent, "300")
+    time.sleep(SETTLES_S)
+    transfer(first, target)
+    if kind == "attended":
+        target.hang_up()
+    again = office.rung(agent)
+    assert office.customer in again.request.header("From")
+    office.talk(caller, office.answer(again))
+    office.hang_up()
+    total = office.report(2)["total"]
+    assert (total["offered"], total["answered"]) == (2, 2)
+
+
+@pytest.mark.parametrize(("agent", "picker"), [("101", "103"), ("101", "104"), ("102", "104")])
+def test_a_colleague_picks_up_and_gets_the_credit(center, agent, picker):
+    office = center([agent])
+    caller, _ = office.dial("customer", "300"), office.rung(agent)
+    time.sleep(1)
+    office.talk(caller, office.dial(picker, f"**{agent}"))
+    office.shows(agent, "ready")
+    office.hang_up()
+    [row] = office.report(1)["agents"]
+    assert row["name"] == f"User {picker}" and row["talk_seconds"] >= 1
+
+
+def test_a_carried_call_is_listed_once_and_leaves_a_deleted_queue(center):
+    office = center(["101"])
+
+    def live():
+        calls = office.rest("GET", "calls/live")
+        return [(it["dialled"], [leg["number"] for leg in it["legs"]]) for it in calls]
+
+    office.connect("104", "300", "101")
+    assert live() == [("300", ["104", "101"])]
+    waiting = office.dial("102", "300")
+    wait_for("it waits", lambda: office.board()["waiting"])
+    office.rest("DELETE", f"queues/{office.queue}?force=true")
+    office.talk(waiting, office.answer(office.rung("108", 5)))
 
 
 def test_callers_are_served_in_order_while_all_nodes_are_dead(center, provider):

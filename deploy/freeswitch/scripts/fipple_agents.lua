@@ -5,7 +5,7 @@
 --                                       <wrap-up time> <misses> <login>...
 --          Rings an agent's phones for a caller, and keeps the agent's state until the call ends.
 --   Application: lua fipple_agents.lua take <queue> <caller> <agent>
---          Connects the phone that has answered with the caller, if nobody was faster.
+--          Connects the phone that has answered or picks up with the caller, if nobody was faster.
 --   Dialplan: lua fipple_agents.lua guard <presence ID>
 --          Refuses another switch's offer if the phone is in use.
 --
@@ -93,6 +93,16 @@ function Agents.waits_of(caller)
   return "fipple_waits_" .. caller:sub(-8)
 end
 
+-- The name and the number that agents see. A phone at another switch can put somebody else behind
+-- its leg.
+function Agents.caller_id(caller)
+  local number, name = Common.script("fipple_link.lua").party_of(caller)
+  if number ~= get(caller, "fipple_party_number") then
+    return name ~= "" and name or number, number
+  end
+  return get(caller, "fipple_queue_caller_name"), get(caller, "fipple_queue_caller_number")
+end
+
 -- `activity` is ringing, talking, wrap_up or resting; nil if the agent is free. `idle_ms` is when
 -- the last queue call ended, and `caller` whom the agent's phones ring for.
 function Agents.state(agent, now_ms)
@@ -176,20 +186,18 @@ local function ring(account, text, queue, caller, agent, rings, login)
     "ignore_early_media=true,outbound_redirect_fatal=true,force_transfer_context=fipple_phones",
     "originate_timeout=" .. rings + CONFIRM_SECONDS, "fipple_account=" .. account,
     "fipple_origin=" .. (origin ~= "" and origin or caller), "fipple_offer=" .. caller,
-    "fifo_bridge_uuid=" .. caller, "fifo_bridge_uuid_required=true", recording(account, login),
+    "fifo_bridge_uuid=" .. caller, "fipple_offer_queue=" .. queue, recording(account, login),
   }
   -- The caller's own variables must stay as they are.
   local variables =
     { fipple_account = account, destination_number = get(caller, "destination_number") }
   local stand_in = {
-    getVariable = function(_, name) return variables[name] end,
-    setVariable = function(_, name, value) variables[name] = value end,
+    getVariable = function(_, key) return variables[key] end,
+    setVariable = function(_, key, value) variables[key] = value end,
     get_uuid = function() return caller end,
   }
-  local shown = {
-    name = get(caller, "fipple_queue_label") .. get(caller, "fipple_queue_caller_name"),
-    number = get(caller, "fipple_queue_caller_number"),
-  }
+  local name, number = Agents.caller_id(caller)
+  local shown = { name = get(caller, "fipple_queue_label") .. name, number = number }
   local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
   local dial_string = legs:begin("{" .. table.concat(common, ",") .. "}" .. text, "")
   local reply = api:execute("originate", ("'%s' '&lua(fipple_agents.lua take %s %s %s)'")
@@ -239,10 +247,12 @@ local function offer(account, agent, queue, caller, rings, rests, most)
     for _, login in ipairs(logins) do
       misses("delete", login)
     end
+    -- A leg to another switch outlasts a transfer there, but fipple_presence.lua takes its lamp.
+    local lamp = get(leg, "presence_id")
     repeat
       keep(agent, state, "talking", GRACE_MS)
       freeswitch.msleep(POLL_MS)
-    until not Common.exists(leg)
+    until not Common.exists(leg) or lamp ~= "" and get(leg, "presence_id") == ""
     state.idle_ms, state.faults = Common.now_ms() or 0, 0
     return keep(agent, state, "wrap_up", rests * 1000)
   elseif CANCELED[cause] then
@@ -269,14 +279,24 @@ local function take(queue, caller, agent)
   local waits = Agents.waits_of(caller)
   Common.set(caller, waits, ("%s:%.0f:answered:%s:%s")
     :format(get(caller, waits), Common.now_ms(), agent:gsub(":", ""), session:get_uuid()))
+  session:setVariable("fifo_bridge_uuid", caller)
+  session:setVariable("fifo_bridge_uuid_required", "true")
   session:execute("fifo", queue .. " out nowait")
+end
+
+local function guard(address)
+  -- Only the queue's switch can let somebody pick this call up.
+  session:setVariable("fipple_offered", "true")
+  if Common.script("fipple_presence.lua").here()[address] then
+    session:setVariable("process_cdr", "false")
+    session:hangup(IN_USE)
+  end
 end
 
 if argv[1] == "offer" then
   offer(argv[2], argv[3], argv[4], argv[5], argv[6], argv[7], argv[8])
 elseif argv[1] == "take" then
   take(argv[2], argv[3], argv[4])
-elseif argv[1] == "guard" and Common.script("fipple_presence.lua").here()[argv[2] or ""] then
-  session:setVariable("process_cdr", "false")
-  session:hangup(IN_USE)
+elseif argv[1] == "guard" then
+  guard(argv[2] or "")
 end

@@ -49,8 +49,9 @@ end
 local account = argv[1]
 local features
 
--- What this thread remembers: by UUID each caller, and by queue when its lamp was lit.
-local callers, lamps = {}, {}
+-- What this thread remembers: by UUID each caller, and by queue when its lamp was lit and whether
+-- the account's file has had it.
+local callers, lamps, stored = {}, {}, {}
 
 -- A queue's agents that take calls, in its order.
 local function agents_of(members, settings)
@@ -109,7 +110,9 @@ local function waiting(now_ms)
     local members, uuids = Agents.list(name)
     queue.strategy, queue.agents = settings[1] or "ring_all", agents_of(members, settings)
     light(queue, uuids[1] ~= nil, now_ms)
-    if not members[1] and words[1] == "agent" then
+    local is_deleted = stored[name] and not features.queue[name]
+    stored[name] = uuids[1] and (stored[name] or features.queue[name] ~= nil) or nil
+    if is_deleted or not members[1] and words[1] == "agent" then
       Agents.dismiss(uuids)
     end
     for index, uuid in ipairs(uuids) do

@@ -47,8 +47,8 @@ function Home.mark_away(switch)
 end
 
 -- A leg that asks a switch for a service: its variables and its target. Returns nil if that switch
--- cannot be reached.
-function Home.leg(account, features, switch, words)
+-- cannot be reached. `label` ends the called name, by which nodes pair the legs on both switches.
+function Home.leg(account, features, switch, words, label)
   if not features.keys[1] or Common.hash("select", "fippleaway", switch) == "1" then
     return nil
   end
@@ -60,7 +60,7 @@ function Home.leg(account, features, switch, words)
   local variables = ("%s,sip_h_X-fipple-home=%s/%s/%s")
     :format(SESSION_TIMER, account, signature(features.keys[1], request), request)
   -- The overload limit lets this name pass.
-  local name = words[1] == "emergency" and "fipple~emergency" or "fipple~home"
+  local name = words[1] == "emergency" and "fipple~emergency" or "fipple~home" .. (label or "")
   local address = features.address[switch]
   if address then
     return variables, ("sofia/external/%s@%s"):format(name, address[1])
@@ -103,6 +103,7 @@ local function look(leg, before, silent, caller)
   if silent < SILENT_LOOKS_MAX then
     Home.watch(leg, caller, packets ~= "" and packets or nil, silent)
   else
+    Common.set(leg, "fipple_lost", "true")
     api:execute("uuid_kill", leg .. " MEDIA_TIMEOUT")
   end
 end
@@ -142,11 +143,11 @@ local function carry_to(account, features, switch, service, words)
   for _, word in ipairs(words) do
     request[#request + 1] = word
   end
-  local own, target = Home.leg(account, features, switch, request)
+  local leg, dialed = api:execute("create_uuid"):match("%S+"), variable("destination_number")
+  local own, target = Home.leg(account, features, switch, request, "." .. leg:sub(-12))
   if not own then
     return false
   end
-  local leg, dialed = api:execute("create_uuid"):match("%S+"), variable("destination_number")
   dialed = dialed:match("^[%w+*#._-]+$") or service
   local variables = {
     own, "origination_uuid=" .. leg, "originate_timeout=" .. ANSWER_SECONDS,

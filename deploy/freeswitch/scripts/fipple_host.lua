@@ -129,7 +129,8 @@ end
 
 function services.pickup()
   local lamps = {}
-  for _, lamp in ipairs(adopt()) do
+  set({ fipple_picker_user = (adopt()[1] or ""):match("^[%w_.-]+$") or "" })
+  for _, lamp in ipairs(Common.words(words[2] or "")) do
     lamps[#lamps + 1] = user_of(lamp) and lamp or nil
   end
   session:execute("lua", "fipple_pickup.lua " .. table.concat(lamps, " "))

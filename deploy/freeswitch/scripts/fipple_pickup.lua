@@ -22,6 +22,7 @@ local HANDOVER_MS = 3000
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local get = Common.variable_of
 
 -- Whether this call is the first to pick up the caller. Until the bridge stands, a second
 -- `intercept` would succeed too, and hang up on the first picker.
@@ -29,15 +30,23 @@ local function claim(caller)
   return Common.claim("fipplepickup/" .. caller, CLAIM_SECONDS)
 end
 
--- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg.
+-- Claims a caller whose call rings at one of these phones, and returns it with the phone's leg. If
+-- there is none, the third result says whether a queue at another switch rings one of them.
 local function find(lamps)
+  local is_offered
   for leg, value in Common.channels() do
-    local caller = value("call_uuid") or ""
     if lamps[value("presence_id")] and value("direction") == "outbound"
-      and RINGING[value("callstate")] and caller ~= "" and caller ~= leg and claim(caller) then
-      return caller, leg
+      and RINGING[value("callstate")] then
+      local waiting = get(leg, "fipple_offer")
+      local caller = waiting ~= "" and waiting or value("call_uuid") or ""
+      if get(caller, "fipple_offered") ~= "" and waiting == "" then
+        is_offered = true
+      elseif caller ~= "" and caller ~= leg and claim(caller) then
+        return caller, leg
+      end
     end
   end
+  return nil, nil, is_offered
 end
 
 -- The phones ring for a leg that has hung up if it has transferred a caller to them. That caller
@@ -62,18 +71,25 @@ local function take_transferred(transferor)
   return waiting
 end
 
--- Carries the call to the switches where one of these phones rings, until one has a caller for it.
-local function pick_up_elsewhere(lamps)
+-- Carries the call to the switches where one of these phones rings, or whose queue rings it.
+local function pick_up_elsewhere(lamps, is_offered)
   local Home, Presence = Common.script("fipple_home.lua"), Common.script("fipple_presence.lua")
   local account, features = Home.account()
   local switches, seen = {}, {}
-  for _, lamp in ipairs(Common.variable("fipple_hosted") == "" and lamps or {}) do
-    local _, switch = Presence.elsewhere(lamp)
+  local function add(switch)
     if switch and not seen[switch] then
       switches[#switches + 1], seen[switch] = switch, true
     end
   end
-  Home.connect(account, features, switches, "pickup", function() return lamps end)
+  for _, lamp in ipairs(Common.variable("fipple_hosted") == "" and lamps or {}) do
+    add((select(2, Presence.elsewhere(lamp))))
+  end
+  for _, home in ipairs((is_offered or switches[1]) and features.homes or {}) do
+    add(home)
+  end
+  Home.connect(account, features, switches, "pickup", function()
+    return { Common.variable("fipple_user"), table.concat(lamps, " ") }
+  end)
 end
 
 if argv[1] == "version" then
@@ -83,7 +99,7 @@ else
   for index = 1, #argv do
     lamps[argv[index]] = true
   end
-  local caller, leg = find(lamps)
+  local caller, leg, is_offered = find(lamps)
   if caller then
     Common.follow_party(session:get_uuid())
     -- The phone that rang would have recorded the call.
@@ -91,13 +107,19 @@ else
     if recording:match("^lua ") then
       session:setVariable(RECORDING, recording)
     end
-    if api:execute("uuid_exists", caller) ~= "true" and take_transferred(caller) then
+    local queue = get(leg, "fipple_offer") ~= "" and get(leg, "fipple_offer_queue")
+    if queue then
+      local user = session:getVariable("fipple_user") or session:getVariable("fipple_picker_user")
+      local picker = user or session:getVariable("fipple_device") or "-"
+      session:execute("lua", table.concat({ "fipple_agents.lua take", queue, caller, picker }, " "))
+      return session:hangup("NORMAL_CLEARING")
+    elseif api:execute("uuid_exists", caller) ~= "true" and take_transferred(caller) then
       return
     end
     -- Somebody may answer at this moment.
     session:setVariable("intercept_unbridged_only", "true")
     session:execute("intercept", caller)
   else
-    pick_up_elsewhere(Common.words_from(1))
+    pick_up_elsewhere(Common.words_from(1), is_offered)
   end
 end

@@ -16,6 +16,8 @@
 --          rests for so many after a call.
 --   API: lua fipple_queue.lua agents <account>
 --          Answers +OK, then "<agent> ringing|talking|wrap_up" for each who is not free.
+--   API: lua fipple_queue.lua callers <queue>
+--          Answers +OK, then "<uuid> <seconds waited> <name in hex>:<number in hex>" for each.
 --   API: lua fipple_queue.lua find <uuid>
 --          Answers the queue to which this call's number leads, or -ERR.
 --   API: lua fipple_queue.lua ring <queue> <dial string>
@@ -92,11 +94,11 @@ end
 
 -- How a wait has ended that no agent has ended; nil if the caller has hung up.
 local function outcome()
-  local cause = session:hangupCause()
-  if cause == "MEDIA_TIMEOUT" and variable("fipple_hosted") ~= "" then
-    return "moved"
+  if Common.exists(session:get_uuid()) then
+    return "left"
   end
-  return (session:ready() or cause == "NONE") and "left" or nil
+  local has_moved = variable("fipple_lost") ~= "" or variable("sip_reason"):find("MEDIA_TIMEOUT")
+  return variable("fipple_hosted") ~= "" and has_moved and "moved" or nil
 end
 
 local function wait(queue, seconds, most, needs, music, realm, misses)
@@ -183,6 +185,18 @@ local function activities(account)
   return table.concat(lines)
 end
 
+local function list_callers(queue)
+  local lines = { "+OK\n" }
+  for _, caller in ipairs(select(2, Agents.list(queue))) do
+    local entered_ms = tonumber(Common.variable_of(caller, "fipple_queue_entered_ms"))
+    local name, number = Agents.caller_id(caller)
+    lines[#lines + 1] = entered_ms and ("%s %.0f %s:%s\n"):format(caller,
+      math.max(0, math.floor((Common.now_ms() - entered_ms) / 1000)),
+      Common.to_hex(name), Common.to_hex(number))
+  end
+  return table.concat(lines)
+end
+
 local command = argv[1]
 if command == "version" then
   stream:write("+OK " .. VERSION .. "\n")
@@ -192,6 +206,8 @@ elseif command == "enter" then
   enter(argv[2])
 elseif command == "agents" then
   stream:write(activities(argv[2]))
+elseif command == "callers" then
+  stream:write(list_callers(argv[2]))
 elseif command == "find" then
   stream:write(find(argv[2]))
 elseif command == "ring" then

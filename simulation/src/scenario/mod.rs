@@ -300,8 +300,10 @@ pub enum PlantedBug {
     SharedSlot,
     /// Pickup takes the call that has rung longest, at whichever phone
     BlindPickup,
-    /// The first caller in a queue goes to its end after a few seconds
+    /// A queue serves the caller who came last
     LostPosition,
+    /// Each switch takes itself for the home of conferences and queues
+    OwnHomes,
     /// Any PIN opens a conference
     AnyPin,
     /// While no node runs, callers in slots, queues and conferences go to the fallback

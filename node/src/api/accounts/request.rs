@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{Query as Pairs, RawPathParams, Request};
-use axum::http::header::{CONTENT_TYPE, ETAG};
+use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
@@ -307,6 +307,12 @@ impl AccountRequest {
     /// A query parameter.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
         self.pairs.iter().find(|(present, _)| present == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Whether the client asks for a spreadsheet, in a header or in the query.
+    pub(crate) fn wants_csv(&self) -> bool {
+        let accepted = self.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
+        self.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv"))
     }
 
     /// A query parameter that is `true` or `false`.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::Method;
-use axum::http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_rates::Money;
@@ -284,8 +284,7 @@ async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
 async fn respond(request: AccountRequest, calls_only: bool) -> Result<Response, Failure> {
     let mut query = with_owners(&request).await?;
     query.search.calls_only = calls_only;
-    let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
-    if request.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv")) {
+    if request.wants_csv() {
         check_export(&request, &query.search).await?;
         return Ok(as_csv(request, query));
     }

@@ -113,8 +113,35 @@ impl Call {
     }
 }
 
+/// Leaves out the two legs that carry a call to its home switch, and joins what they connect.
+fn without_links(channels: &[ChannelInfo]) -> Vec<ChannelInfo> {
+    // See `fipple_home.lua`.
+    let label = |leg: &'_ ChannelInfo| {
+        Some(leg.destination_number.split_once("fipple~home")?.1.split('@').next()?.to_owned())
+    };
+    let (links, mut rest): (Vec<_>, Vec<_>) =
+        channels.iter().cloned().partition(|leg| label(leg).is_some());
+    let (sent, hosted): (Vec<_>, Vec<_>) = links.iter().partition(|it| it.direction == "outbound");
+    for near in sent {
+        let far = hosted.iter().find(|far| label(far) == label(near));
+        for leg in &mut rest {
+            if leg.bridged_to.as_ref() == Some(&near.uuid) {
+                leg.bridged_to = far.and_then(|far| far.bridged_to.clone());
+                leg.application = far.and_then(|far| far.application.clone());
+            } else if far.is_some_and(|far| leg.bridged_to.as_ref() == Some(&far.uuid)) {
+                leg.bridged_to.clone_from(&near.bridged_to);
+            }
+            if far.is_some_and(|far| leg.call == far.uuid) {
+                leg.call.clone_from(&near.call);
+            }
+        }
+    }
+    rest
+}
+
 /// The calls of channels that are up, the latest first.
 pub(super) fn live_calls(channels: &[ChannelInfo], now_ms: u64) -> Vec<Call> {
+    let channels = without_links(channels);
     let by_uuid: BTreeMap<_, _> = channels.iter().map(|it| (&it.uuid, it)).collect();
     let legs = channels.iter().map(|channel| Record::of_channel(channel, now_ms));
     let calls = assemble(legs.collect());

@@ -196,7 +196,7 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
         };
         rows.into_iter().map(row).collect::<Vec<_>>()
     };
-    if request.parameter("accept") == Some("csv") {
+    if request.wants_csv() {
         return spreadsheet(&request, by, &rows(by)).await;
     }
     let [from, to] = period.days.map(|day| day.to_string());

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_callflow::queue_name;
 use fipple_model::{AgentStatus, Device, Party, Queue, User, no_fields};
 use fipple_protocol::peer::ChannelInfo;
 use jiff::civil::DateTime;
@@ -19,7 +20,8 @@ use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::Data;
 use crate::api::http::route::{Route, account_route};
-use crate::api::switches::broadcast::ask_all;
+use crate::api::switches::broadcast::{Answers, ask_all};
+use crate::base::hex::from_hex;
 use crate::pbx::accounts::{Rejection, Rights};
 use crate::pbx::history::waits::waits_of;
 use crate::pbx::records::words;
@@ -44,8 +46,8 @@ pub(super) fn routes() -> Vec<Route> {
 #[derive(Serialize)]
 struct Caller<'a> {
     call_id: &'a str,
-    name: &'a str,
-    number: &'a str,
+    name: String,
+    number: String,
     seconds: u64,
     /// Where the caller waits.
     switch: &'a str,
@@ -93,6 +95,10 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     let mut today = json!(figures);
     let longest_now = waiting.first().map_or(0, |caller| caller.seconds);
     today["longest_wait_seconds"] = figures.longest_wait_seconds.max(longest_now).into();
+    if let Some(fields) = today.as_object_mut() {
+        // Only whole calls have them, which would take too long to put together.
+        fields.retain(|name, _| !name.ends_with("talk_seconds"));
+    }
     today["lost"] = (figures.offered - figures.answered).into();
     today["is_complete"] = is_complete.into();
     let preference = state.catalog.preference(place.account);
@@ -110,18 +116,33 @@ async fn waiting<'a>(
     staff: &'a Staff<'_>,
     channels: &'a [ChannelInfo],
 ) -> Vec<Caller<'a>> {
+    let name = queue_name(request.account(), staff.queue).unwrap_or_default();
+    let told = ask_all(&request.state, &format!("lua fipple_queue.lua callers {name}")).await;
     let (clocks, mut waiting) = (ask_all(&request.state, LOCAL_TIME).await, Vec::new());
     for (switch, list) in &staff.lists {
-        let clock = clocks.get(switch).and_then(|clock| clock.as_ref()?.as_deref().ok());
+        let answer = |all: &Answers| all.get(switch)?.as_ref()?.as_ref().ok().cloned();
+        let (told, clock) = (answer(&told).unwrap_or_default(), answer(&clocks));
         waiting.extend(callers_in(list).filter_map(|(call_id, since)| {
-            let caller = channels.iter().find(|channel| channel.uuid == call_id)?;
-            let (name, number) = (&caller.caller_id_name, &caller.caller_id_number);
-            let seconds = seconds_between(since, clock.unwrap_or_default()).unwrap_or(0);
+            // Older scripts tell nothing.
+            let (seconds, name, number) = as_agents_see(&told, call_id).or_else(|| {
+                let caller = channels.iter().find(|channel| channel.uuid == call_id)?;
+                let seconds = seconds_between(since, clock.as_deref()?).unwrap_or(0);
+                Some((seconds, caller.caller_id_name.clone(), caller.caller_id_number.clone()))
+            })?;
             Some(Caller { call_id, name, number, seconds, switch })
         }));
     }
     waiting.sort_by_key(|caller| Reverse(caller.seconds));
     waiting
+}
+
+/// A caller's wait, name and number in the answer of `fipple_queue.lua callers`.
+fn as_agents_see(answer: &str, uuid: &str) -> Option<(u64, String, String)> {
+    let line = answer.lines().find_map(|line| line.strip_prefix(uuid)?.strip_prefix(' '))?;
+    let (seconds, id) = line.split_once(' ')?;
+    let text = |hex: &str| Some(String::from_utf8_lossy(&from_hex(hex)?).into_owned());
+    let (name, number) = id.split_once(':')?;
+    Some((seconds.parse().ok()?, text(name)?, text(number)?))
 }
 
 fn seconds_between(since: &str, now: &str) -> Option<u64> {

@@ -11,7 +11,7 @@ use crate::api::switches::broadcast::ask_attached;
 
 /// One queue on all attached switches.
 pub(in crate::api) struct Staff<'a> {
-    queue: &'a str,
+    pub(in crate::api) queue: &'a str,
     /// Each switch with its answer to `fifo list`, the account's best one first.
     pub(in crate::api) lists: Vec<(String, String)>,
     /// The usernames that are logged in at each of them.

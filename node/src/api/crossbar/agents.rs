@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{AgentChange, GREGORIAN_1970_S};
 use fipple_crdt::Write;
@@ -24,6 +24,8 @@ use crate::store::documents::database_of;
 
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;
+
+const OTHERS: &str = "Only an admin can see or change the status of another agent.";
 
 pub(super) fn routes() -> Vec<Route> {
     let status_route = |path: &str| {
@@ -99,10 +101,12 @@ async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
 async fn agent(request: &AccountRequest) -> Result<(String, Fields), Failure> {
     let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
     let id = id.unwrap_or_default();
-    let is_other = matches!(request.rights()?, Rights::Own(own) if *own != id);
+    if matches!(request.rights()?, Rights::Own(own) if *own != id) {
+        return Err(Failure::new(StatusCode::FORBIDDEN, "forbidden", OTHERS));
+    }
     let devices = devices(request).await?;
     let is_agent = |user: &Fields| !own_queues(&id, user, &devices).is_empty();
-    let found = users(request).await?.remove(&id).filter(|user| !is_other && is_agent(user));
+    let found = users(request).await?.remove(&id).filter(is_agent);
     let unknown = || Rejection::Unknown(format!("agent {id:?}: name queues in the user"));
     Ok((id.clone(), found.ok_or_else(unknown)?))
 }

@@ -101,7 +101,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 </extension>
 <extension name="fipple_home">
 <condition field="${fipple_tie}/${sip_network_ip}" expression="^[^/]SOURCES"/>
-<condition field="destination_number" expression="^fipple~(?:home|emergency)$">
+<condition field="destination_number" expression="^fipple~(?:home[.0-9a-f]*|emergency)$">
 <action application="lua" data="fipple_host.lua"/>
 </condition>
 </extension>
@@ -121,7 +121,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 /// and the phone's switch checks the ticket.
 const TIES: &str = r#"<extension name="fipple_ties">
 <condition field="${sip_h_X-fipple-tie}" expression="."/>
-<condition field="destination_number" expression="^(?:[\w.-]+\*[\w.-]+|fipple~[a-z]+)$">
+<condition field="destination_number" expression="^(?:[\w.-]+\*[\w.-]+|fipple~[a-z.0-9]+)$">
 <action application="lua" data="fipple_ties.lua admit" inline="true"/>
 </condition>
 <condition field="${fipple_onward}" expression=".">

@@ -31,6 +31,8 @@ pub(crate) fn waits_of(leg: &Record, call: Option<&Call>) -> Vec<Wait> {
     if events.peek().is_none() {
         return Vec::from_iter(without_events(leg, call));
     }
+    let is_replaced =
+        leg.hangup_cause == "ATTENDED_TRANSFER" || call.is_some_and(|it| it.is_consultation(leg));
     let mut waits = Vec::new();
     while let Some(entry) = events.next() {
         let exit = events.next_if(|event| event.kind != EventKind::Queued);
@@ -39,9 +41,9 @@ pub(crate) fn waits_of(leg: &Record, call: Option<&Call>) -> Vec<Wait> {
                 let talk_ms = call.map_or(0, |call| call.talk_ms_of(leg));
                 WaitEnd::Answered { agent: user.clone(), talk_ms }
             }
-            Some(_) => WaitEnd::Overflowed,
             // The party that a phone has transferred waits in its place.
-            None if leg.hangup_cause == "ATTENDED_TRANSFER" => continue,
+            _ if is_replaced && events.peek().is_none() => continue,
+            Some(_) => WaitEnd::Overflowed,
             None => WaitEnd::Abandoned,
         };
         let wait_ms = exit.map_or(leg.ended_at_ms, |it| it.at_ms).saturating_sub(entry.at_ms);
@@ -74,11 +76,15 @@ impl Call {
         self.legs.iter().flat_map(|leg| waits_of(leg, Some(self)))
     }
 
-    /// The first conversation of the party that a leg has called, here or at another switch.
-    fn talk_ms_of(&self, dialed: &str) -> u64 {
-        let parent = |leg: &Record| self.legs.iter().find(|it| Some(&*it.uuid) == leg.parent());
+    /// The first conversation of the party behind a leg, here or at another switch.
+    fn talk_ms_of(&self, agent: &str) -> u64 {
+        let find = |uuid: Option<&str>| self.legs.iter().find(|leg| Some(&*leg.uuid) == uuid);
+        // A leg that picks up from another switch has come in over a link.
+        let link = find(Some(agent)).filter(|leg| !leg.is_outbound()).and_then(Record::parent);
+        let picker = find(link).and_then(Record::parent);
         let is_behind = |leg: &&Record| {
-            leg.uuid == dialed || parent(leg).is_some_and(|link| link.parent() == Some(dialed))
+            [Some(agent), picker].contains(&Some(&leg.uuid))
+                || find(leg.parent()).is_some_and(|link| link.parent() == Some(agent))
         };
         let party = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link).find(is_behind);
         let first = party.and_then(|leg| self.segments_of(leg).next());

@@ -93,7 +93,6 @@ function session_:read(least, most, file, ...)
   ask("set", "lua_digits", "")
   return digits or ""
 end
-function session_:hangupCause() return ask("get", "hangup_cause") or "NONE" end
 function session_:mediaReady() return ask("media") end
 function session_:setInputCallback(name) callback = name end
 function session_:sleep(milliseconds, syncs)
