@@ -228,7 +228,7 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::SharedSlot => ("fipple_park.lua", r#"place:gsub("%.", " ")"#, "1"),
         PlantedBug::BlindPickup => ("fipple_pickup.lua", r#"lamps[value("presence_id")]"#, "true"),
         PlantedBug::LostPosition => {
-            ("fipple_dispatcher.lua", "one.entered_ms < other", "one.entered_ms > other")
+            ("fipple_dispatcher.lua", "one.waited_ms > other", "one.waited_ms < other")
         }
         PlantedBug::OwnHomes => (
             "fipple_features.lua",
@@ -252,7 +252,7 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
     for (script, present, older) in [
         ("fipple_fence.lua", r#"verb == "takeover""#, r#"verb == "none""#),
         ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
-        ("fipple_step.lua", r#"legs run stream plan quiet ties""#, r#"legs""#),
+        ("fipple_step.lua", r#"legs run stream plan quiet ties homes tie_tls""#, r#"legs""#),
     ] {
         let text = scripts.get_mut(script).filter(|text| text.contains(present));
         let missing = || Error::Scenario { problem: format!("{script} has no {present}") };

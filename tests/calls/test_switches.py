@@ -5,10 +5,11 @@ import time
 
 import pytest
 
+from company import talk
 from dialog import Dialog
 from media import STUDIO
 from office import Office, transfer
-from peer import Answer
+from peer import answers, refuses
 from provider import TRUNK_HOST, Endpoint, address
 from sip import proof
 from tenant import step
@@ -152,41 +153,51 @@ def trunk(office, provider):
     office.change(f"resources/{resource['id']}", emergency=True, identity_header="preferred")
     wait_for("the switch has it", lambda: peer.address in provider.switch.ask("sofia status"))
     time.sleep(SETTLES_S)
-    peer.script = []
     yield peer
     peer.forget()
 
 
 @pytest.mark.parametrize("number", ["+491711230001", "112"])
-def test_a_call_uses_the_trunk_of_the_other_switch(office, provider, trunk, number):
-    caller, called = office.dial("102", number), trunk.gets_call()
-    assert called.number == number
-    assert provider.switch.external in called.request.header("Via")
-    assert office.did in called.request.header("P-Preferred-Identity")
-    assert not trunk.lines_with("X-fipple")
-    called.party = number
-    office.talk(caller, office.answer(called))
-    caller.hang_up()
-    wait_for("the carrier gets the BYE", lambda: called.has_ended)
-    wait_for("both legs have a CDR", lambda: len(office.own_records()) >= 2, 30)
-    assert sorted(it["facts"]["kind"] for it in office.own_records()) == ["phone", "pstn"]
+def test_a_call_through_the_other_switchs_trunk_is_like_a_local_one(office, provider, trunk, number):
+    kinds = []
+    for name in ("101", "102"):
+        office.begin()
+        caller, called = office.dial(name, number), trunk.gets_call()
+        assert called.number == number and not trunk.lines_with("X-fipple")
+        assert provider.switch.external in called.request.header("Via")
+        assert office.did in called.request.header("P-Preferred-Identity")
+        talk(caller, called)
+        caller.hang_up()
+        wait_for("the carrier gets the BYE", lambda called=called: called.has_ended)
+        wait_for("there is a CDR", office.own_records)
+        time.sleep(5)
+        kinds.append(sorted(it["facts"]["kind"] for it in office.own_records()))
+    assert kinds[0] == kinds[1]
 
 
-def test_a_prepaid_call_through_the_other_switch_is_charged_once(office, provider):
-    trunks = f"accounts/{provider.id}/resources"
-    first = next(it["id"] for it in provider.rest("GET", trunks) if it["name"] == "first")
-    provider.rest("PATCH", f"{trunks}/{first}", {"switches": ["fs1"]})
-    time.sleep(SETTLES_S)
-    caller, called = office.connect("102", f"{office.mobile}1")
-    assert provider.switch.external in called.request.header("Via")
-    caller.hang_up()
-    office.check_money(called)
-    provider.rest("PATCH", f"{trunks}/{first}", {"switches": []})
+def test_a_switch_prefers_its_own_trunk_and_pays_once_for_anothers(office, provider):
+    path = f"accounts/{provider.id}/resources"
+    trunks = {it["name"]: f"{path}/{it['id']}" for it in provider.rest("GET", path)}
+    paid = []
+    for name, peer in [("first", provider.backup), ("second", provider.trunk)]:
+        provider.rest("PATCH", trunks[name], {"switches": ["fs1"]})
+        time.sleep(SETTLES_S)
+        peer.script = answers()
+        caller = office.dial("102", f"{office.mobile}1")
+        paid.append(peer.gets_call())
+        talk(caller, paid[-1])
+        caller.hang_up()
+        wait_for("the call ends", lambda: paid[-1].has_ended)
+    assert provider.switch.external in paid[1].request.header("Via")
+    office.check_money(*paid)
+    for trunk in trunks.values():
+        provider.rest("PATCH", trunk, {"switches": []})
 
 
 def test_the_carriers_refusal_reaches_the_caller(office, trunk):
+    trunk.script = refuses(486)
     caller = office.dial("102", "+491711230001")
-    trunk.gets_call().answer(Answer(0, 486))
+    trunk.gets_call()
     wait_for("the call ends", lambda: caller.has_ended, 20)
     assert caller.status == 486 and not trunk.received
 

@@ -103,21 +103,20 @@ function Agents.caller_id(caller)
   return get(caller, "fipple_queue_caller_name"), get(caller, "fipple_queue_caller_number")
 end
 
--- `activity` is ringing, talking, wrap_up or resting; nil if the agent is free. `idle_ms` is when
--- the last queue call ended, and `caller` whom the agent's phones ring for.
-function Agents.state(agent, now_ms)
+-- `activity` is ringing, talking, wrap_up or resting; nil if the agent is free. `idle` is the tick
+-- at which the last queue call ended, and `caller` whom the agent's phones ring for.
+function Agents.state(agent)
   local words = Common.words(states("select", agent))
-  local is_valid = now_ms < (tonumber(words[2] or "") or 0)
+  local is_valid = Common.ms_since(words[2]) < (tonumber(words[3] or "") or 0)
   return {
-    activity = is_valid and words[1] or nil, idle_ms = tonumber(words[3] or "") or 0,
-    faults = tonumber(words[4] or "") or 0, caller = is_valid and words[5] or nil,
+    activity = is_valid and words[1] or nil, idle = tonumber(words[4] or "") or 0,
+    faults = tonumber(words[5] or "") or 0, caller = is_valid and words[6] or nil,
   }
 end
 
 local function keep(agent, state, activity, for_ms)
-  local until_ms = (Common.now_ms() or 0) + for_ms
-  states("insert", agent, ("%s %.0f %.0f %d %s"):format(activity, until_ms, state.idle_ms,
-    state.faults, activity == "ringing" and state.caller or ""))
+  states("insert", agent, ("%s %.0f %.0f %.0f %d %s"):format(activity, Common.tick() or 0, for_ms,
+    state.idle, state.faults, activity == "ringing" and state.caller or ""))
 end
 
 -- Reserves an agent, and rings them in a thread of its own.
@@ -239,7 +238,7 @@ local function count_miss(account, logins, most)
 end
 
 local function offer(account, agent, queue, caller, rings, rests, most)
-  local logins, state = Common.words_from(9), Agents.state(agent, 0)
+  local logins, state = Common.words_from(9), Agents.state(agent)
   local features = Common.script("fipple_features.lua").read(account)
   local text = legs_of(features, logins, rings, state.faults)
   local leg, cause = ring(account, text, queue, caller, agent, tonumber(rings), logins[1])
@@ -253,7 +252,7 @@ local function offer(account, agent, queue, caller, rings, rests, most)
       keep(agent, state, "talking", GRACE_MS)
       freeswitch.msleep(POLL_MS)
     until not Common.exists(leg) or lamp ~= "" and get(leg, "presence_id") == ""
-    state.idle_ms, state.faults = Common.now_ms() or 0, 0
+    state.idle, state.faults = Common.tick() or 0, 0
     return keep(agent, state, "wrap_up", rests * 1000)
   elseif CANCELED[cause] then
     return keep(agent, state, "resting", 0)

@@ -24,6 +24,15 @@ function Common.now_ms()
   return tonumber((api:execute("strmicroepoch") or ""):match("^(%d+)%d%d%d") or "")
 end
 
+-- Milliseconds on a clock that nobody sets. It starts again after 49 days: see `ms_since`.
+function Common.tick()
+  return tonumber((api:execute("uptime", "ms") or ""):match("^%d+") or "")
+end
+
+function Common.ms_since(tick, now)
+  return ((now or Common.tick() or 0) - (tonumber(tick or "") or 0)) % 2 ^ 32
+end
+
 -- Runs a command of mod_hash: operation, realm, key and value.
 function Common.hash(...)
   return api:execute("hash", table.concat({ ... }, "/"))

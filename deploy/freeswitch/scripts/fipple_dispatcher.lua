@@ -15,7 +15,7 @@ local ENTRY_MS = 3000
 -- A phone that subscribes gets a lit lamp after this time.
 local LAMP_MS = 2000
 
--- The hash has the time of the last round. Older than this, its thread has died.
+-- The hash has the tick of the last round. Older than this, its thread has died.
 local ALIVE_MS = 30000
 
 local api = freeswitch.API()
@@ -33,7 +33,7 @@ local function pick(strategy, free, tried, last)
     return free
   end
   local function key(agent)
-    return strategy == "most_idle" and agent.idle_ms
+    return strategy == "most_idle" and -agent.idle_ms
       or strategy == "round_robin" and agent.rank <= last and 1 or 0
   end
   local best
@@ -44,6 +44,11 @@ local function pick(strategy, free, tried, last)
     end
   end
   return { best }
+end
+
+-- For comparing ticks, of which some may be later than the start of the round.
+local function age(tick, now)
+  return Common.ms_since(tick, now + ALIVE_MS)
 end
 
 local account = argv[1]
@@ -79,15 +84,15 @@ local function agents_of(members, settings)
   return all
 end
 
-local function light(queue, is_on, now_ms)
+local function light(queue, is_on, now)
   if queue.realm ~= "-" and (not is_on and lamps[queue.name]
-    or is_on and math.abs(now_ms - (lamps[queue.name] or 0)) >= LAMP_MS) then
+    or is_on and Common.ms_since(lamps[queue.name], now) >= LAMP_MS) then
     Presence.show("queue", queue.name .. "@" .. queue.realm, is_on and "confirmed" or "terminated")
-    lamps[queue.name] = is_on and now_ms or nil
+    lamps[queue.name] = is_on and now or nil
   end
 end
 
-local function caller_of(uuid, queue, now_ms)
+local function caller_of(uuid, queue, now)
   local known = callers[uuid]
   if known and known.queue.name == queue.name then
     known.queue = queue
@@ -96,12 +101,12 @@ local function caller_of(uuid, queue, now_ms)
   local interval_ms = (tonumber(get(uuid, "fipple_queue_interval")) or 0) * 1000
   return {
     uuid = uuid, queue = queue, tried = {}, ringing = {}, interval_ms = interval_ms,
-    entered_ms = tonumber(get(uuid, "fipple_queue_entered_ms")) or 0, told_ms = now_ms,
+    entered = get(uuid, "fipple_queue_tick"), told = now,
   }
 end
 
 -- The callers of all queues, the longest wait first, and whether any queue is in use.
-local function waiting(now_ms)
+local function waiting(now)
   local all, is_active = {}, false
   local form = "D/fipplequeue_(" .. account:gsub("%p", "%%%0") .. "%-[^/]+)/([^\n]*)"
   for name, value in api:execute("hash_dump", "db fipplequeue"):gmatch(form) do
@@ -109,30 +114,30 @@ local function waiting(now_ms)
     local queue = { name = name, misses = words[2] or 0, realm = words[3] or "-", size = 0 }
     local members, uuids = Agents.list(name)
     queue.strategy, queue.agents = settings[1] or "ring_all", agents_of(members, settings)
-    light(queue, uuids[1] ~= nil, now_ms)
+    light(queue, uuids[1] ~= nil, now)
     local is_deleted = stored[name] and not features.queue[name]
     stored[name] = uuids[1] and (stored[name] or features.queue[name] ~= nil) or nil
     if is_deleted or not members[1] and words[1] == "agent" then
       Agents.dismiss(uuids)
     end
     for index, uuid in ipairs(uuids) do
-      all[#all + 1] = caller_of(uuid, queue, now_ms)
-      all[#all].index = index
+      all[#all + 1] = caller_of(uuid, queue, now)
+      all[#all].index, all[#all].waited_ms = index, age(all[#all].entered, now)
     end
-    is_active = uuids[1] or math.abs(now_ms - (tonumber(words[4] or "") or 0)) < ENTRY_MS
+    is_active = uuids[1] or Common.ms_since(words[4]) < ENTRY_MS
       or queues("delete_ifmatch", name, value):sub(1, 3) ~= "+OK" or is_active
   end
   table.sort(all, function(one, other)
-    return one.entered_ms < other.entered_ms
-      or one.entered_ms == other.entered_ms and one.index < other.index
+    return one.waited_ms > other.waited_ms
+      or one.waited_ms == other.waited_ms and one.index < other.index
   end)
   return all, is_active
 end
 
-local function announce(caller, now_ms)
+local function announce(caller, now)
   caller.queue.size = caller.queue.size + 1
-  if caller.interval_ms > 0 and math.abs(now_ms - caller.told_ms) >= caller.interval_ms then
-    caller.told_ms = now_ms
+  if caller.interval_ms > 0 and Common.ms_since(caller.told, now) >= caller.interval_ms then
+    caller.told = now
     local digits = ("%d"):format(caller.queue.size):gsub("%d", "!digits/%0.wav")
     api:execute("uuid_displace", caller.uuid .. " start file_string://ivr/ivr-you_are_number.wav"
       .. digits .. "!ivr/ivr-in_line.wav 0 mux")
@@ -149,24 +154,24 @@ local function is_in_use(addresses, round)
   end
 end
 
-local function is_rung(caller, now_ms)
+local function is_rung(caller)
   for id in pairs(caller.ringing) do
-    if Agents.state(id, now_ms).caller == caller.uuid then
+    if Agents.state(id).caller == caller.uuid then
       return true
     end
     caller.ringing[id] = nil
   end
 end
 
-local function serve(caller, round, now_ms)
+local function serve(caller, round, now)
   local queue, free = caller.queue, {}
-  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller, now_ms) then
+  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller) then
     return
   end
   queue.is_served = true
   for _, agent in ipairs(queue.agents) do
-    agent.state = Agents.state(agent.id, now_ms)
-    agent.idle_ms = agent.state.idle_ms
+    agent.state = Agents.state(agent.id)
+    agent.idle_ms = age(agent.state.idle, now)
     if not (agent.state.activity or is_in_use(agent.lamps, round)) then
       free[#free + 1] = agent
     end
@@ -179,17 +184,17 @@ local function serve(caller, round, now_ms)
 end
 
 -- Returns whether there is more to do.
-local function dispatch(now_ms)
+local function dispatch(now)
   features = Features.read(account, features)
-  local all, is_active = waiting(now_ms)
+  local all, is_active = waiting(now)
   local present, round = {}, {}
   for _, caller in ipairs(all) do
     present[caller.uuid] = caller
-    announce(caller, now_ms)
-    serve(caller, round, now_ms)
+    announce(caller, now)
+    serve(caller, round, now)
   end
   for uuid, caller in pairs(callers) do
-    if not present[uuid] and is_rung(caller, now_ms) then
+    if not present[uuid] and is_rung(caller) then
       -- Again in the next round, because a leg may be about to be created.
       local is_taken = get(uuid, "fifo_status") == "TALKING"
       Agents.cancel(uuid, is_taken and "LOSE_RACE" or "ORIGINATOR_CANCEL")
@@ -200,29 +205,29 @@ local function dispatch(now_ms)
   return is_active
 end
 
-local function take_turn(now_ms)
+local function take_turn(now)
   local last = running("select", account)
-  if math.abs(now_ms - (tonumber(last) or now_ms)) > ALIVE_MS then
+  if tonumber(last) and Common.ms_since(last) > ALIVE_MS then
     running("delete_ifmatch", account, last)
   end
-  return running("insert_ifempty", account, ("%.0f"):format(now_ms)):sub(1, 3) == "+OK"
+  return running("insert_ifempty", account, ("%.0f"):format(now)):sub(1, 3) == "+OK"
 end
 
 local function run()
-  local is_running = take_turn(Common.now_ms())
+  local is_running = take_turn(Common.tick())
   while is_running do
-    local now_ms = Common.now_ms()
-    if not now_ms then
+    local now = Common.tick()
+    if not now then
       return
     end
-    running("insert", account, ("%.0f"):format(now_ms))
-    local has_run, is_active = pcall(dispatch, now_ms)
+    running("insert", account, ("%.0f"):format(now))
+    local has_run, is_active = pcall(dispatch, now)
     if not has_run then
       freeswitch.consoleLog("ERR", "fipple_dispatcher.lua: " .. tostring(is_active) .. "\n")
     elseif not is_active then
       -- A caller who has just come may have found this thread still running.
       running("delete", account)
-      is_running = select(2, waiting(now_ms)) and take_turn(now_ms)
+      is_running = select(2, waiting(now)) and take_turn(now)
     end
     freeswitch.msleep(ROUND_MS)
   end

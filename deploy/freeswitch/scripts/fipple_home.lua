@@ -36,7 +36,8 @@ local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, get = Common.variable, Common.variable_of
 
-local Home = {}
+-- With this cause, the other switch lets the caller continue in the callflow.
+local Home = { GIVEN_BACK = "NUMBER_CHANGED" }
 
 local function signature(key, text)
   return api:execute("md5", key .. ":" .. text .. ":" .. key):match("^%x+") or ""
@@ -187,7 +188,8 @@ function Home.carry(account, features, switches, service, words)
   for _, switch in ipairs(switches) do
     local was_answered, cause = carry_to(account, features, switch, service, words())
     local is_lost = was_answered and LOST[cause] and variable(CONNECTED) == ""
-    if not session:ready() or cause == "USER_BUSY" or was_answered and not is_lost then
+    local is_refused = cause == "USER_BUSY" or cause == Home.GIVEN_BACK
+    if not session:ready() or is_refused or was_answered and not is_lost then
       return cause or ""
     elseif is_lost or SILENT[cause] then
       Home.mark_away(switch)
@@ -201,8 +203,7 @@ end
 -- The same for a service that connects two parties. Returns whether the call has been there.
 function Home.connect(...)
   local cause = Home.carry(...)
-  -- With this cause, the other switch gives the caller back.
-  if cause and cause ~= "NO_ANSWER" and session:ready() then
+  if cause and cause ~= Home.GIVEN_BACK and session:ready() then
     session:hangup("NORMAL_CLEARING")
   end
   return cause ~= nil

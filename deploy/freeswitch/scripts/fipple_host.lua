@@ -84,7 +84,9 @@ local function run(script)
   answer()
   session:execute("lua", script)
   if session:ready() then
-    session:hangup("NO_ANSWER")
+    -- A leg that ends the moment it is answered would look like an outage.
+    session:execute("sleep", "500")
+    session:hangup(Home.GIVEN_BACK)
   end
 end
 

@@ -151,7 +151,7 @@ local function note_message(text, now_ms)
     local lamp, mark = words[index]:match("^(%l+%+[%w+*._-]+)(=?)$")
     lamps[lamp or "sip+-"] = mark == "=" and "early" or "confirmed"
   end
-  office.sites[site] = { number = number, lamps = lamps, expires_ms = now_ms + EXPIRY_MS }
+  office.sites[site] = { number = number, lamps = lamps, heard_ms = now_ms }
 end
 
 -- The state of each lamp that is lit by these calls. Forgets those that are over.
@@ -182,7 +182,7 @@ local function send(account, features, text, now_ms)
 end
 
 local function publish(account, office, features, now_ms)
-  local is_due = now_ms >= (office.repeat_ms or 0)
+  local is_due = math.abs(now_ms - (office.sent_ms or 0)) >= REPEAT_MS
   local here, words = lit_by(office.calls, is_due), {}
   for lamp, state in pairs(here) do
     words[#words + 1] = lamp .. (state == "early" and "=" or "")
@@ -192,7 +192,7 @@ local function publish(account, office, features, now_ms)
   if text ~= office.sent or is_due and office.repeats > 0 then
     -- That all lamps are out is repeated only once.
     office.repeats = (text ~= office.sent or text ~= "") and 1 or 0
-    office.sent, office.repeat_ms = text, now_ms + REPEAT_MS
+    office.sent, office.sent_ms = text, now_ms
     send(account, features, text, now_ms)
   end
   return here
@@ -201,7 +201,7 @@ end
 local function show(office, features, here, now_ms)
   local lit, places = {}, {}
   for site, message in pairs(office.sites) do
-    office.sites[site] = now_ms < message.expires_ms and message or nil
+    office.sites[site] = math.abs(now_ms - message.heard_ms) < EXPIRY_MS and message or nil
     for lamp, state in pairs(office.sites[site] and message.lamps or {}) do
       if lit[lamp] ~= "confirmed" then
         lit[lamp], places[lamp] = state, site

@@ -42,7 +42,7 @@ local Features, variable = Common.script("fipple_features.lua"), Common.variable
 local unpack = table.unpack or unpack -- luacheck: compat
 
 local function dispatch(account, queue, settings)
-  Common.hash("insert", "fipplequeue", queue, ("%s %.0f"):format(settings, Common.now_ms()))
+  Common.hash("insert", "fipplequeue", queue, ("%s %.0f"):format(settings, Common.tick()))
   api:execute("luarun", "fipple_dispatcher.lua " .. account)
 end
 
@@ -58,7 +58,7 @@ end
 
 -- Returns whether the caller has waited elsewhere. A queue stays here while it has agents whose
 -- logins no node has passed on to the other switches.
-local function wait_at_home(account, features, queue, entered_ms)
+local function wait_at_home(account, features, queue, entered)
   if not (features.homes[1] and features.queue[queue]) then
     return false
   end
@@ -72,7 +72,7 @@ local function wait_at_home(account, features, queue, entered_ms)
   session:setVariable("fipple_queue", "")
   local is_over = Home.connect(account, features, features.homes, "queue", function()
     return {
-      queue, ("%.0f"):format(Common.now_ms() - entered_ms), variable("fipple_queue_label"),
+      queue, ("%.0f"):format(Common.ms_since(entered)), variable("fipple_queue_label"),
       variable("fipple_queue_caller_name"), variable("fipple_queue_caller_number"),
     }
   end)
@@ -103,16 +103,17 @@ end
 
 local function wait(queue, seconds, most, needs, music, realm, misses)
   local account, features = Home.account()
-  local entered_ms = Common.now_ms() - (tonumber(variable("fipple_queue_waited_ms")) or 0)
+  local waited_ms = tonumber(variable("fipple_queue_waited_ms")) or 0
+  local entered, entered_ms = Common.tick() - waited_ms, Common.now_ms() - waited_ms
   session:setVariable("fipple_queue_waited_ms", "")
   note_caller()
   Features.restore_logins(account, features)
-  if wait_at_home(account, features, queue, entered_ms) then
+  if wait_at_home(account, features, queue, entered) then
     return
   end
   local longest = tonumber(variable("fifo_orbit_exten"):match("^_continue_:(%d+)$") or "")
   if longest then
-    local left = longest - math.floor((Common.now_ms() - entered_ms) / 1000)
+    local left = longest - math.floor(Common.ms_since(entered) / 1000)
     session:setVariable("fifo_orbit_exten", ("_continue_:%d"):format(math.max(1, left)))
   end
   local notes = Agents.waits_of(session:get_uuid())
@@ -123,7 +124,7 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
   local members, callers = Agents.list(queue)
   local is_full = tonumber(most) > 0 and #callers >= tonumber(most)
   if not (is_full or needs == "agent" and not members[1]) then
-    session:setVariable("fipple_queue_entered_ms", ("%.0f"):format(entered_ms))
+    session:setVariable("fipple_queue_tick", ("%.0f"):format(entered))
     session:setVariable("fipple_queue_interval", seconds)
     dispatch(account, queue, table.concat({ needs, misses or MISSES, realm or "-" }, " "))
     hold(queue, music ~= "-" and music or session:getVariable("hold_music") or "local_stream://moh")
@@ -170,11 +171,11 @@ local function find(uuid)
 end
 
 local function activities(account)
-  local Presence, found, now_ms = Common.script("fipple_presence.lua"), {}, Common.now_ms()
+  local Presence, found = Common.script("fipple_presence.lua"), {}
   local here = Presence.here()
   for _, phone in pairs(Features.read(account).phone) do
     local agent, call = phone[1], here[phone[2]] or Presence.elsewhere(phone[2])
-    local activity = Agents.state(agent, now_ms).activity
+    local activity = Agents.state(agent).activity
     found[agent] = call == "confirmed" and "talking" or activity ~= "resting" and activity
       or found[agent] or call and "ringing"
   end
@@ -188,11 +189,10 @@ end
 local function list_callers(queue)
   local lines = { "+OK\n" }
   for _, caller in ipairs(select(2, Agents.list(queue))) do
-    local entered_ms = tonumber(Common.variable_of(caller, "fipple_queue_entered_ms"))
+    local entered = tonumber(Common.variable_of(caller, "fipple_queue_tick"))
     local name, number = Agents.caller_id(caller)
-    lines[#lines + 1] = entered_ms and ("%s %.0f %s:%s\n"):format(caller,
-      math.max(0, math.floor((Common.now_ms() - entered_ms) / 1000)),
-      Common.to_hex(name), Common.to_hex(number))
+    lines[#lines + 1] = entered and ("%s %.0f %s:%s\n"):format(caller,
+      math.floor(Common.ms_since(entered) / 1000), Common.to_hex(name), Common.to_hex(number))
   end
   return table.concat(lines)
 end

@@ -142,7 +142,7 @@ impl Switch {
             }
             _ => {
                 let found = self
-                    .api_status(command)
+                    .api_status(command, argument)
                     .or_else(|| self.api_directory(command, argument))
                     .or_else(|| self.api_general(by, command, argument))
                     .or_else(|| self.api_text(by, command, argument));

@@ -7,13 +7,15 @@ use crate::time::uptime;
 pub(crate) const VERSION: &str = "1.11.3-dev~64bit";
 
 impl Switch {
-    /// The reply of a command without arguments that asks for a fact; `None` if it is no such
-    /// command.
-    pub(super) fn api_status(&mut self, command: &str) -> Option<String> {
+    /// The reply of a command that asks for a fact; `None` if it is no such command.
+    pub(super) fn api_status(&mut self, command: &str, argument: &str) -> Option<String> {
         Some(match command {
             "status" => self.status(),
             "version" => format!("FreeSWITCH Version {VERSION} ( 64bit)\n"),
-            "uptime" => format!("{}\n", self.now.micros_since(self.started) / 1_000_000),
+            "uptime" => {
+                let unit = if argument == "ms" { 1_000 } else { 1_000_000 };
+                format!("{}\n", self.now.micros_since(self.started) / unit)
+            }
             "hostname" => self.config.hostname.clone(),
             "switchname" => self.config.switch_name.clone(),
             _ => return None,
