@@ -158,7 +158,9 @@ def trunk(office, provider):
 
 
 @pytest.mark.parametrize("number", ["+491711230001", "112"])
-def test_a_call_through_the_other_switchs_trunk_is_like_a_local_one(office, provider, trunk, number):
+def test_a_call_through_the_other_switchs_trunk_is_like_a_local_one(
+    office, provider, trunk, number
+):
     kinds = []
     for name in ("101", "102"):
         office.begin()

@@ -90,7 +90,7 @@ def test_a_closure_repeats_and_has_hours(office):
         {"to": "2031-03-09"},
         {"start": "13:00", "end": "09:00"},
     ]:
-        with pytest.raises(Failed, match="closures.0"):
+        with pytest.raises(Failed, match=r"closures\.0"):
             office.ask(
                 "PUT", "temporal_rules", rule | {"closures": [{"from": "2031-03-03"} | wrong]}
             )
