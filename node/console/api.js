@@ -1,6 +1,6 @@
 // Sends requests to the node, and notices when it falls silent.
 import { announce } from "./changes.js";
-import { capital, t, told } from "./words.js";
+import { capital, language, learn, t, told } from "./words.js";
 
 /** After this time without an answer, a node counts as silent. */
 const PATIENCE_S = 8;
@@ -16,6 +16,8 @@ export class Refusal extends Error {
     this.status = status;
     /** What is wrong with each field. */
     this.fields = fields;
+    /** The node's word for the reason. */
+    this.code = "";
   }
 }
 
@@ -38,7 +40,8 @@ function refusal(status, answer) {
   });
   const text = answer.data?.message ?? answer.message ?? t`The node has refused this.`;
   const message = fields.map(([, why]) => why).join(" ") || capital(told(text));
-  return new Refusal(message, status, Object.fromEntries(fields));
+  const code = answer.error === `${status}` ? answer.message : answer.error;
+  return Object.assign(new Refusal(message, status, Object.fromEntries(fields)), { code });
 }
 
 /**
@@ -54,7 +57,11 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
     response = await fetch(path, {
       method,
       cache: "no-store",
-      headers: { ...(!file && { "Content-Type": "application/json" }), ...headers },
+      headers: {
+        ...(!file && { "Content-Type": "application/json" }),
+        ...(language !== "en" && { Prefer: "message-codes" }),
+        ...headers,
+      },
       body: file || (data === undefined ? undefined : JSON.stringify({ data })),
       signal: AbortSignal.timeout(seconds * 1000),
     });
@@ -67,6 +74,7 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
   const isFromNode = response.headers.get("Content-Type") === "application/json";
   note(!isFromNode);
   const answer = isFromNode ? JSON.parse(text) : {};
+  learn(answer.messages);
   if (!response.ok || !isFromNode) throw refusal(response.status, answer);
   return answer;
 }

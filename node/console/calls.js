@@ -38,13 +38,15 @@ export function stateOf(call) {
   return { verb: activities()[caller.application] ?? t`calls`, other: calledOf(call), since };
 }
 
+/** What a number has in common with and without its country code. @param {string} number */
+export const lastDigits = (number) => number.replace(/[ ()/-]/g, "").slice(-8);
+
 /**
  * Callers who reached nobody, and with whom nobody has spoken since. By default, outside ones.
  * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
  */
 export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
-  // The same number comes with and without the code of its country.
-  const digits = (/** @type {Leg} */ leg) => leg.number.slice(-8);
+  const digits = (/** @type {Leg} */ leg) => lastDigits(leg.number);
   const [settled, waiting] = [new Set(), []];
   for (const call of calls) {
     const [caller] = call.legs;

@@ -1,16 +1,17 @@
 // The documents of the account, whole.
 import { ask } from "./api.js";
 import { below } from "./session.js";
-import { refresh, useData } from "./store.js";
-import { locale } from "./words.js";
+import { oncePerAnswer, refresh, useData } from "./store.js";
+import { compare } from "./words.js";
 
 /** @param {Doc} one @param {Doc} other */
-export const byName = (one, other) =>
-  (one.name ?? "").localeCompare(other.name ?? "", locale, { numeric: true });
+export const byName = (one, other) => compare(one.name ?? "", other.name ?? "");
+
+const sorted = oncePerAnswer((/** @type {Doc[]} */ all) => all.toSorted(byName));
 
 /** Sorted by name. @param {string} collection @returns {Doc[] | undefined} */
 export const useDocuments = (collection) =>
-  useData(below(`${collection}?paginate=false&full_docs=true`), 60)?.toSorted(byName);
+  sorted(useData(below(`${collection}?paginate=false&full_docs=true`), 60));
 
 /** @param {string} collection @param {string} id */
 export const pathOf = (collection, id) => below(`${collection}/${encodeURIComponent(id)}`);

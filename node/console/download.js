@@ -2,12 +2,13 @@
 import { below } from "./session.js";
 import { t } from "./words.js";
 
-/** @param {string} path Below the account. @param {string} name That of the file. */
+/** @param {string} path Absolute, or below the account. @param {string} name That of the file. */
 export async function download(path, name) {
   // The session does not count for a link that the browser follows.
-  const response = await fetch(below(path));
+  const response = await fetch(path.startsWith("/") ? path : below(path));
   if (!response.ok) {
-    const { message } = await response.json();
+    const answer = await response.json();
+    const message = answer.data?.message ?? answer.message;
     const isIncomplete = message.includes("partial=true");
     throw new Error(isIncomplete ? t`Calls may be missing: a node does not answer.` : message);
   }

@@ -12,7 +12,7 @@ const RETRY_MS = 3000;
 const CONCERNS = {
   notice: /\/(notices|emergency$)/,
   emergency_call: /\/emergency_calls/,
-  call_record: /\/calls(?!\/live)|\/recordings|\/messages/,
+  call_record: /\/calls(?!\/live|\/today)|\/recordings|\/messages/,
   missed: /./,
 };
 for (const what of ["create", "answer", "bridge", "unbridge", "park", "destroy"]) {

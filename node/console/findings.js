@@ -35,13 +35,13 @@ export function conditionOf({ attached_to, profiles_down }, members) {
 
 /** The page that mends each kind of notice. */
 const buttons = () => ({
-  emergency_route: { text: t`Open Carriers`, href: "/carriers" },
+  emergency_route: { text: t`Open SIP trunks`, href: "/carriers" },
   emergency_callback: { text: t`Enter the address`, href: "/emergency" },
   emergency_address: { text: t`Enter the address`, href: "/emergency" },
   emergency_site: { text: t`Enter the address`, href: "/emergency" },
   emergency_unreachable: { text: t`Enter the number`, href: "/emergency" },
   emergency_recipients: { text: t`Choose people`, href: "/emergency" },
-  emergency_numbers: { text: t`Office`, href: "/office" },
+  emergency_numbers: { text: t`Settings`, href: "/office" },
   emergency_caller_id: { text: t`Enter the number`, href: "/emergency" },
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
@@ -52,8 +52,8 @@ const buttons = () => ({
   email: { text: t`Open Email`, href: "/email" },
   webhook: { text: t`Open Webhooks`, href: "/webhooks" },
   fraud: { text: t`Open Fraud`, href: "/fraud" },
-  probe: { text: t`Open Up-time`, href: "/probes" },
-  smsc: { text: t`Open Carriers`, href: "/carriers" },
+  probe: { text: t`Open Uptime`, href: "/probes" },
+  smsc: { text: t`Open SIP trunks`, href: "/carriers" },
   backup: { text: t`Open Backups`, href: "/backups" },
   https: { text: t`Open HTTPS`, href: "/https" },
   https_port: { text: t`Open HTTPS`, href: "/https" },

@@ -125,7 +125,7 @@ export function regionName({ id, state }) {
 export function aboutTimes({ kind, members, region, closures = [] }) {
   if (kind === "week") return weekText(weekOf(members));
   if (kind === "night") return t`while it is switched on`;
-  if (kind !== "holidays") return t`a rule from another program`;
+  if (kind !== "holidays") return t`a rule from another application`;
   const own = closures.length > 0 && t`${closures.length} closures of your own`;
   const parts = [region && regionName({ id: region, state: region.slice(3) }), own];
   return parts.filter(Boolean).join(", ") || t`never`;

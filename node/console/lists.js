@@ -1,8 +1,9 @@
 // The lists that several pages show.
 import { below, isAdmin, isOperator } from "./session.js";
 import { isSoftphone } from "./softphone.js";
-import { useAnswer, useData } from "./store.js";
+import { oncePerAnswer, useAnswer, useData } from "./store.js";
 import { fromGregorian, toGregorian } from "./times.js";
+import { compare } from "./words.js";
 
 /** Events keep the lists of admins fresh. Users get none, so their pages ask more often. */
 const interval = () => (isAdmin() ? 15 : 3);
@@ -10,25 +11,22 @@ const interval = () => (isAdmin() ? 15 : 3);
 /** @param {Person} person */
 export const nameOf = (person) => `${person.first_name} ${person.last_name}`;
 
-/** Sorted by extension. @returns {Person[] | undefined} */
-export function usePeople() {
-  /** @type {Person[] | undefined} */
-  const people = useData(below("people?paginate=false"), 60);
-  return people?.toSorted((a, b) =>
-    a.extension.localeCompare(b.extension, "en", { numeric: true }),
-  );
-}
+const byExtension = oncePerAnswer((/** @type {Person[]} */ all) =>
+  all.toSorted((one, other) => compare(one.extension, other.extension)),
+);
 
-/** By the ID of the device. @returns {Map<string, PhoneState> | undefined} */
-export function usePhoneStates(everySeconds = 15) {
-  /** @type {PhoneState[] | undefined} */
-  const states = useData(below("devices/status?with_unregistered=true"), everySeconds);
+/** Sorted by extension. */
+export const usePeople = () => byExtension(useData(below("people?paginate=false"), 60));
+
+const byDevice = oncePerAnswer((/** @type {PhoneState[]} */ all) => {
   // A closed browser is no fault.
-  const counted = states?.filter(
-    ({ device_id, registered }) => registered || !isSoftphone(device_id),
-  );
-  return counted && new Map(counted.map((state) => [state.device_id, state]));
-}
+  const counted = all.filter(({ device_id, registered }) => registered || !isSoftphone(device_id));
+  return new Map(counted.map((state) => [state.device_id, state]));
+});
+
+/** By the ID of the device. */
+export const usePhoneStates = (everySeconds = 15) =>
+  byDevice(useData(below("devices/status?with_unregistered=true"), everySeconds));
 
 /** @returns {{ calls?: Call[], hasGaps: boolean }} */
 export function useLiveCalls() {
@@ -54,8 +52,9 @@ const latestFirst = (sounds) => sounds.toSorted((a, b) => b.at_ms - a.at_ms);
 export function useMessages() {
   /** @type {[Record<string, any[]>] | undefined} */
   const all = useData(below("vmboxes/messages"), interval());
-  /** @type {{ id: string, name: string }[]} */
-  const boxes = useData(below("vmboxes?paginate=false")) ?? [];
+  /** @type {{ id: string, name: string }[] | undefined} */
+  const boxes = useData(Object.keys(all?.[0] ?? {}).length > 0 && below("vmboxes?paginate=false"));
+  const names = new Map(boxes?.map(({ id, name }) => [id, name]));
   const messages = Object.entries(all?.[0] ?? {}).flatMap(([box, some]) =>
     some
       .filter((message) => message.folder !== "deleted")
@@ -65,8 +64,9 @@ export function useMessages() {
         who: message.caller_id_name || message.caller_id_number,
         number: message.caller_id_number,
         mailbox: box,
-        where: boxes.find(({ id }) => id === box)?.name ?? "",
+        where: names.get(box) ?? "",
         at_ms: fromGregorian(message.timestamp),
+        length_ms: message.length,
         is_new: message.folder === "new",
         transcript: message.transcription?.text,
         path: below(`vmboxes/${box}/messages/${message.media_id}/raw`),

@@ -7,6 +7,10 @@ export function millionths(text) {
   return BigInt(whole + fraction.padEnd(6, "0"));
 }
 
+/** A sum, rounded once to the nearest cent. In millionths. @param {string[]} amounts */
+export const cents = (amounts) =>
+  (amounts.reduce((sum, amount) => sum + millionths(amount), 5000n) / 10_000n) * 10_000n;
+
 /** @param {string | bigint} amount @param {string} [currency] */
 export function money(amount, currency) {
   const number = typeof amount === "string" ? Number(amount) : Number(amount) / 1e6;

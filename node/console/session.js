@@ -17,6 +17,9 @@ export let accounts = [];
 export const isOperator = () => session?.role === "operator";
 export const isAdmin = () => isOperator() || session?.role === "admin";
 
+/** Admins have every role. @param {Role} role */
+export const hasRole = (role) => isAdmin() || session?.user_role === role;
+
 /** Whether the reader sets the account's limits and credit. Only the accounts above it can. */
 export const isAbove = () => isOperator() || (isAdmin() && session.account_id !== account.id);
 
@@ -38,7 +41,9 @@ export async function openAccount(id, own = session) {
 
 /** @param {Session} next */
 async function adopt(next) {
-  const isSame = ["role", "name", "account_id"].every((field) => next[field] === session?.[field]);
+  const isSame = ["role", "user_role", "name", "account_id"].every(
+    (field) => next[field] === session?.[field],
+  );
   // A new page holds nothing of what somebody else was allowed to see.
   if (session?.role && !isSame) return location.reload();
   if (next.role && !isSame) await openAccount(undefined, next);
@@ -47,8 +52,23 @@ async function adopt(next) {
   if (hasChanged) announce();
 }
 
-/** @param {{ name: string, password: string, account?: string, code?: string }} login */
+/** @param {Record<string, string>} login The fields of PasswordLogin in /openapi.json. */
 export const logIn = async (login) => adopt(await ask("PUT", "/v2/session", login, 30));
+
+/** How many changes of the reader's own login are under way, and how many have begun. */
+const changes = { open: 0, begun: 0 };
+
+/**
+ * Changes the reader's password or second factor. The old cookie stops working before the new one
+ * arrives, which must not count as a logout.
+ * @param {string} method @param {string} path @param {object} data
+ */
+export async function changeLogin(method, path, data) {
+  Object.assign(changes, { open: changes.open + 1, begun: changes.begun + 1 });
+  const result = await ask(method, `/v2/session/${path}`, data, 30).finally(() => changes.open--);
+  await adopt(await ask("GET", "/v2/session"));
+  return result;
+}
 
 export async function logOut() {
   await ask("DELETE", "/v2/session");
@@ -59,11 +79,11 @@ export async function logOut() {
 export async function keepSession() {
   let wasSilent = false;
   for (;;) {
-    const before = session;
+    const [before, { open, begun }] = [session, changes];
     try {
       const next = await ask("GET", "/v2/session");
       // A login may have overtaken this answer.
-      if (session === before) await adopt(next);
+      if (session === before && !open && begun === changes.begun) await adopt(next);
       if (wasSilent || next.node !== before?.node) refresh();
     } catch {
       // The page says that the node is silent.

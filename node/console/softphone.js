@@ -2,6 +2,7 @@
 import { ask } from "./api.js";
 import { announce } from "./changes.js";
 import { session } from "./session.js";
+import { devices } from "./sip/audio.js";
 import { Call } from "./sip/call.js";
 import { Connection } from "./sip/connection.js";
 import { t } from "./words.js";
@@ -16,13 +17,18 @@ const REGISTERS_EVERY_MS = 30_000;
 const RETRY_MS = 3000;
 const RENEWS_MS = 3_600_000;
 
-/** `call` stays after it has ended, until the next one. */
+/** One to talk, one on hold, and one that waits. Further callers hear that the line is busy. */
+const CALLS_MAX = 3;
+
 export const softphone = {
   isOn: false,
   isReady: false,
+  /** Why it is not ready. */
   problem: "",
-  /** @type {Call | undefined} */
-  call: undefined,
+  /** What has gone wrong with the latest call, or the latest thing done to one. */
+  trouble: "",
+  /** The oldest first. @type {Call[]} */
+  calls: [],
 };
 
 /** @type {Connection | undefined} */
@@ -39,7 +45,7 @@ const set = (change) => {
 };
 
 const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
-const isBusy = () => Boolean(softphone.call && softphone.call.state !== "ended");
+const isBusy = () => softphone.calls.length > 0;
 const storageKey = () => `softphone ${session.owner_id}`;
 
 /** The ID of a user's phone in the browser. @param {string} user */
@@ -48,11 +54,79 @@ export const softphoneOf = (user) => `browser-${user}`;
 /** Whether a device is such a phone. @param {string} id */
 export const isSoftphone = (id) => id.startsWith(softphoneOf(""));
 
-/** @param {string} number */
-export function dial(number) {
-  const keys = number.replace(/[^\d+*#]/g, "");
-  if (keys && softphone.isReady && !isBusy()) set({ call: new Call(connection, keys, announce) });
+/** @param {number | string} failure */
+const aboutFailure = (failure) =>
+  ({
+    microphone: t`Allow this page to use the microphone.`,
+    402: t`There is no credit for this call.`,
+    403: t`You may not call this number.`,
+    404: t`This number does not exist.`,
+    408: t`The connection to the switch was lost.`,
+    480: t`Nobody has answered.`,
+    486: t`The number is busy.`,
+  })[failure] ?? t`The call has failed (${failure}).`;
+
+/** @param {Connection} line @param {string | import("./sip/message.js").Message} party */
+function begin(line, party) {
+  const changed = () => {
+    const calls = softphone.calls.filter(({ state }) => state !== "ended");
+    set({ calls, ...(call.failure && { trouble: aboutFailure(call.failure) }) });
+  };
+  const call = new Call(line, party, changed, { showsParty: true, isWaiting: isBusy() });
+  set({ calls: [...softphone.calls, call], trouble: "" });
 }
+
+/** @param {string} number */
+const digitsOf = (number) => number.replace(/\(0\)|[^\d+*#]/g, "");
+
+/** Makes way for one call. Resolves to whether all others are on hold. @param {Call} [next] */
+async function holdOthers(next) {
+  const others = softphone.calls.filter((call) => call !== next);
+  others.filter(({ state }) => state === "calling").forEach((call) => call.hangUp());
+  const areHeld = (await Promise.all(others.map((call) => call.hold(true)))).every(Boolean);
+  set({ trouble: areHeld ? "" : t`The call could not be put on hold.` });
+  return areHeld;
+}
+
+/** @param {string} number */
+export async function dial(number) {
+  if (!digitsOf(number) || !softphone.isReady) return;
+  if (softphone.calls.length >= CALLS_MAX) return set({ trouble: t`End a call first.` });
+  if ((await holdOthers()) && connection) begin(connection, digitsOf(number));
+}
+
+/** @param {Call} call */
+export const answer = async (call) => (await holdOthers(call)) && call.answer();
+
+/** @param {Call} call */
+export async function toggleHold(call) {
+  if (call.isHeld && !(await holdOthers(call))) return;
+  set({ trouble: (await call.hold(!call.isHeld)) ? "" : t`The switch has refused this.` });
+}
+
+/** The call that a transfer applies to: the one being talked on, or else the latest on hold. */
+export function currentCall() {
+  const up = softphone.calls.filter(({ state }) => state === "talking");
+  return up.find(({ isHeld }) => !isHeld) ?? up.at(-1);
+}
+
+/** @param {Call} call @param {string | Call} target A number, or the call that has announced it. */
+export async function transfer(call, target) {
+  const status = await call.transfer(typeof target === "string" ? digitsOf(target) : target);
+  set({ trouble: status < 300 ? "" : t`The transfer has failed (${status}).` });
+}
+
+/** Also for the calls that are up. @param {keyof typeof devices} kind @param {string} id */
+export function chooseDevice(kind, id) {
+  devices[kind] = id;
+  localStorage.setItem(`softphone ${kind}`, id);
+  softphone.calls
+    .filter(({ state }) => state !== "ringing")
+    .forEach((call) => call.audio.useDevices());
+}
+
+for (const kind of Object.keys(devices))
+  devices[kind] = localStorage.getItem(`softphone ${kind}`) ?? "";
 
 /** Switches it on if it was on when the page was left. */
 export const resume = () => localStorage.getItem(storageKey()) && switchOn();
@@ -76,9 +150,9 @@ function unregister() {
 
 function leave() {
   turn++;
-  softphone.call?.hangUp();
+  softphone.calls.forEach((call) => call.hangUp());
   unregister();
-  set({ isOn: false, problem: "", call: undefined });
+  set({ isOn: false, problem: "", trouble: "" });
 }
 
 /** @param {number} own */
@@ -117,9 +191,9 @@ async function connect(login, isWanted) {
   if (!isWanted()) return opened.close();
   [connection, registration] = [opened, opened.dialog()];
   opened.onCall = (invite) =>
-    isBusy()
-      ? opened.send(invite.response("486 Busy Here"))
-      : set({ call: new Call(opened, invite, announce) });
+    softphone.calls.length < CALLS_MAX
+      ? begin(opened, invite)
+      : opened.send(invite.response("486 Busy Here"));
   opened.closed.then(() => {
     if (connection !== opened) return;
     connection = undefined;

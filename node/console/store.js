@@ -11,7 +11,7 @@ const UNUSED_MAX = 30;
  * @property {any} [answer]
  * @property {import("./api.js").Refusal} [refusal] Why the last attempt has failed.
  * @property {number} users
- * @property {boolean} [isLoading]
+ * @property {Promise<void>} [loading] Resolves when the answer is current.
  * @property {boolean} [isStale] Whether it has changed again while it was loading.
  */
 
@@ -19,10 +19,13 @@ const UNUSED_MAX = 30;
 const entries = new Map();
 
 /** @param {string} path @param {Entry} entry */
-async function load(path, entry) {
+function load(path, entry) {
   entry.isStale = true;
-  if (entry.isLoading) return;
-  entry.isLoading = true;
+  return (entry.loading ??= catchUp(path, entry));
+}
+
+/** @param {string} path @param {Entry} entry */
+async function catchUp(path, entry) {
   while (entry.isStale) {
     entry.isStale = false;
     try {
@@ -33,7 +36,7 @@ async function load(path, entry) {
     }
     announce();
   }
-  entry.isLoading = false;
+  entry.loading = undefined;
 }
 
 /** Reads again what pages show, as far as its path fits. */
@@ -56,7 +59,7 @@ export function useAnswer(path, everySeconds) {
     const entry = entries.get(path) ?? { users: 0 };
     entries.set(path, entry);
     if (entry.users++ === 0) load(path, entry);
-    const poll = () => document.hidden || load(path, entry);
+    const poll = () => document.hidden || entry.loading || load(path, entry);
     const timer = everySeconds && setInterval(poll, everySeconds * 1000);
     return () => {
       entry.users--;
@@ -69,3 +72,15 @@ export function useAnswer(path, everySeconds) {
 
 /** Its `data`; undefined until that has come. @param {Parameters<typeof useAnswer>} wanted */
 export const useData = (...wanted) => useAnswer(...wanted).data;
+
+/**
+ * A function that runs once for each answer, so that a long list is not sorted for each redraw.
+ * @template T @param {(data: any) => T} make @returns {(data: any) => T | undefined}
+ */
+export function oncePerAnswer(make) {
+  const made = new WeakMap();
+  return (data) => {
+    if (data && !made.has(data)) made.set(data, make(data));
+    return made.get(data);
+  };
+}

@@ -16,6 +16,7 @@ export function showTimesIn(timeZone) {
       clock: format({ timeStyle: "short" }),
       day: format({ weekday: "short", day: "numeric", month: "short" }),
       date: format({ dateStyle: "long" }),
+      plain: new Intl.DateTimeFormat("sv", { dateStyle: "short", timeStyle: "short", timeZone }),
     };
   } catch {
     showTimesIn();
@@ -31,6 +32,21 @@ export const date = (ms) => formats.date.format(ms);
 export const isToday = (ms) => date(ms) === date(Date.now());
 /** @param {number} ms */
 export const day = (ms) => (isToday(ms) ? t`Today` : formats.day.format(ms));
+/** Such as 2026-12-24T18:00. @param {number} ms */
+export const localTime = (ms) => formats.plain.format(ms).replace(" ", "T");
+
+/** When a day begins, or one so many days later. @param {string} day Such as 2026-12-24. */
+export function startOfDay(day, later = 0) {
+  const inUtc = Date.parse(day) + later * 86_400_000;
+  const ahead = (/** @type {number} */ ms) => Date.parse(`${localTime(ms)}Z`) - ms;
+  // The clocks may change between the two.
+  return inUtc - ahead(inUtc - ahead(inUtc));
+}
+
+/** @param {string} month Such as 2026-12. */
+export const monthName = (month) =>
+  new Date(`${month}-15`).toLocaleDateString(locale, { month: "long", year: "numeric" });
+
 /** @param {number} seconds */
 export const fromGregorian = (seconds) => (seconds - GREGORIAN_S) * 1000;
 

@@ -1,10 +1,29 @@
 // What the node sends, as far as the pages use it. /openapi.json describes the fields.
 
+type Role = "receptionist" | "supervisor";
+
+interface NodeMessage {
+  code: string;
+  arguments: string[];
+}
+
+/** A person, another extension, or one number of a contact. */
+interface DirectoryEntry {
+  id: string;
+  name: string;
+  extension: string;
+  status?: "available" | "dnd" | "forwarded" | "offline" | "ringing" | "talking" | null;
+  has_voicemail?: boolean;
+}
+
 interface Session {
   role: "operator" | "admin" | "user" | null;
   name?: string;
   account_id?: string;
   owner_id?: string;
+  user_role?: Role | null;
+  /** Null without a second factor. */
+  recovery_codes?: number | null;
   node: string;
   https_url: string | null;
   full_members?: string[];
@@ -60,6 +79,8 @@ interface Person {
   voicemail: boolean;
   may_call: "inside" | "national" | "everywhere";
   is_admin: boolean;
+  role?: Role;
+  has_second_factor?: true;
   username: string;
   can_log_in: boolean;
   is_forwarded: boolean;
@@ -233,6 +254,7 @@ interface Sound {
   where: string;
   at_ms: number;
   is_new: boolean;
+  length_ms?: number;
   number?: string;
   mailbox?: string;
   transcript?: string;

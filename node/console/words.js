@@ -2,7 +2,7 @@
 //
 // English sentences are the keys: t`Ring ${who}` looks up "Ring {0}" in words/LANGUAGE.json. An
 // entry can have plural forms, which the first number chooses: { "one": "…", "other": "…" }.
-// `fromNode` there translates the sentences of notices, stories and errors.
+// `messages` there translates the node's sentences, by the codes in node/src/api/messages.json.
 
 /** The languages, by their own names. To add one, add its file to words/. */
 export const LANGUAGES = { en: "English", de: "Deutsch" };
@@ -13,7 +13,7 @@ export const language =
 /** The reader's own region decides how times and lists look. */
 export const locale = navigator.languages.find((one) => one.startsWith(language)) ?? language;
 
-const { words, fromNode } = await (await fetch(`/console/words/${language}.json`)).json();
+const { words, messages } = await (await fetch(`/console/words/${language}.json`)).json();
 const plural = new Intl.PluralRules(language);
 
 /** @param {string} text @param {unknown[]} values */
@@ -28,29 +28,34 @@ export function t(parts, ...values) {
   return filled(entry[plural.select(count)] ?? entry.other, values);
 }
 
-/** The longest come first: "{0} calls {1}" fits many sentences. */
-const patterns = Object.entries(fromNode)
-  .sort(([one], [other]) => other.length - one.length)
-  .map(([english, own]) => {
-    const escaped = english.replace(/[.*+?^$()|[\]\\]|\{(?!\d+\})/g, "\\$&");
-    return { pattern: new RegExp(`^${escaped.replace(/\{\d+\}/g, "(.+?)")}\\.?$`, "i"), own };
-  });
+/** How many of the node's sentences are remembered: those of several full responses. */
+const SENTENCES_MAX = 10_000;
 
-/**
- * Translates a sentence that the node has written in English, and the parts in it.
- * @param {string} text @returns {string}
- */
+/** By their English texts, the oldest first. @type {Map<string, NodeMessage>} */
+const sentences = new Map();
+
+/** Takes the `messages` of a response. @param {Record<string, NodeMessage>} [all] */
+export function learn(all = {}) {
+  for (const [text, message] of Object.entries(all)) {
+    sentences.delete(text);
+    sentences.set(text, message);
+    if (sentences.size > SENTENCES_MAX) sentences.delete(sentences.keys().next().value);
+  }
+}
+
+/** Translates a sentence of the node, and its arguments. @param {string} text @returns {string} */
 export function told(text) {
   if (text.includes("\n")) return text.split("\n").map(told).join("\n");
-  for (const { pattern, own } of patterns) {
-    const parts = pattern.exec(text)?.slice(1);
-    if (parts) return filled(own, parts.map(told));
-  }
-  return text;
+  const message = sentences.get(text);
+  const own = message && messages[message.code];
+  return own ? filled(own, message.arguments.map(told)) : text;
 }
 
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** Compares names as a phone book does. */
+export const { compare } = new Intl.Collator(locale, { numeric: true });
 
 const lists = new Intl.ListFormat(locale, { type: "conjunction" });
 /** @param {string[]} names */

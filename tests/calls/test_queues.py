@@ -307,7 +307,7 @@ class Shift:
 
     def work(self, name):
         phone = self.office.phones[name]
-        phone.script = answers(after=1)
+        phone.script, phone.plays = answers(after=1), "101"
         while not self.is_over:
             if not phone.received:
                 time.sleep(0.05)

@@ -40,10 +40,10 @@ browserTest("a branch", async ({ lab, open, step }) => {
 
   await step("only the office's own people log in there, and see that it is cut off", async () => {
     await page.goto(shop.url);
-    await fill(page, { Name: "root", Password: password });
+    await fill(page, { "Email or username": "root", Password: password });
     await press(page, "Log in");
     await sees(page, "Operators cannot log in here");
-    await fill(page, { Name: "ada" });
+    await fill(page, { "Email or username": "ada" });
     await press(page, "Log in");
     await visit(page, "People");
     await kill(alpha.process);

@@ -1,35 +1,10 @@
 // The console's phone and a call button, on a real switch, judged by what each side hears.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { SPEECH, speakingBrowsers, talks } from "./audio.mjs";
 import { audit, browserTest, fill, press, sees, statusOf, visit } from "./browser.mjs";
 import { eventually, freePort, kill } from "./lab.mjs";
-
-const SPEECH = "speech or music";
-
-/** What the scripted phone 102 plays, in Hz. */
-const TONE = 850;
-
-/** Lets a test ask for the loudest frequency in what a page plays. */
-function tapSpeaker() {
-  const { set } = Object.getOwnPropertyDescriptor(HTMLMediaElement.prototype, "srcObject");
-  Object.defineProperty(HTMLMediaElement.prototype, "srcObject", {
-    set(stream) {
-      set.call(this, stream);
-      const context = new AudioContext();
-      const meter = new AnalyserNode(context, { fftSize: 4096, smoothingTimeConstant: 0 });
-      context.createMediaStreamSource(stream).connect(meter);
-      window.heard = () => {
-        const levels = new Float32Array(meter.frequencyBinCount);
-        meter.getFloatFrequencyData(levels);
-        const loudest = Math.max(...levels);
-        return loudest > -60 ? (levels.indexOf(loudest) * context.sampleRate) / meter.fftSize : 0;
-      };
-    },
-  });
-}
 
 /** The switch's status for a visitor who does not use the button. Runs in a page. */
 async function stranger({ origin, login, number, method, body }) {
@@ -48,27 +23,8 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
   const real = await lab.takeRealSwitch();
   if (!real) return context.skip("needs a real switch");
   const { peers } = real;
-  const voice = join(lab.folder, "voice.wav");
-  execFileSync("espeak-ng", [
-    "-w",
-    voice,
-    "Good morning. I would like to know where my parcel is.",
-  ]);
-  const args = ["--use-fake-device-for-media-stream", `--use-file-for-fake-audio-capture=${voice}`];
-  args.push("--allow-loopback-in-peer-connection", "--ignore-certificate-errors");
-  async function browser() {
-    const page = await open({ launch: { args }, permissions: ["microphone"] });
-    await page.addInitScript(tapSpeaker);
-    return page;
-  }
-  async function talk(page, call) {
-    await peers("hears", call, SPEECH, 1.5);
-    const heard = () => page.evaluate(() => window.heard?.());
-    await eventually(
-      "the browser hears the phone",
-      async () => Math.abs((await heard()) - TONE) < 15,
-    );
-  }
+  const browser = speakingBrowsers(lab, open);
+  const talk = (page, call) => talks(peers, page, call, 102);
 
   await lab.start(["alpha"]);
   const [node] = lab.nodes;
@@ -99,14 +55,14 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
   const page = await browser();
   const phone = page.getByRole("complementary", { name: "Phone" });
   const dial = async (number) => {
-    await phone.getByLabel("Number to call").fill(number);
+    await phone.getByLabel("Name or number to call").fill(number);
     await press(phone, "Dial");
   };
   let snippet;
 
   await step("the console's phone calls with the user's number", async () => {
     await page.goto(node.url);
-    await fill(page, { Name: "ann", Password: ann.password });
+    await fill(page, { "Email or username": "ann", Password: ann.password });
     await press(page, "Log in");
     await visit(page, "Call buttons");
     await page.getByRole("link", { name: "Me", exact: true }).click();
@@ -129,7 +85,7 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
   await step("it presses keys, and is put on hold", async () => {
     await dial("500");
     await phone.getByText("0:01").waitFor();
-    await press(phone, "Keys");
+    await press(phone, "Keypad");
     await press(phone, "4");
     const call = await peers("gets_call", "102");
     await talk(page, call);
@@ -143,11 +99,11 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
     await sees(phone, "Ready for calls");
     await page.getByRole("link", { name: /Ann Lee.*Connected/ }).waitFor();
     await peers("call", "102", "101");
-    await sees(phone, "102 is calling");
+    await sees(phone, "Bob Ray (102) is calling");
     await peers("forget");
     await sees(phone, "Ready for calls");
     const call = await peers("call", "102", "101");
-    await press(phone, "Pick up");
+    await press(phone, "Answer");
     await talk(page, call);
     await peers("forget");
   });
@@ -160,7 +116,7 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
       assert.match(login.username, /^web\./);
       const other = await open();
       await other.goto(node.url);
-      await fill(other, { Name: "bob", Password: bob.password });
+      await fill(other, { "Email or username": "bob", Password: bob.password });
       await press(other, "Log in");
       await sees(other, "Missed calls");
       assert.equal(await statusOf(other, below(`users/${ann.id}/browser_phone`), "POST"), 403);

@@ -93,6 +93,12 @@ export async function fill(page, values) {
   }
 }
 
+export async function logIn(page, url, name, password) {
+  await page.goto(url);
+  await fill(page, { "Email or username": name, Password: password });
+  await press(page, "Log in");
+}
+
 /** Chooses in lists by their labels. */
 export async function choose(page, values) {
   for (const [label, text] of Object.entries(values)) {
@@ -110,7 +116,10 @@ export async function tick(page, ...labels) {
 
 /** Opens a page from the navigation, and then an entry of its list. */
 export async function visit(page, name, entry) {
-  await page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
+  const link = page.locator(".side").getByRole("link", { name, exact: true, includeHidden: true });
+  await link.waitFor({ state: "attached" });
+  if (await link.isHidden()) await link.locator("xpath=../summary").click();
+  await link.click();
   await page.getByRole("heading", { name, exact: true, level: 1 }).waitFor();
   if (entry) await page.locator("main .rows a", { hasText: entry }).first().click();
 }

@@ -28,7 +28,7 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
     });
     const page = await open();
     await page.goto(alpha.url);
-    await fill(page, { Name: username, Password: password });
+    await fill(page, { "Email or username": username, Password: password });
     await press(page, "Log in");
     return page;
   }
@@ -41,8 +41,8 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
     await sees(page, "Emergency calls fail on fs1: no carrier takes them");
     await sees(page, "Phones have no emergency address or callback number");
     await audit(page);
-    await press(page, "Open Carriers");
-    await press(page, "Add a carrier");
+    await press(page, "Open SIP trunks");
+    await press(page, "Add a SIP trunk");
     await fill(page, {
       Name: "Telco",
       Server: "192.0.2.10",
@@ -50,8 +50,8 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
       Password: "secret",
     });
     await press(page, "Save");
-    await sees(page, "Choose whether this carrier takes emergency calls.");
-    await choose(page, { "Emergency calls": "Send them through this carrier" });
+    await sees(page, "Choose whether this trunk takes emergency calls.");
+    await choose(page, { "Emergency calls": "Send them through this trunk" });
     await audit(page);
     await press(page, "Save");
     await sees(page, "Test call");

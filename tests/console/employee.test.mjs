@@ -52,14 +52,18 @@ browserTest("an employee", async ({ lab, open, step }) => {
 
   await step("she logs in with the name of her office", async () => {
     await page.goto(`${node.url}/people`);
-    await fill(page, { Name: "Ute", Passwort: ute.password, Büro: "Kanzlei" });
+    await fill(page, {
+      "E-Mail oder Benutzername": "Ute",
+      Passwort: ute.password,
+      Büro: "Kanzlei",
+    });
     await press(page, "Anmelden");
     await sees(page, "Name, Passwort oder Büro ist falsch.");
     await audit(page);
     await fill(page, { Büro: "praxis" });
     await press(page, "Anmelden");
     // She has spoken to Jan since he left his message.
-    await sees(page, "Niemand unter den letzten Anrufern.");
+    await sees(page, "Keine verpassten Anrufe.");
     await audit(page);
     await press(page, "Löschen");
     await sees(page, "Keine Nachrichten.");
@@ -117,7 +121,7 @@ browserTest("an employee", async ({ lab, open, step }) => {
     async () => {
       const admin = await open();
       await admin.goto(`${node.url}/people`);
-      await fill(admin, { Name: "ute", Password: boss.password, Office: "Kanzlei" });
+      await fill(admin, { "Email or username": "ute", Password: boss.password, Office: "Kanzlei" });
       await press(admin, "Log in");
       await sees(admin, "Max Berg");
       for (const rest of ["people", "calls", "calls/live", `calls/${others}`, "notices"]) {

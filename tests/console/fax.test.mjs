@@ -54,7 +54,7 @@ browserTest("an office with a fax number", async ({ lab, open, step }) => {
     alpha.run("docs", "put", `account.${id}`, "fraud-alarm", JSON.stringify(alarm));
     await visit(page, "Fraud");
     await sees(page, "9 calls abroad at once");
-    await fill(page, { "Most calls abroad at once": "3", "Countries that are never new": "+33" });
+    await fill(page, { "Concurrent international calls": "3", "Trusted countries": "+33" });
     await tick(page, "Stop such calls");
     await audit(page);
     await press(page, "Save");

@@ -104,14 +104,14 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     await sleep(4000);
     await peers("forget");
     await press(page, "Switch off: Night service");
-    await visit(page, "Messages");
+    await visit(page, "Voicemail");
     assert.ok((await playedSeconds(page)) > 2);
     await audit(page);
     await customerPresses("1");
   });
 
   await step("the carrier's page makes a test call", async () => {
-    await visit(page, "Carriers", "Stadtnetz");
+    await visit(page, "SIP trunks", "Stadtnetz");
     await fill(page, { "A number outside, such as your mobile phone": "0170 2222222" });
     await choose(page, { "The phone that rings": "Ute Lind" });
     await press(page, "Call it");

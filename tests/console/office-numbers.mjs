@@ -44,7 +44,7 @@ export async function buildNumbers({ step, page, node, open }) {
     await press(page, "Start from an example");
     await fill(page, { "Outside number": "+49 (0)30 23125 100" });
     await press(page, "Add");
-    await sees(page, "Depending on the time");
+    await sees(page, "Time condition");
     const numbers = await page.getByLabel("Extension and outside numbers").inputValue();
     assert.equal(numbers, `100, ${MAIN_NUMBER}`);
     await audit(page);
@@ -72,7 +72,7 @@ export async function buildNumbers({ step, page, node, open }) {
   });
 
   await step("the menu gets a key for a recorded call, and a wrong click is undone", async () => {
-    await stepCalled(page, "Let the caller choose").click();
+    await stepCalled(page, "Menu (IVR)").click();
     await press(page, "3");
     await press(page, "Save");
     await sees(page, "A step is not complete.");
@@ -141,14 +141,14 @@ export async function buildNumbers({ step, page, node, open }) {
     await sees(page, "Listen to it, and then save it.");
     await press(page, "Save");
     await isSaved();
-    await visit(page, "Office");
+    await visit(page, "Settings");
     await choose(page, { "Music on hold": "Music" });
     await press(page, "Save");
     await sees(page, "Saved");
   });
 
   await step("the group and the queue get their people", async () => {
-    await visit(page, "Groups", "Sales");
+    await visit(page, "Ring groups", "Sales");
     await page.getByRole("checkbox", { name: "Jan Weber" }).uncheck();
     await press(page, "Save");
     await page.locator(".rows a", { hasText: "Sales", hasNotText: "Jan Weber" }).waitFor();
@@ -207,11 +207,11 @@ export async function buildNumbers({ step, page, node, open }) {
     await press(page, "Add a number");
     await fill(page, { Name: "Laboratory", "Extension and outside numbers": "300" });
     await addStep(page, "ring people");
-    await create("Add a group", { Name: "Technicians" }, "Lea Koch", "Max Berg");
+    await create("Add a ring group", { Name: "Technicians" }, "Lea Koch", "Max Berg");
     await addStep(page, "wait in a queue");
     await create("Add a queue", { Name: "Results" }, "Ida Lang");
     await addStep(page, "take a message");
-    await create("Add a mailbox", { Name: "Lab", "Number of the mailbox": "300" });
+    await create("Add a mailbox", { Name: "Lab", "Mailbox number": "300" });
     await press(page, "Close");
     await stepCalled(page, "Wait in the queue").dragTo(page.locator("[data-joint='']"));
     await choose(page, { Answer: "and nobody answers" });

@@ -66,7 +66,7 @@ export async function buildPeople({ lab, step, page, real, node }) {
 
   await step("a new desk phone waits, is accepted, and gets its keys", async () => {
     await visit(page, "Phones");
-    await page.getByText("Let desk phones set themselves up").click();
+    await page.getByText("Desk phone provisioning").click();
     await fill(page, {
       "HTTPS address of the nodes": "https://phones.example",
       "Address of the switch": phones[0].server,
@@ -94,8 +94,8 @@ export async function buildPeople({ lab, step, page, real, node }) {
   });
 
   await step("a carrier keeps its password when it is changed", async () => {
-    await visit(page, "Carriers");
-    await press(page, "Add a carrier");
+    await visit(page, "SIP trunks");
+    await press(page, "Add a SIP trunk");
     const Server = real?.carrier ?? "127.0.0.1:9";
     await fill(page, { Name: "Telco", Server, Username: "telco", Password: "carrier secret" });
     await choose(page, { "Emergency calls": "They take another route" });

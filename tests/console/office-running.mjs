@@ -72,7 +72,7 @@ export async function runOffice({ step, page, open, node }) {
     const phoneOf = (person) => below(`devices/${person.phones[0].id}`);
     const his = await open();
     await his.goto(node.url);
-    await fill(his, { Name: "joerg", Password: "his long password" });
+    await fill(his, { "Email or username": "joerg", Password: "his long password" });
     await press(his, "Log in");
     await sees(his, "102: Connected");
     await tick(his, "Forward my calls");
@@ -93,7 +93,7 @@ export async function runOffice({ step, page, open, node }) {
     await fill(his, { "New password": "his second password" });
     await press(his, "Save");
     await his.getByRole("button", { name: "Log in" }).waitFor();
-    await fill(his, { Name: "joerg", Password: "his second password" });
+    await fill(his, { "Email or username": "joerg", Password: "his second password" });
     await press(his, "Log in");
     await sees(his, "Missed calls");
   });
@@ -103,7 +103,7 @@ export async function runOffice({ step, page, open, node }) {
     await sees(page, "Jörg Müller → Eva Roth");
     const text = await eventually("the call is in the file", async () => {
       const download = page.waitForEvent("download");
-      await press(page, "Spreadsheet");
+      await press(page, "Export CSV");
       const file = readFileSync(await (await download).path(), "utf8");
       return file.includes("Jörg Müller") && file;
     });
@@ -119,11 +119,11 @@ export async function runOffice({ step, page, open, node }) {
   });
 
   await step("a deleted carrier takes no emergency calls", async () => {
-    await visit(page, "Carriers", "Stadtnetz");
+    await visit(page, "SIP trunks", "Stadtnetz");
     await sees(page, "Test call");
     await press(page, "Delete");
     await press(page.getByRole("dialog"), "Delete");
-    await sees(page, "Without a carrier");
+    await sees(page, "Without a SIP trunk");
     const stored = () => node.ask("GET", `/v2/databases/account.${id}/documents/${id}`);
     await eventually("its gateway is gone", async () => !(await stored()).pvt_emergency_gateway);
   });

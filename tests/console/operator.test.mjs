@@ -81,7 +81,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
 
   await step("two files give all nodes a certificate", async () => {
     await press(page, "HTTPS");
-    await press(page, "Use two files");
+    await press(page, "Upload a certificate");
     const { certificate, key } = selfSigned(lab, NAME);
     await page.getByLabel("Certificate", { exact: true }).setInputFiles(certificate);
     await page.getByLabel("Private key").setInputFiles(key);
@@ -112,7 +112,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
     );
     await sees(page, "is renewed in time");
     await press(page, url);
-    await fill(page, { Name: "root", Password: PASSWORD });
+    await fill(page, { "Email or username": "root", Password: PASSWORD });
     await press(page, "Log in");
     await sees(page, "Machines");
     assert.equal(await page.evaluate(() => fetch("/metrics").then(({ status }) => status)), 403);

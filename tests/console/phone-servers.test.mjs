@@ -12,7 +12,7 @@ browserTest("an office with a backup server", async ({ lab, open, step }) => {
   await press(page, "Continue");
 
   await step("phones get the SRV domain only once its records are published", async () => {
-    await visit(page, "Office");
+    await visit(page, "Settings");
     await fill(page, { "Address of the switch": "192.0.2.10", "Backup proxy": "192.0.2.11" });
     await press(page, "Save");
     await sees(page, "Saved");

@@ -20,12 +20,12 @@ browserTest("a seller", async ({ lab, open, step }) => {
   await press(page, "Continue");
 
   await step("a carrier gets its limits and formats", async () => {
-    await visit(page, "Carriers");
-    await press(page, "Add a carrier");
+    await visit(page, "SIP trunks");
+    await press(page, "Add a SIP trunk");
     await fill(page, { Name: "telco", Server: "192.0.2.10" });
     await choose(page, { "Emergency calls": "They take another route" });
     await page.getByText("Outbound calls").click();
-    await fill(page, { "Most calls at a time": "30", "Fixed caller ID": "+44 20 7946 0100" });
+    await fill(page, { "Concurrent call limit": "30", "Fixed caller ID": "+44 20 7946 0100" });
     await choose(page, { "Format of called numbers": "49 30 123456" });
     await audit(page);
     await press(page, "Save");
@@ -36,15 +36,15 @@ browserTest("a seller", async ({ lab, open, step }) => {
   });
 
   await step("a list is refused until it is clear, and stored once it has been seen", async () => {
-    await visit(page, "Prices");
-    await press(page, "Import a price list");
+    await visit(page, "Rate decks");
+    await press(page, "Import a rate deck");
     await fill(page, { Name: "Wholesale" });
     await chooseFile(page, "Destination;Code;Rate GBP\nLondon;4420;0,004\nMobile;447;0,02\n");
     await press(page, "Show what would change");
     await sees(page, "“Minimum/increment”");
     await fill(page, { "Minimum/increment": "60/60" });
     await press(page, "Show what would change");
-    await sees(page, "New: 2, dearer: 0");
+    await sees(page, "New: 2, increased: 0");
     await audit(page);
     assert.deepEqual(alpha.run("rates"), []);
     await press(page, "Store these prices");
@@ -57,7 +57,7 @@ browserTest("a seller", async ({ lab, open, step }) => {
     await chooseFile(page, "Code,Rate,Increment\n4420,0.005,60/60\n");
     await tick(page, "It has only the prefixes");
     await press(page, "Show what would change");
-    await sees(page, "New: 0, dearer: 1, cheaper: 0, gone: 0");
+    await sees(page, "New: 0, increased: 1, decreased: 0, removed: 0");
     await press(page, "Store these prices");
     await page.getByText("The largest increases").waitFor({ state: "detached" });
     await fill(page, { "Called number": "020 7946 0199" });

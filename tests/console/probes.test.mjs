@@ -45,7 +45,7 @@ browserTest("an office that probes its carrier", async ({ lab, open, step }) => 
   await press(page, "Continue");
 
   await step("the page offers a probe for the carrier, and says what it costs", async () => {
-    await visit(page, "Up-time");
+    await visit(page, "Uptime");
     await press(page, "Test telco");
     await fill(page, { Number: "999" });
     await press(page, "Save");

@@ -52,8 +52,8 @@ browserTest("an office with SMS and credit", async ({ lab, open, step }) => {
   await press(page, "Continue");
 
   await step("a wrong password makes a notice, and the right one binds", async () => {
-    await visit(page, "Carriers");
-    await press(page, "Add a carrier");
+    await visit(page, "SIP trunks");
+    await press(page, "Add a SIP trunk");
     await page.getByText("SMS", { exact: true }).click();
     const login = { "System ID": LOGIN, "SMPP password": "wrong" };
     await fill(page, { Name: "telco", "SMPP host": smsc.address, ...login });
@@ -79,7 +79,7 @@ browserTest("an office with SMS and credit", async ({ lab, open, step }) => {
     await sees(page, "left, of which");
     await assert.rejects(send("For nothing"), /no_credit/);
     await fill(page, { Amount: "2", Details: "Bank transfer" });
-    await press(page, "Book it");
+    await press(page, "Update credit");
     await sees(page, /2\.00.* left/);
     await page.getByRole("cell", { name: "Bank transfer" }).waitFor();
     await audit(page);

@@ -80,7 +80,9 @@ def test_a_line_without_tls_works_and_raises_a_notice(hq, branch):
 def test_calls_are_encrypted_both_ways(hq, branch):
     for caller, callee in [(hq.phone, branch.secure), (branch.phone, hq.phone)]:
         with connected(caller, callee.extension, callee):
-            assert legs_between(hq.pbx) == [("fipple_ties", "AES_CM_128_HMAC_SHA1_80")]
+            # The answer is still on its way when the callee has it.
+            legs = wait_for("headquarters has the answer", lambda: legs_between(hq.pbx), 10)
+            assert legs == [("fipple_ties", "AES_CM_128_HMAC_SHA1_80")]
             talk((caller, callee), seconds=10)
         with connected(caller, callee.extension, callee):
             caller.do("hangup")

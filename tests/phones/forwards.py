@@ -71,7 +71,7 @@ def to_stranger(company):
 
 
 def for_program(company):
-    """A program calls a phone that forwards to another server: the switch does not call it."""
+    """An application calls a phone that forwards to another server: the switch does not call it."""
     phone, other = company.phone("101"), company.phone("102")
     phone.script = forwards("victim", company.stranger.address)
     company.account.ask("GET", f"devices/{company.account.devices['101']}/quickcall/102")

@@ -57,14 +57,14 @@ class Remote:
         """Nobody answers this phone, until `forget`."""
         self.peers[name].script = [RINGS]
 
-    def call(self, name, number):
+    def call(self, name, number, caller="+491701111111"):
         """A phone dials, or with the name `carrier` a customer."""
         peer = self.peers[name]
         if name != "carrier":
             return self.keep(peer.call(number))
         wait_for("the switch registers", lambda: peer.contacts, 60)
         uri = next(iter(peer.contacts.values()))
-        return self.keep(peer.call(number, uri, caller="+491701111111", plays="customer"))
+        return self.keep(peer.call(number, uri, caller=caller, plays="customer"))
 
     def gets_call(self, name):
         """The next call that comes to a phone or to the carrier."""
@@ -111,6 +111,10 @@ class Remote:
     def hold(self, call):
         """Puts the other party on hold."""
         self.calls[call].hold(True)
+
+    def hang_up(self, call):
+        """Ends one call."""
+        self.calls[call].hang_up()
 
     def status(self, call):
         """Waits for the final answer to a call, and returns its status."""

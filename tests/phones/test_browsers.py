@@ -25,3 +25,9 @@ def test_an_office_built_in_the_console_takes_calls(capfd):
 @pytest.mark.group("browsers")
 def test_the_web_phone_and_a_call_button(capfd):
     run_in_browser(capfd, "browser-phone", "--tls")
+
+
+@pytest.mark.group("browsers")
+@pytest.mark.parametrize("name", ["reception", "first-login", "reseller"])
+def test_people_do_their_jobs_in_the_console(capfd, name):
+    run_in_browser(capfd, name, "--tls")

@@ -31,7 +31,7 @@ mod trail;
 mod users;
 
 pub use carriers::{
-    COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER,
+    COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER, RESALE,
     carrier_problems, gateway_name,
 };
 pub use fipple_protocol::call::{

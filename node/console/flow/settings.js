@@ -152,7 +152,7 @@ function Ring({ step, things, change }) {
       ${devices.filter((one) => !one.owner_id || isMember(one)).map(row("device"))}
     </fieldset>
     <div class="buttons">
-      <${Opening} Form=${GroupForm} text=${t`Add a group`} saved=${({ id }) => add(id, "group")} />
+      <${Opening} Form=${GroupForm} text=${t`Add a ring group`} saved=${({ id }) => add(id, "group")} />
     </div>
     <${Check} label=${t`One after the other`} isOn=${step.data.strategy === "single"}
       toggle=${(isOn) => ring(members, { strategy: isOn ? "single" : "simultaneous" })} />
@@ -171,7 +171,7 @@ function Menu({ step, things, change }) {
     <${Choice} collection="media" things=${things} value=${greetingOf(step, things)}
       choose=${(greeting) => set({ greeting })} />
     <fieldset class="keypad">
-      <legend>${t`The keys that callers can press`}</legend>
+      <legend>${t`Menu options`}</legend>
       ${KEYS.map(
         (key) => html`
         <button aria-pressed=${key in step.children} onClick=${() => toggle(key)}>${key}</button>`,
@@ -193,7 +193,7 @@ function Program({ step, change }) {
     <${Check} key=${branch} label=${branch} isOn
       toggle=${() => change(put(step, [branch], undefined))} />`;
   return html`
-    <label class="field">${t`Address of the program`}
+    <label class="field">${t`Address of the application`}
       <input type="url" placeholder="wss://" value=${step.data.url ?? ""}
         onInput=${(event) => change(withData(step, { url: event.target.value.trim() }))} /></label>
     ${

@@ -56,7 +56,7 @@ function armsOfHours(step, things) {
 
 /** @param {Step} step @returns {Arm[]} */
 function armsOfMenu({ children = {} }) {
-  const others = { max_retries: t`Wrong keys`, _: t`Anything else` };
+  const others = { max_retries: t`Invalid input`, _: t`Anything else` };
   const keys = Object.keys(children).filter((branch) => /^[\d*#]+$/.test(branch));
   const place = (/** @type {string} */ key) => KEYS.indexOf(key[0]);
   return [
@@ -104,7 +104,7 @@ export const kinds = () => ({
       if (!membersOf(step).length) return t`Choose who rings.`;
       return membersOf(step).some(({ id }) => !things.get(id)) && t`A member was deleted.`;
     },
-    says: (step, things) => t`it rings at ${ringing(step, things)}`,
+    says: (step, things) => t`it rings ${ringing(step, things)}`,
   },
   queue: {
     modules: ["acdc_member"],
@@ -126,7 +126,7 @@ export const kinds = () => ({
     about: t`Such as a mobile phone`,
     title: ({ data }) => (data.to_did ? t`Call ${data.to_did}` : t`Call the dialled number`),
     after: t`Nobody answers`,
-    says: ({ data }) => (data.to_did ? t`it rings at ${data.to_did}` : t`it rings outside`),
+    says: ({ data }) => (data.to_did ? t`it rings ${data.to_did}` : t`it rings an outside number`),
   },
   voicemail: {
     modules: ["voicemail"],
@@ -135,9 +135,9 @@ export const kinds = () => ({
     icon: "voicemail",
     tone: "talk",
     isLast: true,
-    name: t`Take a message`,
+    name: t`Send to voicemail`,
     about: t`Into a mailbox`,
-    title: (step, things) => t`Take a message for ${named(step, things)}`,
+    title: (step, things) => t`Voicemail for ${named(step, things)}`,
     does: (step, things) => t`leaves a message for ${named(step, things)}`,
   },
   fax: {
@@ -159,7 +159,7 @@ export const kinds = () => ({
     isLast: true,
     name: t`Echo`,
     about: t`For probes, and for testing a phone`,
-    title: () => t`Send the sound back`,
+    title: () => t`Send the audio back`,
     says: () => t`the caller hears an echo`,
   },
   play: {
@@ -177,14 +177,16 @@ export const kinds = () => ({
     modules: ["menu"],
     icon: "menu",
     tone: "choose",
-    name: t`Let the caller choose`,
-    about: t`A menu: press 1 for this, 2 for that`,
-    title: () => t`Let the caller choose`,
+    name: t`Menu (IVR)`,
+    about: t`Press 1 for this, 2 for that`,
+    title: () => t`Menu (IVR)`,
     detail: (step, things) => `“${things.name(greetingOf(step, things))}”`,
     arms: armsOfMenu,
     wrong(step, things) {
       if (!things.get(greetingOf(step, things))) return t`Choose a greeting.`;
-      return !armsOfMenu(step).some(({ branch }) => /^[\d*#]/.test(branch)) && t`Choose the keys.`;
+      return (
+        !armsOfMenu(step).some(({ branch }) => /^[\d*#]/.test(branch)) && t`Choose the digits.`
+      );
     },
   },
   hours: {
@@ -193,9 +195,9 @@ export const kinds = () => ({
     data: { rules: [] },
     icon: "clock",
     tone: "choose",
-    name: t`Depending on the time`,
+    name: t`Time condition`,
     about: t`Opening hours, holidays, night service`,
-    title: () => t`Depending on the time`,
+    title: () => t`Time condition`,
     arms: armsOfHours,
   },
   conference: {
@@ -226,25 +228,25 @@ export const kinds = () => ({
     data: { url: "" },
     icon: "hook",
     tone: "talk",
-    name: t`Let a program answer`,
+    name: t`Connect to an application`,
     about: t`Such as an AI agent`,
-    title: () => t`Let a program answer`,
+    title: () => t`Connect to an application`,
     detail: ({ data }) => data.url,
     arms: armsOfStream,
     wrong: wrongUrl,
-    does: () => t`talks to a program`,
+    does: () => t`talks to an application`,
   },
   listen: {
     modules: ["listen"],
     data: { url: "" },
     icon: "hook",
     tone: "talk",
-    name: t`Let a program listen`,
+    name: t`Stream audio to an application`,
     about: t`Such as for a transcript`,
-    title: () => t`Let a program listen`,
+    title: () => t`Stream audio to an application`,
     detail: ({ data }) => data.url,
     wrong: wrongUrl,
-    says: () => t`a program begins to listen`,
+    says: () => t`an application begins to listen`,
   },
   callflow: {
     modules: ["callflow"],
@@ -252,10 +254,10 @@ export const kinds = () => ({
     icon: "route",
     tone: "choose",
     isLast: true,
-    name: t`Go on as for another number`,
+    name: t`Go to another call flow`,
     about: t`Use its steps`,
-    title: (step, things) => t`Go on as for ${named(step, things)}`,
-    says: (step, things) => t`the call goes on as for ${named(step, things)}`,
+    title: (step, things) => t`Go to ${named(step, things)}`,
+    says: (step, things) => t`the call continues with ${named(step, things)}`,
   },
   transfer: {
     modules: ["transfer"],
@@ -269,7 +271,7 @@ export const kinds = () => ({
     about: t`As if the caller had dialled it`,
     title: ({ data }) => t`Dial ${data.target || "…"}`,
     wrong: ({ data }) => !data.target && t`Enter a number.`,
-    says: ({ data }) => t`the call goes on as for ${data.target}`,
+    says: ({ data }) => t`the call continues with ${data.target}`,
   },
   hangup: {
     modules: ["hangup"],

@@ -17,6 +17,6 @@ export function ConferenceForm({ document: room, saved, beside }) {
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${room?.name} required first=${!room} />
-      <div class="pair">${pin("member", t`PIN`)}${pin("moderator", t`PIN of the host`)}</div>
+      <div class="pair">${pin("member", t`PIN`)}${pin("moderator", t`Moderator PIN`)}</div>
     </${Form}>`;
 }

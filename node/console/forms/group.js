@@ -12,7 +12,9 @@ export function GroupForm({ document: group, saved, beside }) {
   const people = usePeople();
   if (!people) return html`<${Waiting} />`;
   const submit = async (/** @type {Record<string, any>} */ values) => {
-    const members = people.map(({ id }) => [id, values[id] ? { type: "user" } : null]);
+    const members = people
+      .filter(({ id }) => values[id] || group?.endpoints?.[id])
+      .map(({ id }) => [id, values[id] ? { type: "user" } : null]);
     const fields = { name: values.name, endpoints: Object.fromEntries(members) };
     saved(await save("groups", group?.id, fields));
   };

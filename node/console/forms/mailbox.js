@@ -28,17 +28,17 @@ export function MailboxForm({ document: box, saved, beside }) {
     <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${box?.name} required first=${!box} />
       <div class="pair">
-        <${Field} name="mailbox" label=${t`Number of the mailbox`} inputmode="numeric" required
+        <${Field} name="mailbox" label=${t`Mailbox number`} inputmode="numeric" required
           pattern=${"\\d+"} initial=${box?.mailbox}
           hint=${t`Dial *98 and this number to listen.`} />
         <${Field} name="pin" label=${t`Mailbox PIN`} inputmode="numeric" pattern=${"\\d{4,15}"}
           autocomplete="off" hint=${box && t`Leave it empty to keep it.`} />
       </div>
       <${Field} name="notify_email_addresses" label=${t`Send messages by email to`}
-        initial=${box?.notify_email_addresses?.join(", ")} hint=${t`With commas between them.`} />
+        initial=${box?.notify_email_addresses?.join(", ")} hint=${t`Separate them with commas.`} />
       <${MediaField} name="greeting" label=${t`Greeting`} none=${t`The standard greeting`}
         initial=${box?.media?.unavailable} />
-      <${Field} name="transcription_url" type="url" label=${t`Program that writes messages down`}
+      <${Field} name="transcription_url" type="url" label=${t`Transcription service`}
         initial=${box?.transcription_url} placeholder="wss://"
         hint=${t`Leave it empty for none.`} />
     </${Form}>`;

@@ -77,7 +77,7 @@ export function QueueForm({ document: queue, saved, beside }) {
         <${Field} name="connection_timeout" type="number" min="0" required
           label=${t`Longest wait, in seconds`} initial=${queue?.connection_timeout ?? 300} />
         <${Field} name="max_queue_size" type="number" min="0" required hint=${t`0 for no limit`}
-          label=${t`Most waiting callers`} initial=${queue?.max_queue_size ?? 0} />
+          label=${t`Maximum queue length`} initial=${queue?.max_queue_size ?? 0} />
       </div>
       <${Field} name="service_level_seconds" type="number" min="1" required
         label=${t`Service level: answered within, in seconds`}

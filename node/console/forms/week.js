@@ -18,8 +18,8 @@ async function saveWeek(times, name, week) {
   const rules = rulesOf(week);
   if (times?.collection === "temporal_rules") {
     if (rules.length === 1) return save("temporal_rules", times.id, { name, ...rules[0] });
-    throw new Error(t`Another program has made this rule, and it has room for one period only. Add
-      new opening hours for more.`);
+    throw new Error(t`Another application created this rule, and it has room for one period
+        only. Add new opening hours for more.`);
   }
   const create = (/** @type {object} */ rule) =>
     ask("PUT", below("temporal_rules"), { name, ...rule });

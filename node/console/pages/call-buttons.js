@@ -46,9 +46,9 @@ function Details({ document: button, saved }) {
       <${Field} name="name" label=${t`Name`} initial=${button?.name} required first=${!button}
         hint=${t`Phones show it as the caller.`} />
       <${Field} name="numbers" label=${t`Numbers that visitors can call`} required
-        initial=${button?.numbers.join(", ")} hint=${t`With commas between them.`} />
+        initial=${button?.numbers.join(", ")} hint=${t`Separate them with commas.`} />
       <${Field} name="max_calls" type="number" min="1" max="1000" required
-        label=${t`Calls at the same time`} initial=${button?.max_calls ?? 5} />
+        label=${t`Concurrent calls`} initial=${button?.max_calls ?? 5} />
       <${Field} name="enabled" type="checkbox" label=${t`Take calls`}
         initial=${button?.enabled !== false} />
     </${Form}>`;

@@ -8,11 +8,12 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Panel, Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
-import { below, isAdmin } from "../session.js";
+import { below, hasRole, isAdmin } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, day, span } from "../times.js";
 import { html, useRef } from "../ui.js";
 import { t, told } from "../words.js";
+import { Block } from "./blocked-callers.js";
 
 /** @param {{ id: string, live?: Call }} properties */
 export function CallPanel({ id, live }) {
@@ -32,11 +33,12 @@ export function CallPanel({ id, live }) {
     <${Panel} title=${`${partyOf(caller)} → ${calledOf(call)}`} about=${about} back="/calls">
       <${Verification} caller=${caller} />
       <${Lanes} legs=${call.legs} />
+      ${!caller.device_id && hasRole("receptionist") && html`<${Block} number=${caller.number} />`}
       ${live && isAdmin() && html`<${Controls} call=${call} />`}
       ${
         ended
           ? html`<${Told} call=${call} path="${path}/story" />`
-          : html`<p class="hint">${t`The story of this call appears here when it has ended.`}</p>`
+          : html`<p class="hint">${t`The timeline appears here when the call has ended.`}</p>`
       }
     </${Panel}>`;
 }
@@ -114,10 +116,10 @@ function Told({ call, path }) {
   if (!story) return html`<${Waiting} />`;
   const tones = { clear: "good", some_gaps: "warn", hard_to_understand: "bad" };
   const textOf = (/** @type {Story["moments"][0]} */ { text, node_name }) =>
-    node_name ? t`Node ${node_name} went on with the call` : sentence(text);
+    node_name ? t`Node ${node_name} took over the call` : sentence(text);
   return html`
     <p>${sentence(story.summary)}</p>
-    <ol class="told" aria-label=${t`The story of this call`}>
+    <ol class="told" aria-label=${t`Call timeline`}>
       ${story.moments.map(
         (moment) => html`
         <li class=${moment.kind}>
@@ -146,5 +148,5 @@ function Told({ call, path }) {
         <li class="tone-${tones[sound]}"><span class="dot" />${sentence(text)}</li>`,
       )}
     </ul>
-    <small>${t`ID of the call`} <${Copy} text=${call.id} /></small>`;
+    <small>${t`Call ID`} <${Copy} text=${call.id} /></small>`;
 }

@@ -10,7 +10,7 @@ import { Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
 import { below, isAdmin } from "../session.js";
 import { useAnswer } from "../store.js";
-import { clock, day, span, toGregorian } from "../times.js";
+import { clock, day, span, startOfDay, toGregorian } from "../times.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
 import { CallPanel } from "./call.js";
@@ -31,7 +31,19 @@ export function Calls({ id }) {
     const timer = setTimeout(() => setText(typed.trim()), TYPING_MS);
     return () => clearTimeout(timer);
   }, [typed]);
-  const tabs = { all: t`All`, missed: t`Missed`, messages: t`Messages` };
+  const [days, setDays] = useState({ from: "", to: "" });
+  const period = [
+    days.from && `&created_from=${toGregorian(startOfDay(days.from))}`,
+    days.to && `&created_to=${toGregorian(startOfDay(days.to, 1)) - 1}`,
+  ].join("");
+  const dayField = (/** @type {"from" | "to"} */ name, /** @type {string} */ label) => html`
+    <label class="field">
+      ${label}
+      <input type="date" min=${name === "to" ? days.from : undefined} max="9999-12-31"
+        onChange=${({ target }) => setDays({ ...days, [name]: target.value })} />
+    </label>`;
+  const query = `text=${encodeURIComponent(text)}&missed=${tab === "missed"}${period}`;
+  const tabs = { all: t`All`, missed: t`Missed`, messages: t`Voicemail` };
   if (isAdmin()) tabs.recordings = t`Recordings`;
   const List = { messages: Messages, recordings: Recordings }[tab] ?? Past;
   return html`
@@ -42,7 +54,7 @@ export function Calls({ id }) {
             <h1>${t`Calls`}</h1>
             <p>${live?.length ? t`${live.length} calls now` : t`Nobody is on the phone.`}</p>
           </div>
-          <${Download} />
+          <${Download} query=${query} />
         </header>
         ${hasGaps && html`<${Gaps} />`}
         ${live?.length > 0 && html`<${Live} calls=${live} chosen=${id} />`}
@@ -54,7 +66,11 @@ export function Calls({ id }) {
           <input type="search" placeholder=${t`Name or number`} aria-label=${t`Name or number`}
             onInput=${(event) => setTyped(event.target.value)} />
         </div>
-        <${List} key=${tab + text} text=${text} isMissed=${tab === "missed"} chosen=${id} />
+        <div class="period" hidden=${tab === "messages"}>
+          ${dayField("from", t`First day`)}${dayField("to", t`Last day`)}
+        </div>
+        <${List} key=${tab + query} text=${text} query=${query} period=${period} chosen=${id}
+          isFiltered=${Boolean(text || period) || tab === "missed"} />
       </div>
       ${
         id &&
@@ -65,17 +81,12 @@ export function Calls({ id }) {
     </div>`;
 }
 
-/** The calls of the last month and of this one, for a spreadsheet. */
-function Download() {
+/** Exports the calls that the list has. @param {{ query: string }} properties */
+function Download({ query }) {
   const { run, isBusy, refusal } = useAction();
-  const save = async () => {
-    const today = new Date();
-    const since = toGregorian(new Date(today.getFullYear(), today.getMonth() - 1, 1).getTime());
-    await download(`calls?accept=csv&created_from=${since}`, "calls.csv");
-  };
   return html`
-    <button onClick=${() => run(save)} title=${t`The calls of this month and the last one`}>
-      ${isBusy ? t`Loading…` : t`Spreadsheet`}
+    <button onClick=${() => run(() => download(`calls?accept=csv&${query}`, "calls.csv"))}>
+      ${isBusy ? t`Loading…` : t`Export CSV`}
     </button>
     <${Refused} refusal=${refusal} />`;
 }
@@ -124,9 +135,8 @@ function usePages(path, latest = { data: [] }) {
   return { rows: [...rows.values()], hasMore: Boolean(next), footer };
 }
 
-/** @param {{ text: string, isMissed: boolean, chosen?: string }} properties */
-function Past({ text, isMissed, chosen }) {
-  const query = `text=${encodeURIComponent(text)}&missed=${isMissed}`;
+/** @param {{ query: string, isFiltered: boolean, chosen?: string }} properties */
+function Past({ query, isFiltered, chosen }) {
   const { answer: latest, refusal } = usePastCalls(query);
   const { rows, hasMore, footer } = usePages(`calls?${query}`, latest);
   const messages = useMessages() ?? [];
@@ -134,7 +144,7 @@ function Past({ text, isMissed, chosen }) {
   const startOf = (/** @type {Call} */ call) => call.legs[0].started_at_ms;
   const sorted = rows.toSorted((one, other) => startOf(other) - startOf(one));
   const hasMessage = new Set(messages.map(({ call }) => call));
-  const nothing = text || isMissed ? t`No call fits.` : t`Calls appear here when they end.`;
+  const nothing = isFiltered ? t`No matching calls.` : t`Calls appear here when they end.`;
   return html`
     ${latest.unanswered && html`<${Gaps} />`}
     ${[...Map.groupBy(sorted, (call) => day(startOf(call)))].map(
@@ -161,8 +171,9 @@ function PastCall({ call, isChosen, hasMessage }) {
   const outcome = () => {
     if (call.legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
     if (hasMessage) return ["voicemail", t`left a message`];
-    const isUnanswered = call.is_missed || ["abandoned", "failed"].includes(call.outcome);
-    return isUnanswered ? ["missed", t`reached nobody`] : ["call", span(length)];
+    const unanswered = { abandoned: t`Abandoned`, failed: t`Failed` }[call.outcome];
+    const text = call.is_missed ? t`Missed` : unanswered;
+    return text ? ["missed", text] : ["call", span(length)];
   };
   const [icon, result] = outcome();
   return html`
@@ -175,9 +186,9 @@ function PastCall({ call, isChosen, hasMessage }) {
     </li>`;
 }
 
-/** @param {{ text: string }} properties */
-function Recordings({ text }) {
-  const path = `recordings?text=${encodeURIComponent(text)}`;
+/** @param {{ text: string, period: string }} properties */
+function Recordings({ text, period }) {
+  const path = `recordings?text=${encodeURIComponent(text)}${period}`;
   const { answer: latest, refusal } = useAnswer(below(path));
   const { rows, hasMore, footer } = usePages(path, latest);
   if (!latest) return html`<${Waiting} refusal=${refusal} />`;

@@ -32,7 +32,7 @@ const stateOf = ({ state }) =>
     standby: ["", t`Standby`],
     up: ["good", t`Up`],
     registering: ["warn", t`Registering`],
-    resting: ["warn", t`Resting`],
+    resting: ["warn", t`Suspended`],
     missing: ["warn", t`Not on the switch yet`],
     disabled: ["", t`Disabled`],
     unusable: ["bad", t`A setting is wrong`],
@@ -49,9 +49,9 @@ export function Carriers({ id }) {
     return { about: carrier.gateways?.[0]?.server ?? carrier.smpp?.server, tone, state };
   };
   return html`
-    <${Collection} path="/carriers" id=${id} title=${t`Carriers`} rowOf=${rowOf}
-      documents=${useDocuments("resources")} adding=${{ new: t`Add a carrier` }} Details=${Details}
-      empty=${t`Without a carrier, the phones reach only each other.`} />`;
+    <${Collection} path="/carriers" id=${id} title=${t`SIP trunks`} rowOf=${rowOf}
+      documents=${useDocuments("resources")} adding=${{ new: t`Add a SIP trunk` }} Details=${Details}
+      empty=${t`Without a SIP trunk, the phones can only call each other.`} />`;
 }
 
 /** @param {FormProperties} properties */
@@ -107,7 +107,7 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
     const [{ server, port }, smpp] = [hostAndPort(values.server), smscIn(values)];
     if (!server && !smpp) throw new Error(t`Enter a server for calls, or a host for SMS.`);
     if (server && values.emergencies === "")
-      throw new Error(t`Choose whether this carrier takes emergency calls.`);
+      throw new Error(t`Choose whether this trunk takes emergency calls.`);
     const username = values.username.trim() || undefined;
     const password = username && (values.password || gateway.password);
     const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
@@ -163,15 +163,15 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       ${
         isOperator() &&
         html`
-        <${Field} name="addresses" label=${t`Addresses that its calls come from`}
+        <${Field} name="addresses" label=${t`Source IP addresses`}
           initial=${addresses.join(", ")}
           hint=${t`Needed without a username. Such as 198.51.100.0/24.`} />`
       }
       <${EmergencyField} key=${`${isFirst} ${isPinned}`} isFirst=${isFirst}
         initial=${takesEmergencies} disabled=${isPinned && !isOperator()} />
-      <${Field} name="ping" type="checkbox" label=${t`Check regularly whether it answers`}
+      <${Field} name="ping" type="checkbox" label=${t`Monitor it with SIP OPTIONS`}
         initial=${gateway.ping !== false} />
-      <${Field} name="enabled" type="checkbox" label=${t`Use this carrier`}
+      <${Field} name="enabled" type="checkbox" label=${t`Use this trunk`}
         initial=${carrier?.enabled !== false} />
       <${SignalingFields} carrier=${carrier ?? preset?.trunk ?? {}} gateway=${gateway}
         needs=${preset?.needs ?? []} />
@@ -189,7 +189,7 @@ function EmergencyField({ isFirst, ...box }) {
     operator has set is tried first.`;
   const options = [
     ["", t`Choose…`],
-    ["yes", t`Send them through this carrier`],
+    ["yes", t`Send them through this trunk`],
     ["no", t`They take another route`],
   ];
   const field = isFirst
@@ -226,12 +226,12 @@ function OutboundFields({ carrier, gateway }) {
         <${Field} name="caller_id_number" type="tel" label=${t`Fixed caller ID`}
           initial=${carrier.caller_id_number} hint=${t`If the carrier accepts only one.`} />
         <div class="pair">
-          ${number("weight_cost", t`Rank`, t`Lower ones are tried first, and then cheaper ones.`)}
-          ${number("margin_percent", t`Least margin in percent`)}
+          ${number("weight_cost", t`Priority`, t`Lower ones are tried first, and then cheaper ones.`)}
+          ${number("margin_percent", t`Minimum margin in percent`)}
         </div>
         <div class="pair">
-          ${number("calls", t`Most calls at a time`)}
-          ${number("calls_per_second", t`Most calls a second`)}
+          ${number("calls", t`Concurrent call limit`)}
+          ${number("calls_per_second", t`Calls per second (CPS)`)}
         </div>
       </div>
     </details>`;

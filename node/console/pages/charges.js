@@ -3,8 +3,8 @@ import { exchange } from "../api.js";
 import { millionths, money } from "../money.js";
 import { Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
-import { below } from "../session.js";
-import { span } from "../times.js";
+import { account, below } from "../session.js";
+import { monthName, span } from "../times.js";
 import { html, useEffect, useState } from "../ui.js";
 import { locale, t } from "../words.js";
 
@@ -54,18 +54,28 @@ function added(/** @type {Doc[]} */ entries, /** @type {string} */ field) {
   return [...sums.values()];
 }
 
-/** @param {string} month Such as 2026-12. */
-const monthName = (month) =>
-  new Date(`${month}-15`).toLocaleDateString(locale, { month: "long", year: "numeric" });
-
 export function Charges() {
-  const { entries, isComplete, hasGaps, refusal } = useCharges();
+  const { entries: all, isComplete, hasGaps, refusal } = useCharges();
+  // What a reseller pays for its customers' calls is their cost here.
+  const isResold = (/** @type {Doc} */ one) =>
+    one.account_id === account.id && one.calling_account_id;
+  const isBought = (/** @type {Doc} */ one) => one.seller_id !== account.id;
+  const sells = !all.every(isBought);
+  // A reseller's own calls earn it nothing.
+  const asCost = (/** @type {Doc} */ one) => ({
+    ...one,
+    price: "0",
+    cost: one.price,
+    cost_currency: one.currency,
+  });
+  const entries = all
+    .filter((one) => !isResold(one))
+    .map((one) => (sells && isBought(one) ? asCost(one) : one));
   const [chosen, choose] = useState();
   const months = [...new Set(entries.map(({ month }) => month))].toSorted().toReversed();
   const month = chosen ?? months[0];
   const ofMonth = entries.filter((entry) => entry.month === month);
   const isEmpty = isComplete && !hasGaps && !month;
-  const isSeller = entries.some((entry) => entry.resource_id);
   /** @param {string} heading @param {Doc[]} sums @param {(sum: Doc) => string} nameOf */
   const table = (heading, sums, nameOf) => {
     const headings = [
@@ -84,9 +94,9 @@ export function Charges() {
       (sum.billed / 60).toLocaleString(locale, { maximumFractionDigits: 1 }),
       money(sum.price, sum.currency),
       money(sum.tax, sum.currency),
-      ...(isSeller ? [money(sum.cost, sum.cost_currency)] : []),
+      ...(sells ? [money(sum.cost, sum.cost_currency)] : []),
     ];
-    return html`<${Table} label=${heading} headings=${headings.slice(0, isSeller ? 7 : 6)}
+    return html`<${Table} label=${heading} headings=${headings.slice(0, sells ? 7 : 6)}
       rows=${sums.map(row)} figuresFrom=${1} />`;
   };
   /** @param {string} heading @param {Doc[]} own @param {string} id @param {string} name */

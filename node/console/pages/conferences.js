@@ -1,7 +1,7 @@
 // Rooms where callers meet.
 import { useDocuments } from "../documents.js";
 import { ConferenceForm } from "../forms/conference.js";
-import { Collection, withDeletion } from "../parts/collection.js";
+import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
@@ -17,6 +17,7 @@ export function Conferences({ id }) {
   };
   return html`
     <${Collection} path="/conferences" id=${id} title=${t`Conferences`} documents=${rooms}
-      about=${t`Callers enter a room through a step of a number.`} rowOf=${rowOf}
-      adding=${{ new: t`Add a conference` }} empty=${t`No conferences.`} Details=${Details} />`;
+      about=${t`To use a conference, add it to a number’s call flow.`} rowOf=${rowOf}
+      adding=${{ new: t`Add a conference` }} empty=${t`No conferences.`} Details=${Details}
+      actions=${[bulkDeletion("conferences")]} />`;
 }

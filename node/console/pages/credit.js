@@ -19,7 +19,7 @@ export function Credit() {
   const { prepaid, balance, reserved, pots, currency } = credit;
   const rowOf = (/** @type {Doc} */ { usage, description, amount, metadata }) => {
     const kinds = { voice: t`Call`, sms: t`Text message` };
-    const kind = kinds[usage.type] ?? (amount < 0 ? t`Taken back` : t`Payment`);
+    const kind = kinds[usage.type] ?? (amount < 0 ? t`Withdrawal` : t`Payment`);
     const length = usage.type === "voice" && span(usage.quantity * 1000);
     if (metadata?.carried_forward)
       return [t`Carried forward`, told(description), length, money(`${amount}`, currency)];
@@ -27,7 +27,7 @@ export function Credit() {
   };
   const about = prepaid
     ? t`${money(balance, currency)} left, of which running calls hold ${money(reserved, currency)}.`
-    : t`This office is not prepaid: its calls need no credit.`;
+    : t`This office is postpaid: its calls need no credit.`;
   return html`
     <div class="page">
       <header class="head"><div><h1>${t`Credit`}</h1><p>${about}</p></div></header>
@@ -36,7 +36,7 @@ export function Credit() {
       ${pots.length > 1 && html`<${Pots} pots=${pots} currency=${currency} />`}
       <${History} path=${below("ledgers")} label=${t`Payments and calls`} rowOf=${rowOf}
         headings=${[t`What`, t`Details`, t`Length`, t`Amount`]} figuresFrom=${3}
-        empty=${t`Nothing was paid yet.`} />
+        empty=${t`No payments yet.`} />
     </div>`;
 }
 
@@ -49,10 +49,10 @@ function Payment() {
     setKey(newKey());
     await refresh(/credit|ledgers/);
   };
-  const kinds = Object.entries({ credit: t`Pay in`, debit: t`Take back` });
+  const kinds = Object.entries({ credit: t`Top up`, debit: t`Withdraw` });
   return html`
     <section class="card">
-      <${Form} submit=${submit} button=${t`Book it`} done=${t`Booked`}>
+      <${Form} submit=${submit} button=${t`Update credit`} done=${t`Booked`}>
         <div class="pair" key=${key}>
           <${Field} name="amount" type="number" min="0.01" step="0.01"
             label=${t`Amount`} required />
@@ -71,9 +71,9 @@ function Prepayment({ isOn }) {
   return html`
     <div class="buttons">
       <button onClick=${() => run(change)}>
-        ${isOn ? t`Let it call without credit` : t`Make it prepaid`}
+        ${isOn ? t`Make it postpaid` : t`Make it prepaid`}
       </button>
-      ${!isOn && t`Outside calls then need a price list and credit. Emergency calls never do.`}
+      ${!isOn && t`Outside calls then need a rate deck and credit. Emergency calls never do.`}
     </div>
     <${Refused} refusal=${refusal} />`;
 }
@@ -82,6 +82,6 @@ function Prepayment({ isOn }) {
 function Pots({ pots, currency }) {
   const states = { open: t`Up`, out_of_reach: t`Out of reach`, written_off: t`Written off` };
   const rows = pots.map((pot) => [pot.switch, states[pot.state], money(pot.free, currency)]);
-  return html`<${Table} label=${t`Where the money is`} rows=${rows} figuresFrom=${2}
+  return html`<${Table} label=${t`Balance on each switch`} rows=${rows} figuresFrom=${2}
     headings=${[t`Switch`, t`State`, t`Amount`]} />`;
 }

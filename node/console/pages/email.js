@@ -25,7 +25,7 @@ export function Email() {
     await refresh(/email/);
   };
   const ways = [
-    ["", t`As the port suggests`],
+    ["", t`Automatic`],
     ["starttls", "STARTTLS"],
     ["tls", "TLS"],
     ["none", t`None`],

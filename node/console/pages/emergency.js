@@ -8,6 +8,7 @@ import { callerOf, placeOf } from "../parts/emergency-banner.js";
 import { FindingRow } from "../parts/finding.js";
 import { Field, Form } from "../parts/form.js";
 import { Confirm, Dialog, Waiting } from "../parts/layers.js";
+import { filterFor } from "../parts/listing.js";
 import { Table } from "../parts/table.js";
 import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
@@ -145,15 +146,23 @@ function Recent({ switches }) {
 
 /** @param {{ phones: EmergencyStatus["phones"] }} properties */
 function Phones({ phones }) {
-  const rows = phones.map((phone) => [
-    phone.name,
-    placeOf(phone),
-    phone.callback_number || t`No callback number`,
-    html`<${Edit} key=${phone.id} text=${t`Edit`} title=${phone.name} Content=${PhoneLocationForm}
+  const [text, setText] = useState("");
+  const fits = filterFor(text);
+  const rows = phones
+    .filter((phone) => fits(`${phone.name} ${placeOf(phone)}`))
+    .map((phone) => [
+      phone.name,
+      placeOf(phone),
+      phone.callback_number || t`No callback number`,
+      html`<${Edit} key=${phone.id} text=${t`Edit`} title=${phone.name} Content=${PhoneLocationForm}
       id=${phone.id} />`,
-  ]);
+    ]);
   return html`
     <h2>${t`Phones`}</h2>
+    <div class="controls">
+      <input type="search" placeholder=${t`Filter`} aria-label=${t`Filter`}
+        onInput=${(/** @type {{ target: HTMLInputElement }} */ { target }) => setText(target.value)} />
+    </div>
     <${Table} label=${t`Phones`} rows=${rows}
       headings=${[t`Phone`, t`Address`, t`Callback number`, t`Actions`]} />`;
 }

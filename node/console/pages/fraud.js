@@ -10,9 +10,9 @@ import { capital, t, told } from "../words.js";
 
 /** The limits, with what counts without them. Keep in line with services/notices/fraud.rs. */
 const limits = () => [
-  ["calls", 50, t`Most outside calls at once`],
-  ["calls_abroad", 8, t`Most calls abroad at once`],
-  ["calls_to_new_destinations", 4, t`Most calls to new countries in 15 minutes`],
+  ["calls", 50, t`Concurrent outside calls`],
+  ["calls_abroad", 8, t`Concurrent international calls`],
+  ["calls_to_new_destinations", 4, t`Calls to new countries in 15 minutes`],
 ];
 
 export function Fraud() {
@@ -56,7 +56,7 @@ function Limits({ fraud }) {
     <section class="card">
       <${Form} submit=${submit} button=${t`Save`}>
         ${limits().map(number)}
-        <${Field} name="usual_destinations" label=${t`Countries that are never new`}
+        <${Field} name="usual_destinations" label=${t`Trusted countries`}
           initial=${fraud.usual_destinations?.join(", ")} hint=${t`Such as +44, +33.`} />
         <${Field} name="stop" type="checkbox" initial=${fraud.stop}
           label=${t`Stop such calls when there is an alarm`} />

@@ -1,7 +1,7 @@
 // What callers hear: greetings, announcements and music.
 import { useDocuments } from "../documents.js";
 import { GreetingForm, isRecorded } from "../forms/greeting.js";
-import { Collection, withDeletion } from "../parts/collection.js";
+import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
@@ -14,4 +14,5 @@ const Details = withDeletion(GreetingForm, "media", "/greetings");
 export const Greetings = ({ id }) => html`
   <${Collection} path="/greetings" id=${id} title=${t`Greetings`} documents=${useDocuments("media")}
     about=${t`For menus, announcements, mailboxes and music on hold.`} rowOf=${rowOf}
-    adding=${{ new: t`Add a greeting` }} empty=${t`No greetings.`} Details=${Details} />`;
+    adding=${{ new: t`Add a greeting` }} empty=${t`No greetings.`} Details=${Details}
+      actions=${[bulkDeletion("media")]} />`;

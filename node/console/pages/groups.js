@@ -2,7 +2,7 @@
 import { useDocuments } from "../documents.js";
 import { GroupForm } from "../forms/group.js";
 import { nameOf, usePeople } from "../lists.js";
-import { Collection, withDeletion } from "../parts/collection.js";
+import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { html } from "../ui.js";
 import { list, t } from "../words.js";
 
@@ -17,7 +17,8 @@ export function Groups({ id }) {
     tone: "warn",
   });
   return html`
-    <${Collection} path="/groups" id=${id} title=${t`Groups`} documents=${useDocuments("groups")}
-      about=${t`To let a group ring, choose it in a step of a number.`} rowOf=${rowOf}
-      adding=${{ new: t`Add a group` }} empty=${t`No groups.`} Details=${Details} />`;
+    <${Collection} path="/groups" id=${id} title=${t`Ring groups`} documents=${useDocuments("groups")}
+      about=${t`To use a ring group, add it to a number’s call flow.`} rowOf=${rowOf}
+      adding=${{ new: t`Add a ring group` }} empty=${t`No ring groups.`} Details=${Details}
+      actions=${[bulkDeletion("groups")]} />`;
 }

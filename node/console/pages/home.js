@@ -4,6 +4,8 @@ import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
 import { conditionOf, findingsOf, withEmergency } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
+import { Chart } from "../parts/chart.js";
+import { Checklist } from "../parts/checklist.js";
 import { summaryOf, useFailover } from "../parts/failover.js";
 import { FindingRow } from "../parts/finding.js";
 import { Icon } from "../parts/icon.js";
@@ -51,7 +53,10 @@ export function Home() {
           ${found.map((one) => html`<${FindingRow} key=${one.key} ...${one} />`)}
         </ul>`
       }
+      <${Checklist} people=${people} states=${[...states.values()]}
+        hasEmergencyRoute=${emergency.data?.problems.length === 0} />
       <div class="columns"><${Now} states=${[...states.values()]} /><${Missed} /></div>
+      <${Today} />
       ${members && switches && html`<${Machines} members=${members} switches=${switches} />`}
     </div>`;
 }
@@ -88,6 +93,29 @@ function Now({ states }) {
     </section>`;
 }
 
+function Today() {
+  const today = useData(below("calls/today"), 60);
+  if (!today) return undefined;
+  const series = [
+    [t`Answered`, "good"],
+    [t`Unanswered`, "bad"],
+  ];
+  const columns = today.answered.map((count, hour) => ({
+    name: String(hour),
+    values: [count, today.unanswered[hour]],
+  }));
+  const [answered, unanswered] = [today.answered, today.unanswered].map((counts) =>
+    counts.reduce((sum, count) => sum + count),
+  );
+  const label = t`${answered} answered, ${unanswered} unanswered`;
+  return html`
+    <section class="card">
+      <header><h2>${t`Calls today`}</h2><small>${label}</small></header>
+      ${!today.is_complete && html`<p class="hint">${t`Some calls are not counted.`}</p>`}
+      ${answered + unanswered > 0 && html`<${Chart} label=${label} series=${series} columns=${columns} />`}
+    </section>`;
+}
+
 function Missed() {
   /** @type {Call[]} */
   const latest = usePastCalls("page_size=100").data ?? [];
@@ -102,7 +130,7 @@ function Missed() {
           <${CallLink} key=${call.id} call=${call} tone="bad"
             time=${clock(call.legs[0].started_at_ms)} />`,
         )}
-        ${!waiting.length && html`<li class="none">${t`Nobody among the latest callers.`}</li>`}
+        ${!waiting.length && html`<li class="none">${t`No missed calls.`}</li>`}
         ${
           waiting.length > ROWS &&
           html`
@@ -114,7 +142,7 @@ function Missed() {
 
 /** @param {{ members: Member[], switches: Switch[] }} properties */
 function Machines({ members, switches }) {
-  const states = { alive: t`runs`, draining: t`hands over its work`, down: t`does not answer` };
+  const states = { alive: t`online`, draining: t`draining`, down: t`does not answer` };
   const row = (
     /** @type {string} */ name,
     /** @type {boolean} */ isWell,

@@ -42,7 +42,7 @@ function Details({ document: times, kind, saved }) {
     for (const { id } of own) await remove("temporal_rules", id);
     for (const { id } of switches.filter((one) => one.featurecode)) await remove("callflows", id);
   };
-  const unused = t`No number uses it. Add the step “Depending on the time” to one.`;
+  const unused = t`No number uses it. Add the step “Time condition” to one.`;
   const link = (/** @type {Doc} */ { id, name }) =>
     html`${" "}<a class="link" href="/numbers/${id}">${name}</a>`;
   const deletion = html`<${Deletion} collection=${times?.collection} document=${times} back="/hours"
@@ -58,7 +58,7 @@ function Details({ document: times, kind, saved }) {
     ${
       Form
         ? html`<${Form} document=${times} saved=${saved} beside=${deletion} />`
-        : html`<p>${t`Another program has made this rule. Change it there.`}</p>
+        : html`<p>${t`Another application created this rule. Change it there.`}</p>
           <div class="buttons">${deletion}</div>`
     }`;
 }

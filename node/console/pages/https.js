@@ -39,7 +39,7 @@ export function Https() {
           ${t`Get a free certificate`}
         </button>
         <button aria-pressed=${hasFiles} onClick=${() => setWay("files")}>
-          ${t`Use two files`}
+          ${t`Upload a certificate`}
         </button>
       </div>
       <div class="card">
@@ -86,9 +86,9 @@ function State({ https: { state, url, name, directory, expires_at_ms, problem, l
 
 const Files = () => html`
   <${Field} name="certificate" type="file" label=${t`Certificate`} required
-    hint=${t`In the format PEM, with its intermediate certificates.`} />
+    hint=${t`In PEM format, with its intermediate certificates.`} />
   <${Field} name="private_key" type="file" label=${t`Private key`} required
-    hint=${t`In the format PEM, without a passphrase.`} />`;
+    hint=${t`In PEM format, without a passphrase.`} />`;
 
 /** @param {{ https: any }} properties */
 const Acme = ({ https }) => html`

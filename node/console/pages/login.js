@@ -1,17 +1,20 @@
-// Logging in, and becoming an operator by the link from `fipple console`.
+// Logging in: with a password, by an emailed link, or by the link from `fipple console`.
 import { go } from "../address.js";
-import { Refusal } from "../api.js";
+import { Refusal, ask } from "../api.js";
 import { WithCommands } from "../parts/copy.js";
 import { Field, Form } from "../parts/form.js";
 import { Alone } from "../parts/frame.js";
 import { logIn, session } from "../session.js";
-import { html } from "../ui.js";
+import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 
-/** @param {{ code?: string }} properties */
-export function Login({ code }) {
+/** @param {{ code?: string, link?: string }} properties */
+export function Login({ code, link }) {
+  const [isForgotten, setForgotten] = useState(false);
   if (!isSecureContext) return html`<${Unencrypted} />`;
-  return code ? html`<${Invitation} code=${code} />` : html`<${Password} />`;
+  if (code) return html`<${Invitation} code=${code} />`;
+  if (link) return html`<${NewPassword} link=${link} />`;
+  return html`<${isForgotten ? Forgotten : Password} toggle=${() => setForgotten(!isForgotten)} />`;
 }
 
 /** Replaces the node's word for wrong credentials. @param {string} message */
@@ -19,25 +22,93 @@ const saying = (message) => (/** @type {Refusal} */ refusal) => {
   throw refusal.status === 401 ? new Refusal(message) : refusal;
 };
 
-function Password() {
-  const wrong = session.full_members
-    ? t`Operators cannot log in here, because an edge does not keep their passwords. If you work in
-      this office, check your name and password.`
-    : t`The name, the password or the office is wrong.`;
+/** A login, and the field for the second factor once the node has asked for it. */
+function useLogin(/** @type {string} */ wrong) {
+  const [needsCode, setNeedsCode] = useState(false);
+  const attempt = (/** @type {Record<string, string>} */ login) =>
+    logIn(login).then(
+      () => true,
+      (refusal) => {
+        if (refusal.code !== "second_factor_required") saying(wrong)(refusal);
+        if (needsCode) throw refusal;
+        setNeedsCode(true);
+      },
+    );
+  const codeField =
+    needsCode &&
+    html`<${Field} name="otp" label=${t`Code from the app`} autocomplete="one-time-code" required
+      first hint=${t`Without the app, enter a recovery code.`} />`;
+  return { attempt, codeField };
+}
+
+const NameField = () => html`
+  <${Field} name="name" label=${t`Email or username`} autocomplete="username" autocapitalize="none"
+    required first />`;
+
+const OfficeField = () => html`
+  <${Field} name="account" label=${t`Office`}
+    hint=${t`Only with a username, and only if there are several offices.`} />`;
+
+/** @param {{ toggle: () => void }} properties */
+function Password({ toggle }) {
+  const { attempt, codeField } = useLogin(
+    session.full_members
+      ? t`Operators cannot log in here, because an edge does not keep their passwords. If you work
+        in this office, check your name and password.`
+      : t`The name, the password or the office is wrong.`,
+  );
   const advice = session.full_members
     ? t`This node is an edge. Operators log in at ${list(session.full_members)}.`
     : t`Operators without a password run \`fipple console\` on the machine of a node.`;
+  const forgot = html`
+    <button type="button" class="quiet" onClick=${toggle}>${t`Forgot your password?`}</button>`;
   return html`
     <${Alone} title=${t`Log in`}>
-      <${Form} submit=${(values) => logIn(values).catch(saying(wrong))} button=${t`Log in`}>
-        <${Field} name="name" label=${t`Name`} autocomplete="username" autocapitalize="none"
-          required first />
+      <${Form} submit=${attempt} button=${t`Log in`} done="" beside=${forgot}>
+        <${NameField} />
         <${Field} name="password" label=${t`Password`} type="password"
           autocomplete="current-password" required />
-        <${Field} name="account" label=${t`Office`}
-          hint=${t`Only for employees, and only if there are several offices.`} />
+        <${OfficeField} />${codeField}
       </${Form}>
       <p class="hint"><${WithCommands} text=${advice} /></p>
+    </${Alone}>`;
+}
+
+/** @param {{ toggle: () => void }} properties */
+function Forgotten({ toggle }) {
+  const back = html`<button type="button" class="quiet" onClick=${toggle}>${t`Back`}</button>`;
+  return html`
+    <${Alone} title=${t`Reset your password`}>
+      <${Form} submit=${(values) => ask("PUT", "/v2/session/recovery", values)} beside=${back}
+        button=${t`Email me a link`} done=${t`If this login has an email address, the link is on its way.`}>
+        <${NameField} /><${OfficeField} />
+      </${Form}>
+    </${Alone}>`;
+}
+
+/** @param {{ link: string }} properties */
+function NewPassword({ link }) {
+  const { attempt, codeField } = useLogin(
+    t`This link was used, or it is too old. Ask for a new one.`,
+  );
+  const submit = async (/** @type {Record<string, string>} */ values) => {
+    // The page starts again if somebody else was logged in, and must not show this form then.
+    const here = location.href;
+    history.replaceState(null, "", session.role ? "/" : here);
+    const isIn = await attempt({ ...values, link }).catch((refusal) => {
+      history.replaceState(null, "", here);
+      throw refusal;
+    });
+    go(isIn ? "/" : here, { replace: true });
+  };
+  const cancel = html`<a class="button quiet" href="/">${t`Cancel`}</a>`;
+  return html`
+    <${Alone} title=${t`Choose your password`}>
+      <${Form} submit=${submit} button=${t`Continue`} done="" beside=${cancel}>
+        <${Field} name="password" label=${t`New password`} type="password" required first
+          autocomplete="new-password" hint=${t`At least 10 characters.`} />
+        ${codeField}
+      </${Form}>
     </${Alone}>`;
 }
 
@@ -73,7 +144,7 @@ function Unencrypted() {
       about=${t`Others on the network could read your password.`}>
       ${
         url
-          ? html`<a class="button main" href=${url + location.pathname + location.hash}>${url}</a>`
+          ? html`<a class="button main" href=${url + location.pathname + location.search + location.hash}>${url}</a>`
           : html`<p><${WithCommands} text=${tunnel} /></p>`
       }
     </${Alone}>`;

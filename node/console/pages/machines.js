@@ -55,8 +55,8 @@ export function Machines() {
 function Node({ node }) {
   const [{ run, refusal }, [isAsking, setAsking]] = [useAction(), useState(false)];
   const [tone, state] = {
-    alive: ["good", t`runs`],
-    draining: ["warn", t`hands over its work`],
+    alive: ["good", t`online`],
+    draining: ["warn", t`draining`],
     down: ["bad", t`does not answer`],
   }[node.state];
   const facts = [
@@ -65,8 +65,7 @@ function Node({ node }) {
     node.state !== "down" && t`${node.calls ?? 0} calls`,
     node.round_trip_ms > 0 && t`${Math.ceil(node.round_trip_ms)} ms away`,
   ];
-  const [action, text] =
-    node.state === "alive" ? ["drain", t`Hand over its work`] : ["resume", t`Resume`];
+  const [action, text] = node.state === "alive" ? ["drain", t`Drain`] : ["resume", t`Resume`];
   return html`
     <li class="line tone-${tone}">
       <span class="dot" />

@@ -1,4 +1,4 @@
-// What everybody does for himself: missed calls, messages, forwarding, password and PIN.
+// What people do for themselves: missed calls, voicemail, forwarding, password and PIN.
 import { notCalledBack, partyOf } from "../calls.js";
 import { pathOf, save, useDocuments } from "../documents.js";
 import { connectionOf } from "../findings.js";
@@ -8,6 +8,7 @@ import { AgentButtons, useBoard } from "../parts/board.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { CallBack, MessageList } from "../parts/messages.js";
+import { OwnLogin } from "../parts/own-login.js";
 import { SoftphoneSwitch } from "../parts/softphone.js";
 import { session } from "../session.js";
 import { isSoftphone } from "../softphone.js";
@@ -39,11 +40,12 @@ export function Me() {
         ${user.queues?.map((id) => html`<${BoardLink} key=${id} id=${id} />`)}
       </header>
       <h2>${t`Missed calls`}</h2><${Missed} />
-      <h2>${t`Messages`}</h2>
+      <h2>${t`Voicemail`}</h2>
       <${EmailProblem} mailbox=${boxes[0]} />
       <${MessageList} mailboxes=${boxes.map(({ id }) => id)} />
       <h2>${t`Settings`}</h2>
       <div class="card"><${Settings} user=${user} box=${boxes[0]} /></div>
+      <${OwnLogin} />
     </div>`;
 }
 
@@ -62,7 +64,7 @@ function Missed() {
   if (!calls) return html`<${Waiting} refusal=${refusal} />`;
   const isFromOther = (/** @type {Leg} */ caller) => caller.user_id !== session.owner_id;
   const missed = notCalledBack(calls, isFromOther).slice(0, MISSED_MAX);
-  if (!missed.length) return html`<p class="hint">${t`Nobody among the latest callers.`}</p>`;
+  if (!missed.length) return html`<p class="hint">${t`No missed calls.`}</p>`;
   return html`
     <ul class="rows">
       ${missed.map(
@@ -81,13 +83,12 @@ function Missed() {
 /** @param {{ user: Doc, box?: Doc }} properties */
 function Settings({ user, box }) {
   const submit = async (/** @type {Record<string, any>} */ values) => {
-    const { is_forwarded, number, is_quiet, pin, password } = values;
+    const { is_forwarded, number, is_quiet, pin } = values;
     if (is_forwarded && !number.trim()) throw new Error(t`Enter the number to forward to.`);
     if (pin) await save("vmboxes", box.id, { pin });
     await save("users", user.id, {
       call_forward: { enabled: is_forwarded, number: number.trim() },
       do_not_disturb: { enabled: is_quiet },
-      password: password || undefined,
     });
   };
   const unchanged = t`Leave it empty to keep it.`;
@@ -101,14 +102,10 @@ function Settings({ user, box }) {
         pattern=${"[+\\d \\(\\)\\/.\\-]+"}
         initial=${user.call_forward?.number}
         hint=${t`On a phone outside, press 1 to take the call.`} />
-      <div class="pair">
-        ${
-          box &&
-          html`<${Field} name="pin" label=${t`New mailbox PIN`} inputmode="numeric"
-            pattern=${"\\d{4,15}"} autocomplete="off" hint=${unchanged} />`
-        }
-        <${Field} name="password" type="password" label=${t`New password`} minlength="10"
-          autocomplete="new-password" hint=${t`At least 10 characters. You then log in again.`} />
-      </div>
+      ${
+        box &&
+        html`<${Field} name="pin" label=${t`New mailbox PIN`} inputmode="numeric"
+        pattern=${"\\d{4,15}"} autocomplete="off" hint=${unchanged} />`
+      }
     </${Form}>`;
 }

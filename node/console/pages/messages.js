@@ -1,7 +1,7 @@
 // Voicemail: the messages, and the mailboxes that they are in.
 import { useDocuments } from "../documents.js";
 import { MailboxForm } from "../forms/mailbox.js";
-import { Collection, withDeletion } from "../parts/collection.js";
+import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
 import { MessageList } from "../parts/messages.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
@@ -17,7 +17,8 @@ const Details = withDeletion(MailboxForm, "vmboxes", "/messages");
 
 /** @param {{ id?: string }} properties */
 export const Messages = ({ id }) => html`
-  <${Collection} path="/messages" id=${id} title=${t`Messages`} documents=${useDocuments("vmboxes")}
-    rowOf=${rowOf} adding=${{ new: t`Add a mailbox` }} empty=${t`No mailboxes.`} Details=${Details}>
+  <${Collection} path="/messages" id=${id} title=${t`Voicemail`} documents=${useDocuments("vmboxes")}
+    rowOf=${rowOf} adding=${{ new: t`Add a mailbox` }} empty=${t`No mailboxes.`} Details=${Details}
+      actions=${[bulkDeletion("vmboxes")]}>
     <${MessageList} /><h2>${t`Mailboxes`}</h2>
   </${Collection}>`;

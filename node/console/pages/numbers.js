@@ -11,6 +11,7 @@ import { useApplying } from "../hours.js";
 import { Field, Form } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Dialog, Waiting } from "../parts/layers.js";
+import { Listing } from "../parts/listing.js";
 import { account, below } from "../session.js";
 import { refresh, useData } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -40,20 +41,25 @@ function List({ things }) {
   const { shared = [], personal = [] } = Object.groupBy(shown, (one) =>
     one.owner_id ? "personal" : "shared",
   );
-  const row = (/** @type {Doc} */ callflow) => {
+  const draw = (/** @type {Doc} */ callflow) => {
     const { name, numbers, flow } = draftOf(callflow);
     const isBroken = all(flow).some(([step]) => faultOf(step, things));
     return html`
-      <li key=${callflow.id}>
-        <a href="/numbers/${callflow.id}">
-          <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
-          <span class="says">
-            ${now && courseOf(flow, things, now).sentence}
-            ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
-          </span>
-        </a>
-      </li>`;
+      <a href="/numbers/${callflow.id}">
+        <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
+        <span class="says">
+          ${now && courseOf(flow, things, now).sentence}
+          ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
+        </span>
+      </a>`;
   };
+  const rowOf = (/** @type {Doc} */ { name = "", numbers = [] }) => ({
+    name,
+    about: numbers.join(" "),
+  });
+  const listing = (/** @type {Doc[]} */ items) =>
+    items.length > 0 &&
+    html`<${Listing} items=${items} kind="numbers" rowOf=${rowOf} draw=${draw} />`;
   const idleRow = (/** @type {string} */ number) => html`
     <li key=${number}>
       <a href="/numbers/new?number=${encodeURIComponent(number)}">
@@ -70,15 +76,10 @@ function List({ things }) {
           <${Icon} name="plus" size="16" />${t`Add a number`}
         </a>
       </header>
-      ${
-        idle.length + shared.length
-          ? html`<ul class="rows numbers">${idle.map(idleRow)}${shared.map(row)}</ul>`
-          : html`<p class="empty">${t`The office has no main number yet.`}</p>`
-      }
-      ${
-        personal.length > 0 &&
-        html`<h2>${t`People`}</h2><ul class="rows numbers">${personal.map(row)}</ul>`
-      }
+      ${idle.length > 0 && html`<ul class="rows numbers">${idle.map(idleRow)}</ul>`}
+      ${listing(shared)}
+      ${!idle.length && !shared.length && html`<p class="empty">${t`The office has no main number yet.`}</p>`}
+      ${personal.length > 0 && html`<h2>${t`People`}</h2>`}${listing(personal)}
       ${isAdding && html`<${Example} close=${() => setAdding(false)} />`}
     </div>`;
 }

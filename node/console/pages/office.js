@@ -37,13 +37,13 @@ export function Office() {
   const most = limits?.resource_consuming_calls;
   return html`
     <div class="page narrow">
-      <header class="head"><div><h1>${t`Office`}</h1></div></header>
+      <header class="head"><div><h1>${t`Settings`}</h1></div></header>
       <div class="card">
         <${Form} submit=${save} button=${t`Save`}>
           <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
           <${ZoneField} initial=${account.timezone ?? "UTC"} />
           <${Field} name="language" label=${t`Language of prompts and desk phones`}
-            options=${[["", t`As they come`], ...languages]} initial=${account.language} />
+            options=${[["", t`Default`], ...languages]} initial=${account.language} />
           <${MediaField} name="music" label=${t`Music on hold`} none=${t`The switch's own music`}
             initial=${account.music_on_hold?.media_id} />
           <${Field} name="number" type="tel" label=${t`Main number`}
@@ -62,7 +62,7 @@ export function Office() {
             limits &&
             html`
             <${Field} name="resource_consuming_calls" type="number" min="0"
-              label=${t`Outside calls at the same time`} initial=${most >= 0 ? most : ""}
+              label=${t`Concurrent outside calls`} initial=${most >= 0 ? most : ""}
               hint=${t`This limits what a stolen password can cost. Empty means no limit.`} />`
           }
         </${Form}>

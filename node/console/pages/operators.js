@@ -3,6 +3,7 @@ import { ask } from "../api.js";
 import { Copy } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Confirm, Waiting } from "../parts/layers.js";
+import { OwnLogin } from "../parts/own-login.js";
 import { session } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -51,6 +52,7 @@ export function Operators() {
           </li>`,
         )}
       </ul>
+      <${OwnLogin} />
       ${
         leaver &&
         html`

@@ -1,22 +1,25 @@
 // The people of an office, and whether their phones ring.
+import { ask } from "../api.js";
+import { pathOf } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
+import { Listing } from "../parts/listing.js";
 import { softphoneOf } from "../softphone.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { PeopleImport } from "./people-import.js";
-import { PersonPanel } from "./person.js";
+import { PersonPanel, destinations } from "./person.js";
 import { Removed } from "./person-removal.js";
 
 /**
- * @param {Person} person @param {Map<string, PhoneState> | undefined} states @param {Call[]} calls
+ * @param {Person} person @param {Map<string, PhoneState> | undefined} states
+ * @param {Set<string>} talking
  * @returns {[string, string]} A tone and a text.
  */
-function presenceOf(person, states, calls) {
-  const isTalking = calls.some(({ legs }) => legs.some((leg) => leg.user_id === person.id));
-  if (isTalking) return ["good", t`On the phone`];
+function presenceOf(person, states, talking) {
+  if (talking.has(person.id)) return ["good", t`On the phone`];
   if (person.do_not_disturb || person.account_do_not_disturb) return ["warn", t`Do not disturb`];
   if (person.is_forwarded) return ["good", t`Calls are forwarded`];
   if (states?.has(softphoneOf(person.id))) return ["good", t`Connected`];
@@ -27,25 +30,48 @@ function presenceOf(person, states, calls) {
   return [best?.registered ? "good" : "warn", connectionOf(best)];
 }
 
+/** @returns {import("../parts/bulk.js").Action[]} */
+function actions() {
+  /** @param {string} name @param {object} change */
+  const setting = (name, change) => ({
+    name,
+    run: (/** @type {string} */ id) => ask("PATCH", pathOf("people", id), change),
+  });
+  const invite = async (/** @type {string} */ id) => {
+    const { is_sent } = await ask("POST", `${pathOf("people", id)}/invitation`, {});
+    if (!is_sent) throw new Error(t`No email was sent. Open the person to copy the link.`);
+  };
+  return [
+    { name: t`Send an invitation`, run: invite },
+    ...destinations().map(([may_call, text]) => setting(`${t`May call`}: ${text}`, { may_call })),
+    setting(t`Turn voicemail on`, { voicemail: true }),
+    setting(t`Turn voicemail off`, { voicemail: false }),
+    {
+      name: t`Remove`,
+      warning: t`Their phones, mailboxes and extensions go with them. You cannot undo this.`,
+      run: (id) => ask("DELETE", pathOf("people", id)),
+    },
+  ];
+}
+
 /** @param {{ id?: string }} properties */
 export function People({ id }) {
   const [people, states, { calls = [] }] = [usePeople(), usePhoneStates(), useLiveCalls()];
   // Only the answer that has added a person has the passwords.
   const [[added, setAdded], [removed, setRemoved]] = [useState(), useState()];
   if (!people) return html`<${Waiting} />`;
-  const row = (/** @type {Person} */ person) => {
-    const [tone, presence] = presenceOf(person, states, calls);
-    return html`
-      <li key=${person.id} class="tone-${tone}">
-        <a href="/people/${person.id}" aria-current=${person.id === id}>
-          <span class="extension">${person.extension}</span>
-          <span class="who">
-            <strong>${nameOf(person)}</strong><small>${person.numbers.join(", ")}</small>
-          </span>
-          <span class="connection"><span class="dot" />${presence}</span>
-        </a>
-      </li>`;
+  const talking = new Set(calls.flatMap(({ legs }) => legs.map((leg) => leg.user_id)));
+  const rowOf = (/** @type {Person} */ person) => {
+    const [tone, state] = presenceOf(person, states, talking);
+    const about = [person.extension, person.email, ...person.numbers].join(" ");
+    return { name: nameOf(person), about, tone, state };
   };
+  const draw = (/** @type {Person} */ person, /** @type {Doc} */ { name, state }) => html`
+    <a href="/people/${person.id}" aria-current=${person.id === id}>
+      <span class="extension">${person.extension}</span>
+      <span class="who"><strong>${name}</strong><small>${person.numbers.join(", ")}</small></span>
+      <span class="connection"><span class="dot" />${state}</span>
+    </a>`;
   return html`
     <div class=${id ? "split open" : "split"}>
       <div class="page">
@@ -59,7 +85,8 @@ export function People({ id }) {
         <div role="status">${removed && !id && html`<${Removed} person=${removed} />`}</div>
         ${
           people.length
-            ? html`<ul class="rows people">${people.map(row)}</ul>`
+            ? html`<${Listing} items=${people} kind="people" order=${t`Extension`} rowOf=${rowOf}
+                draw=${draw} actions=${actions()} />`
             : html`<p class="empty">${t`Add yourself first.`}</p>`
         }
       </div>

@@ -13,7 +13,14 @@ import { below } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
+import { PersonLogin } from "./person-login.js";
 import { Removal } from "./person-removal.js";
+
+export const destinations = () => [
+  ["everywhere", t`Everywhere`],
+  ["national", t`Within the country`],
+  ["inside", t`Only colleagues`],
+];
 
 /**
  * @param {{ id: string, added?: Person, onAdded: (person?: Person) => void,
@@ -54,6 +61,7 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       ${phone && html`<${PhoneSetup} key=${phone.password} phone=${phone} pin=${pin} />`}
       ${!phone && pin && html`<p role="status">${t`Mailbox PIN`} <${Copy} text=${pin} /></p>`}
       <${Phones} person=${person} path=${path} shown=${phone?.id} show=${setPhone} />
+      <${PersonLogin} person=${person} path=${path} />
       <h3>${t`Settings`}</h3>
       <${PersonForm} person=${person} save=${change}
         beside=${html`<${Removal} person=${person} path=${path} done=${onRemoved} />`} />
@@ -65,7 +73,7 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
  */
 function PersonForm({ person, save, beside }) {
   // Only what was edited is sent, so that it undoes nobody else's change.
-  const saved = useRef({ ...person, pin: "", password: "" });
+  const saved = useRef({ role: "", ...person, pin: "", password: "" });
   const submit = async (/** @type {Record<string, any>} */ values) => {
     values.numbers = entriesIn(values.numbers);
     const isEdited = ([name, value]) =>
@@ -74,10 +82,10 @@ function PersonForm({ person, save, beside }) {
     await save(Object.fromEntries(Object.entries(values).filter(isEdited)));
     saved.current = values;
   };
-  const destinations = [
-    ["everywhere", t`Everywhere`],
-    ["national", t`Within the country`],
-    ["inside", t`Only colleagues`],
+  const roles = [
+    ["", t`Employee`],
+    ["receptionist", t`Receptionist`],
+    ["supervisor", t`Supervisor`],
   ];
   const unchanged = t`Leave it empty to keep it.`;
   return html`
@@ -91,7 +99,7 @@ function PersonForm({ person, save, beside }) {
         <${Field} name="extension" label=${t`Extension`} initial=${person?.extension}
           inputmode="numeric" hint=${!person && t`Leave it empty to get the next free one.`} />
         <${Field} name="numbers" label=${t`Outside numbers`} initial=${person?.numbers.join(", ")}
-          hint=${t`With commas between them.`} />
+          hint=${t`Separate them with commas.`} />
       </div>
       ${
         !person &&
@@ -100,23 +108,26 @@ function PersonForm({ person, save, beside }) {
       }
       <${PhoneZoneField} person=${person} />
       <${Field} name="voicemail" type="checkbox" initial=${person?.voicemail ?? true}
-        label=${t`A mailbox takes unanswered calls`} />
+        label=${t`Send unanswered calls to voicemail`} />
       <div class="pair">
         <${Field} name="email" type="email" label=${t`Email`} initial=${person?.email}
           autocomplete="off" />
         <${Field} name="pin" label=${t`Mailbox PIN`} inputmode="numeric" autocomplete="off"
           hint=${person ? unchanged : t`Leave it empty to get one.`} />
       </div>
-      <${Field} name="may_call" label=${t`May call`} options=${destinations}
+      <${Field} name="may_call" label=${t`May call`} options=${destinations()}
         initial=${person?.may_call} hint=${t`This does not restrict emergency calls.`} />
       ${person?.limited_to && html`<p>${t`The account allows fewer calls than this.`}</p>`}
       <div class="pair">
         <${Field} name="username" label=${t`Login name`} initial=${person?.username}
-          autocomplete="off" autocapitalize="none" hint=${t`For a login to this console.`} />
+          autocomplete="off" autocapitalize="none" hint=${t`Optional. An invitation uses the email address.`} />
         <${Field} name="password" type="password" label=${t`Login password`}
           autocomplete="new-password"
           hint=${person?.can_log_in ? unchanged : t`At least 10 characters.`} />
       </div>
+      <${Field} name="role" label=${t`Role`} options=${roles} initial=${person?.role}
+        hint=${t`Both roles see all calls, but nobody else’s voicemail. Receptionists edit contacts
+          and block callers. Supervisors run the queues.`} />
       <${Field} name="is_admin" type="checkbox" initial=${person?.is_admin}
         label=${t`May change everything in this office`} />
     </${Form}>`;

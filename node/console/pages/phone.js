@@ -30,9 +30,9 @@ const adviceOn = (state) =>
     refused: t`Open its person, choose “Set up again”, and enter the new password on the phone.`,
     silent: t`Check its power and its network.`,
     unreachable: t`Check its power and its network.`,
-    sip_down: t`An operator sees more on the page Machines.`,
+    sip_down: t`An operator sees more on the Machines page.`,
     logged_out: t`Start the phone or its app.`,
-    switch_unreachable: t`An operator sees more on the page Machines.`,
+    switch_unreachable: t`An operator sees more on the Machines page.`,
     never_registered: t`The switch has seen no phone with this username and domain. Check both,
       and that the phone can reach the outbound proxy.`,
   })[state?.reason];
@@ -114,7 +114,7 @@ function Keys({ keys, change }) {
   if (!people || !queues || !rooms) return html`<${Waiting} />`;
   const lamps = [
     ...people.filter((one) => one.extension).map((one) => [one.extension, nameOf(one)]),
-    ...PARKING_PLACES.map((place) => [`park+${place}`, t`Parking place ${place}`]),
+    ...PARKING_PLACES.map((place) => [`park+${place}`, t`Parking slot ${place}`]),
     ...queues.map(({ id, name }) => [`queue+${id}`, name]),
     ...rooms.map(({ id, name }) => [`conf+${id}`, name]),
   ];
@@ -153,9 +153,9 @@ function Keys({ keys, change }) {
     Array.from({ length: PAGE_KEYS }, (_, index) => before + index + 1);
   return html`
     <fieldset>
-      <legend>${t`Keys and lamps`}</legend>
+      <legend>${t`BLF keys`}</legend>
       ${pages.map((before) => html`<div class="display">${places(before).map(key)}</div>`)}
-      <p class="hint">${t`A lamp shows who is on the phone, and its key takes a call that rings
+      <p class="hint">${t`A BLF key shows who is on the phone, and picks up a call that rings
         there. Leave key 1 to the phone's own line.`}</p>
       <button type="button" onClick=${() => setCount(count + PAGE_KEYS)}>${t`More keys`}</button>
     </fieldset>`;

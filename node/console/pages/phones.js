@@ -1,9 +1,9 @@
 // All phones, why one is not connected, and those that the office does not know yet.
 import { ask } from "../api.js";
-import { reread, save, useDocuments } from "../documents.js";
+import { pathOf, reread, save, useDocuments } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { usePhoneStates } from "../lists.js";
-import { Collection } from "../parts/collection.js";
+import { Collection, bulkDeletion } from "../parts/collection.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { PhoneServers, PhonesWithoutBackup } from "../parts/phone-servers.js";
@@ -17,6 +17,12 @@ import { PhoneDetails, macText } from "./phone.js";
 
 /** How long a refused login is listed, in milliseconds. Phones try again within minutes. */
 const REFUSED_MS = 3_600_000;
+
+const actions = () => [
+  { name: t`Enable`, run: (id) => ask("PATCH", pathOf("devices", id), { enabled: true }) },
+  { name: t`Disable`, run: (id) => ask("PATCH", pathOf("devices", id), { enabled: false }) },
+  bulkDeletion("devices"),
+];
 
 /** @param {{ id?: string }} properties */
 export function Phones({ id }) {
@@ -33,7 +39,8 @@ export function Phones({ id }) {
     <${Collection} path="/phones" id=${id} title=${t`Phones`} documents=${phones} rowOf=${rowOf}
       about=${t`To add a phone, open its person.`}
       empty=${t`Each person gets an extension and a phone.`}
-      Details=${PhoneDetails} below=${html`<${DeskPhones} /><${PhoneServers} />`}>
+      actions=${actions()} Details=${PhoneDetails}
+      below=${html`<${DeskPhones} /><${PhoneServers} />`}>
       <${NewPhones} phones=${phones} states=${states} /><${RefusedLogins} />
       <${PhonesWithoutBackup} />
     </${Collection}>`;
@@ -47,7 +54,7 @@ function NewPhones({ phones, states }) {
     const phone = `${name} (${sip?.username})`;
     return mac_address ? t`${phone}, instead of the present desk phone` : phone;
   };
-  const options = [["", t`Choose…`], ...phones.map((phone) => [phone.id, label(phone)])];
+  const options = () => [["", t`Choose…`], ...phones.map((phone) => [phone.id, label(phone)])];
   const again = t`A phone asks for its settings again. Was it reset?`;
   const card = ({ mac_address: mac, user_agent, address, device_id }) => {
     const forget = () => ask("DELETE", below(`devices/new/${mac}`)).then(() => reread("devices"));
@@ -66,7 +73,7 @@ function NewPhones({ phones, states }) {
         </header>
         <${Form} submit=${accept} button=${t`Accept`} beside=${ignore}>
           <p>${[user_agent, macText(mac), address].filter(Boolean).join(" · ")}</p>
-          <${Field} name=${mac} label=${t`Whose phone is it?`} options=${options} required
+          <${Field} name=${mac} label=${t`Whose phone is it?`} options=${options()} required
             initial=${device_id} hint=${t`Restart it afterwards, and it sets itself up.`} />
         </${Form}>
       </section>`;
@@ -108,15 +115,15 @@ function DeskPhones() {
   const { url, registrar } = account.provision ?? {};
   return html`
     <details class="card">
-      <summary>${t`Let desk phones set themselves up`}</summary>
+      <summary>${t`Desk phone provisioning`}</summary>
       <${Form} submit=${submit} button=${url ? t`Replace the address` : t`Create the address`}>
-        <p>${t`Phones from Yealink, Snom, Grandstream and Polycom fetch their login, keys, clock,
-          language and telephone book from one address. New phones then wait on this page.`}</p>
+        <p>${t`Phones from Yealink, Snom, Grandstream and Polycom fetch their login,
+        keys, clock, language and phone book from one address. New phones then wait on this page.`}</p>
         <div class="pair">
           <${Field} name="url" type="url" pattern="https://.+"
             label=${t`HTTPS address of the nodes`}
             initial=${url ?? session.https_url ?? ""} required
-            hint=${!session.https_url && t`An operator sets it up on the page HTTPS.`} />
+            hint=${!session.https_url && t`An operator sets it up on the HTTPS page.`} />
           <${Field} name="registrar" label=${t`Address of the switch`} initial=${registrar}
             hint=${t`Leave it empty to use the primary and backup switch.`}
             pattern=${"[\\w.:\\[\\]\\-]+"} />

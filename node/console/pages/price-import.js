@@ -120,9 +120,9 @@ function Preview(found) {
   return html`
     <p role="status">
       <strong>${t`Prefixes: ${all}, in ${found.currency}`}. </strong>
-      ${t`New: ${added}, dearer: ${dearer}, cheaper: ${cheaper}, gone: ${gone}.`}
+      ${t`New: ${added}, increased: ${dearer}, decreased: ${cheaper}, removed: ${gone}.`}
     </p>
-    ${found.isReplacing && html`<p class="refused">${t`It replaces the list with this name.`}</p>`}
+    ${found.isReplacing && html`<p class="refused">${t`It replaces the rate deck with this name.`}</p>`}
     ${found.announced > 0 && html`<p>${t`Changes that apply later: ${found.announced}.`}</p>`}
     ${found.notes.map((/** @type {string} */ note) => html`<p>${told(note)}</p>`)}
     ${

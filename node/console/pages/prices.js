@@ -28,10 +28,10 @@ export function Prices({ id }) {
     };
   };
   return html`
-    <${Collection} path="/prices" id=${id} title=${t`Prices`} rowOf=${rowOf} Details=${Details}
+    <${Collection} path="/prices" id=${id} title=${t`Rate decks`} rowOf=${rowOf} Details=${Details}
       about=${t`What your carriers charge, and what your customers pay.`}
-      documents=${decks?.toSorted(byName)} adding=${{ new: t`Import a price list` }}
-      empty=${t`Without a price list, calls have no price and no cost.`} />`;
+      documents=${decks?.toSorted(byName)} adding=${{ new: t`Import a rate deck` }}
+      empty=${t`Without a rate deck, calls have no price and no cost.`} />`;
 }
 
 /** @param {FormProperties} properties */
@@ -62,7 +62,7 @@ function Lookup({ deck }) {
       <label class="field">${t`Called number`}<input type="tel" ref=${number} required /></label>
       <div class="buttons">
         <button>${t`Show its price`}</button>
-        <span role="status">${isMissing ? t`This list has no price for it.` : found}</span>
+        <span role="status">${isMissing ? t`This rate deck has no price for it.` : found}</span>
       </div>
       <${Refused} refusal=${isMissing ? undefined : refusal} />
     </form>`;
@@ -70,7 +70,7 @@ function Lookup({ deck }) {
 
 /** @param {{ deck: Doc, users: Doc[] }} properties */
 function Users({ deck, users }) {
-  // Nobody chooses his own prices.
+  // Nobody chooses their own prices.
   const allowed = users.filter(({ id }) => isOperator() || id !== session.account_id);
   const submit = async (/** @type {Record<string, boolean>} */ chosen) => {
     for (const { kind, id, ratedeck_id } of allowed) {
@@ -82,7 +82,7 @@ function Users({ deck, users }) {
   };
   const box = (/** @type {Doc} */ { id, name, ratedeck_id }) => html`
     <${Field} key=${id} name=${id} type="checkbox" initial=${ratedeck_id === deck.id}
-      label=${id === account.id ? t`${name}, and all below it without a list` : name} />`;
+      label=${id === account.id ? t`${name}, and its sub-accounts without a rate deck` : name} />`;
   const boxes = (/** @type {string} */ kind, /** @type {string} */ legend) => {
     const own = allowed.filter((one) => one.kind === kind).toSorted(byName);
     return (
@@ -93,7 +93,7 @@ function Users({ deck, users }) {
   return html`
     <${Form} submit=${submit} button=${t`Save`}
       beside=${html`<${Deletion} collection="ratedecks" document=${deck} back="/prices" />`}>
-      ${boxes("carrier", t`Carriers that charge these prices`)}
-      ${boxes("account", t`Customers that pay these prices`)}
+      ${boxes("carrier", t`Trunks that cost these rates`)}
+      ${boxes("account", t`Customers that pay these rates`)}
     </${Form}>`;
 }

@@ -96,12 +96,12 @@ export function Probes({ id }) {
   const about =
     typeof answer.uptime_percent === "number"
       ? t`Over all paths, ${uptime} of the test calls in 90 days were good.`
-      : t`Test calls find out whether sound gets through, and how well.`;
+      : t`Test calls check that audio gets through, and how well.`;
   return html`
     <div class=${id ? "split open" : "split"}>
       <div class="page">
         <header class="head">
-          <div><h1>${t`Up-time`}</h1><p>${about}</p></div>
+          <div><h1>${t`Uptime`}</h1><p>${about}</p></div>
           <a class="button main" href="/probes/new">
             <${Icon} name="plus" size="16" />${t`Add a probe`}
           </a>
@@ -163,7 +163,7 @@ function Details({ probe, path }) {
         ${t`Day (UTC)`}<select onChange=${chose}>${path.days.toReversed().map(option)}</select>
       </label>
       <${Table} label=${t`By the hour`} rows=${hours.map(hour)} figuresFrom=${1}
-        headings=${[t`Hour`, t`Good calls`, t`Delay`, t`Lost`]} />`
+        headings=${[t`Hour`, t`Good calls`, t`Delay`, t`Packet loss`]} />`
     }
     <details>
       <summary>${t`Settings`}</summary>

@@ -4,6 +4,7 @@ import { QueueForm, agentsOf } from "../forms/queue.js";
 import { AgentButtons, Board, useBoard } from "../parts/board.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Silence } from "../parts/frame.js";
+import { isAdmin } from "../session.js";
 import { html, useEffect } from "../ui.js";
 import { t } from "../words.js";
 
@@ -11,7 +12,7 @@ import { t } from "../words.js";
 export function Queues({ id }) {
   const users = useDocuments("users");
   const rowOf = (/** @type {Doc} */ queue) => {
-    const count = users && agentsOf(users, queue).length;
+    const count = isAdmin() && users && agentsOf(users, queue).length;
     return {
       about: count > 0 && t`${count} agents`,
       state: count === 0 && t`No agents`,
@@ -21,7 +22,8 @@ export function Queues({ id }) {
   return html`
     <${Collection} path="/queues" id=${id} title=${t`Queues`} documents=${useDocuments("queues")}
       about=${t`Callers wait with music until an agent is free.`} rowOf=${rowOf}
-      adding=${{ new: t`Add a queue` }} empty=${t`No queues.`} Details=${Details} />`;
+      adding=${isAdmin() ? { new: t`Add a queue` } : {}}
+      empty=${t`No queues.`} Details=${Details} />`;
 }
 
 /** @param {FormProperties} properties */
@@ -33,11 +35,15 @@ function Details({ document: queue, saved }) {
       queue &&
       html`
       <${Board} queue=${queue.id} actionFor=${actionFor} />
-      <div class="buttons"><a class="button" href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>
-      <h3>${t`Settings`}</h3>`
+      <div class="buttons"><a class="button" href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>`
     }
-    <${QueueForm} document=${queue} saved=${saved}
-      beside=${html`<${Deletion} collection="queues" document=${queue} back="/queues" />`} />`;
+    ${
+      isAdmin() &&
+      html`
+      ${queue && html`<h3>${t`Settings`}</h3>`}
+      <${QueueForm} document=${queue} saved=${saved}
+        beside=${html`<${Deletion} collection="queues" document=${queue} back="/queues" />`} />`
+    }`;
 }
 
 /** For a screen on the wall: large, and without navigation. @param {{ id: string }} properties */

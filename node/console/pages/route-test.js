@@ -122,7 +122,7 @@ function Leg({ leg, route }) {
     </dl>
     ${
       leg.trunks.length > 0 &&
-      html`<${Table} label=${t`Carriers for ${leg.number}`} headings=${headings.slice(0, columns)}
+      html`<${Table} label=${t`Trunks for ${leg.number}`} headings=${headings.slice(0, columns)}
         rows=${leg.trunks.map(row)} />`
     }`;
 }

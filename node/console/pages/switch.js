@@ -60,7 +60,7 @@ const sections = () => [
   [
     t`Emergency calls`,
     [
-      ["emergency_gateway", t`Emergency gateway`, t`A carrier’s name. An office can have its own.`],
+      ["emergency_gateway", t`Emergency gateway`, t`A trunk’s name. An office can have its own.`],
       ["second_emergency_gateway", t`Backup gateway`],
       ["emergency_numbers", t`Additional emergency numbers`],
       [

@@ -45,8 +45,8 @@ export function Updates() {
     t`Read the changelog of the new release. Do not skip a release.`,
     t`On one machine, install the new package: \`sudo apt install ./fipple_*.deb\` Its node
       restarts, and the other nodes take its calls.`,
-    t`Wait until this page shows it again. Then go on with the next machine.`,
-    t`At last, on each FreeSWITCH: \`sudo fipple switch install\``,
+    t`Wait until this page shows it again. Then continue with the next machine.`,
+    t`Finally, on each FreeSWITCH: \`sudo fipple switch install\``,
   ];
   return html`
     <div class="page narrow">

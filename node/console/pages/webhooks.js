@@ -38,7 +38,7 @@ const rowOf = ({ hook, enabled, last_problem }) => ({
 export const Webhooks = ({ id }) => html`
   <${Collection} path="/webhooks" id=${id} title=${t`Webhooks`}
     documents=${useDocuments("webhooks")}
-    about=${t`Tell your other programs about calls.`} rowOf=${rowOf} Details=${Details}
+    about=${t`Tell your other applications about calls.`} rowOf=${rowOf} Details=${Details}
     adding=${{ new: t`Add a webhook` }} empty=${t`No webhooks.`}
     below=${html`<${AllowedAddresses} />`} />`;
 
@@ -66,7 +66,7 @@ function Details({ document: webhook, saved }) {
         <${Field} name="format" label=${t`Format`} options=${formats}
           initial=${webhook && (webhook.format === "json" ? "json" : "form-data")} />
       </div>
-      <${Field} name="secret" type="password" label=${t`Key for the signature`} minlength="8"
+      <${Field} name="secret" type="password" label=${t`Signing secret`} minlength="8"
         autocomplete="new-password"
         hint=${webhook?.secret ? t`Leave it empty to keep it.` : t`Leave it empty for none.`} />
       <${Field} name="enabled" type="checkbox" label=${t`Send events`}

@@ -21,7 +21,7 @@ export function AllowedAddresses() {
       <${Form} submit=${submit} button=${t`Allow`}>
         <${Field} name="addresses" label=${t`Addresses with their ports`}
           initial=${addresses.join(", ")} placeholder="192.168.1.5:9300"
-          hint=${t`For webhooks, and programs that talk to callers. With commas between them.`} />
+          hint=${t`For webhooks and voice applications. Separate them with commas.`} />
       </${Form}>
     </details>`;
 }

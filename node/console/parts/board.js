@@ -48,7 +48,7 @@ export function Board({ queue, actionFor }) {
       <div class="figures">
         <div><b>${waiting.length}</b>${t`waiting`}</div>
         <div><b>${today.answered}${more}</b>${t`answered today`}</div>
-        <div><b>${today.lost}${more}</b>${t`lost today`}</div>
+        <div><b>${today.lost}${more}</b>${t`abandoned today`}</div>
         <div><b>${span(today.longest_wait_seconds * 1000)}</b>${t`longest wait`}</div>
         <div><b>${percent(today.service_level)}</b>${t`service level`}</div>
       </div>

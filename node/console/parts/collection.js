@@ -1,39 +1,32 @@
 // A page with a list of documents, and the chosen one beside it.
 import { go } from "../address.js";
-import { remove, useDocuments } from "../documents.js";
+import { ask } from "../api.js";
+import { pathOf, remove, useDocuments } from "../documents.js";
 import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Confirm, Panel, Waiting } from "./layers.js";
+import { Listing } from "./listing.js";
 
-/**
- * @typedef {object} Row
- * @property {string} [about]
- * @property {string} [state]
- * @property {string} [tone]
- */
+/** @typedef {Omit<import("./listing.js").Row, "name">} Row */
 
 /**
  * `adding` has a button for each kind of new document, by the last part of its address. `Details`
  * gets the chosen document, or none and that kind.
  * @param {{ path: string, id?: string, title: string, about?: string, empty: string,
  *   documents?: Doc[], adding?: Record<string, string>, rowOf: (document: any) => Row,
- *   Details: (properties: any) => View, children?: View, below?: View }} properties
+ *   actions?: import("./bulk.js").Action[], Details: (properties: any) => View,
+ *   children?: View, below?: View }} properties
  */
 export function Collection(properties) {
   const { path, id, title, about, empty, documents, adding = {}, rowOf, Details } = properties;
   if (!documents) return html`<${Waiting} />`;
   const chosen = documents.find((one) => one.id === id);
-  const row = (/** @type {Doc} */ one) => {
-    const { about: text, state, tone } = rowOf(one);
-    return html`
-      <li key=${one.id} class="tone-${tone}">
-        <a href="${path}/${one.id}" aria-current=${one === chosen}>
-          <span class="who"><strong>${one.name}</strong><small>${text}</small></span>
-          ${state && html`<span class="connection"><span class="dot" />${state}</span>`}
-        </a>
-      </li>`;
-  };
+  const draw = (/** @type {Doc} */ one, /** @type {Row} */ { about: text, state }) => html`
+    <a href="${path}/${one.id}" aria-current=${one === chosen}>
+      <span class="who"><strong>${one.name}</strong><small>${text}</small></span>
+      ${state && html`<span class="connection"><span class="dot" />${state}</span>`}
+    </a>`;
   // Somebody may have gone to another page before the node answers.
   const saved = (/** @type {Doc} */ one) =>
     location.pathname === `${path}/${id}` && go(`${path}/${one.id}`, { replace: true });
@@ -52,7 +45,9 @@ export function Collection(properties) {
         ${properties.children}
         ${
           documents.length
-            ? html`<ul class="rows documents">${documents.map(row)}</ul>`
+            ? html`<${Listing} items=${documents} kind="documents" draw=${draw}
+                actions=${properties.actions}
+                rowOf=${(/** @type {Doc} */ one) => ({ name: one.name ?? "", ...rowOf(one) })} />`
             : html`<p class="empty">${empty}</p>`
         }
         ${properties.below}
@@ -70,6 +65,13 @@ export function Collection(properties) {
       }
     </div>`;
 }
+
+/** @param {string} collection @returns {import("./bulk.js").Action} */
+export const bulkDeletion = (collection) => ({
+  name: t`Delete`,
+  warning: t`Call flows that use them will skip them. You cannot undo this.`,
+  run: (id) => ask("DELETE", pathOf(collection, id)),
+});
 
 /** The callflows that name a document, also through a menu. @param {string} id */
 export function useUsers(id) {

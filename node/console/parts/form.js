@@ -6,7 +6,11 @@ import { t } from "../words.js";
 /** What is wrong with each field of the form around. */
 const Problems = createContext({});
 
-/** Runs one action at a time, and remembers why it has failed. */
+/**
+ * Runs one action at a time, and remembers why it has failed.
+ * @returns {{ run: (action: () => Promise<unknown>) => Promise<void>, reset: () => void,
+ *   isBusy?: boolean, isDone?: boolean, result?: any, refusal?: Refusal }}
+ */
 export function useAction() {
   const [state, setState] = useState({});
   const running = useRef(false);

@@ -2,15 +2,7 @@
 import { go } from "../address.js";
 import { silentSince } from "../api.js";
 import { useLiveCalls, useMachines } from "../lists.js";
-import {
-  account,
-  accounts,
-  isAdmin,
-  isOperator,
-  logOut,
-  openAccount,
-  session,
-} from "../session.js";
+import { account, accounts, isAdmin, logOut, openAccount, session } from "../session.js";
 import { clock } from "../times.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { LANGUAGES, language, list, t } from "../words.js";
@@ -18,16 +10,8 @@ import { EmergencyBanner } from "./emergency-banner.js";
 import { Refused, useAction } from "./form.js";
 import { Icon } from "./icon.js";
 import { Search } from "./search.js";
-import { Softphone } from "./softphone.js";
 
-/**
- * @typedef {object} Page
- * @property {string} path
- * @property {string} icon
- * @property {string} name
- * @property {(properties: { id?: string }) => View} Content
- * @property {boolean} [isSystem] Whether it is about the cluster, and not about the account.
- */
+/** @typedef {import("../navigation.js").Page} Page */
 
 /** @param {{ pages: Page[] }} properties */
 export function Frame({ pages }) {
@@ -59,7 +43,6 @@ export function Frame({ pages }) {
         <${Silence} />
         <${page.Content} key=${account.id + page.path} id=${id && decodeURIComponent(id)} />
       </main>
-      ${session.owner_id && html`<${Softphone} />`}
       <nav class="tabs" aria-label=${t`Main pages`}>
         ${pages.slice(0, 3).map((one) => html`<${Link} ...${one} isAt=${one === page} />`)}
         <button onClick=${() => setOpen(!isOpen)} aria-expanded=${isOpen}>
@@ -107,14 +90,14 @@ function Side({ pages, page, search }) {
           <${Icon} name="search" size="16" />${t`Search`}<kbd>/</kbd>
         </button>`
       }
-      ${pages.filter((one) => !one.isSystem).map(link)}
-      ${
-        isOperator() &&
-        html`
-        <p class="group">${t`System`}</p>
-        ${pages.filter((one) => one.isSystem).map(link)}
-        <${Link} path="/welcome" icon="plus" name=${t`New office`} />`
-      }
+      ${[...Map.groupBy(pages, ({ group }) => group)].map(([name, own]) =>
+        name
+          ? html`
+            <details key=${name} name="pages" open=${name === page.group}>
+              <summary>${name}</summary>${own.map(link)}
+            </details>`
+          : own.map(link),
+      )}
       <div class="own">
         <${Refused} refusal=${refusal} />
         <small>${t`${session.name} at the node ${session.node}`}</small>

@@ -31,7 +31,7 @@ export function History({ path, label, headings, rowOf, empty, figuresFrom }) {
     ${
       data.length
         ? html`<${Table} label=${label} headings=${[t`When`, ...headings]} rows=${data.map(row)}
-          figuresFrom=${figuresFrom} />`
+          figuresFrom=${figuresFrom} isWhole />`
         : html`<p class="empty">${empty}</p>`
     }
     <div class="buttons">

@@ -2,6 +2,7 @@
 import { html } from "../ui.js";
 
 const PATHS = {
+  book: "M6 4h13v16H6zM4 8h3M4 12h3M4 16h3M10.5 9h5M10.5 13h5",
   call:
     "M6.5 4h3l1.6 4.2-2 1.6a11 11 0 0 0 5 5l1.7-2 4.2 1.7v3A1.8 1.8 0 0 1 18 19.3 15 15 0 0 1" +
     " 4.7 6 1.8 1.8 0 0 1 6.5 4Z",
@@ -11,6 +12,7 @@ const PATHS = {
   close: "m6 6 12 12M18 6 6 18",
   coin: "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18ZM15 9a4 4 0 1 0 0 6M7 12h5",
   copy: "M9 9h11v11H9zM5 15H4V4h11v1",
+  down: "m6 9 6 6 6-6",
   email: "M4 6h16v12H4zM4 7l8 6 8-6",
   fax: "M7 9V4h10v5M7 17H4V9h16v8h-3M7 14h10v6H7z",
   group:

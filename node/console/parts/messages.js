@@ -2,6 +2,7 @@
 import { ask } from "../api.js";
 import { useMessages } from "../lists.js";
 import { session } from "../session.js";
+import { dial, softphone } from "../softphone.js";
 import { refresh } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -14,19 +15,21 @@ import { Player } from "./player.js";
 const SHOWN = 10;
 
 /**
- * Rings the reader's own phone, which then dials. Without one, it is a link for the browser.
- * @param {{ number: string }} properties
+ * Dials with the browser phone, or rings the reader's own phone, which then dials. Without either,
+ * it is a link for the browser.
+ * @param {{ number: string, text?: string }} properties
  */
-export function CallBack({ number }) {
+export function CallBack({ number, text = t`Call back` }) {
   const phone = useConnectedPhones().find(
     ({ owner_id }) => owner_id && owner_id === session.owner_id,
   );
   const { run, isBusy, refusal } = useAction();
   if (!/^\+?\d+$/.test(number)) return undefined;
-  if (!phone) return html`<a class="button" href="tel:${number}">${t`Call back`}</a>`;
+  if (softphone.isReady) return html`<button onClick=${() => dial(number)}>${text}</button>`;
+  if (!phone) return html`<a class="button" href="tel:${number}">${text}</a>`;
   return html`
-    <button onClick=${() => run(() => dialFrom(phone.id, number))}>${t`Call back`}</button>
-    <span role="status">${isBusy ? t`It rings. Pick it up.` : refusal?.message}</span>`;
+    <button onClick=${() => run(() => dialFrom(phone.id, number))}>${text}</button>
+    <span role="status">${isBusy ? t`Your phone is ringing. Answer it.` : refusal?.message}</span>`;
 }
 
 /** @param {{ mailboxes?: string[] }} properties */

@@ -43,7 +43,7 @@ export function PhoneCall({ number, button, answered }) {
         ${phones.map(({ id, name }) => html`<option key=${id} value=${id}>${name}</option>`)}
       </select>
       <span role="status">
-        ${isBusy ? t`It rings. Pick it up.` : isDone ? answered : refusal?.message}
+        ${isBusy ? t`Your phone is ringing. Answer it.` : isDone ? answered : refusal?.message}
       </span>
     </div>`;
 }

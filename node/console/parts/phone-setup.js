@@ -14,8 +14,11 @@ const HINT_AFTER_MS = 30_000;
 /** The star code that opens a person's own mailbox. */
 const MAILBOX = "*97";
 
-/** @param {{ phone: PhoneSettings, pin?: string }} properties */
-export function PhoneSetup({ phone, pin }) {
+/**
+ * The state of a phone that `isElsewhere`, in another account, is not shown.
+ * @param {{ phone: PhoneSettings, pin?: string, isElsewhere?: boolean }} properties
+ */
+export function PhoneSetup({ phone, pin, isElsewhere }) {
   const state = usePhoneStates(2)?.get(phone.id);
   const isLate = useNow() - useMemo(Date.now, [phone.password]) > HINT_AFTER_MS;
   const rows = [
@@ -68,7 +71,8 @@ export function PhoneSetup({ phone, pin }) {
           </div>`,
         )}
       </dl>
-      <p class="connection tone-${state?.registered ? "good" : "warn"}" role="status">
+      <p class="connection tone-${state?.registered ? "good" : "warn"}" role="status"
+        hidden=${isElsewhere}>
         <span class="dot" />${connectionOf(state)}${state?.address && ` · ${state.address}`}
       </p>
       ${
@@ -102,6 +106,6 @@ export function Ring({ device, callsColleague }) {
       <button type="button" onClick=${() => run(call)}>
         ${colleague ? t`Call ${nameOf(colleague)} from it` : t`Ring it`}
       </button>
-      <span role="status">${isBusy ? t`It rings. Pick it up.` : outcome}</span>
+      <span role="status">${isBusy ? t`Your phone is ringing. Answer it.` : outcome}</span>
     </div>`;
 }

@@ -1,5 +1,5 @@
 // Plays messages and recordings.
-import { clock, day } from "../times.js";
+import { clock, day, span } from "../times.js";
 import { html, useRef, useState } from "../ui.js";
 import { locale, t } from "../words.js";
 
@@ -10,6 +10,7 @@ const JUMP_S = 10;
 
 /** @param {Sound & { title?: string, onEnded?: () => void, children?: View }} sound */
 export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${where}`, ...rest }) {
+  const { length_ms = 0 } = rest;
   const [audio, [speed, setSpeed]] = [useRef(), useState(1)];
   const jump = (/** @type {number} */ seconds, /** @type {string} */ label) => html`
     <button class="quiet" title=${label} onClick=${() => (audio.current.currentTime += seconds)}>
@@ -21,7 +22,7 @@ export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${
     <li class="sound">
       <div>
         <strong>${title}</strong>${is_new && html`<span class="count">${t`new`}</span>`}
-        <small>${day(at_ms)}, ${clock(at_ms)}</small>
+        <small>${day(at_ms)}, ${clock(at_ms)}${length_ms > 0 && ` · ${span(length_ms)}`}</small>
       </div>
       ${rest.transcript && html`<p class="transcript">${rest.transcript}</p>`}
       <audio controls preload="none" src=${path} aria-label=${title} ref=${audio}

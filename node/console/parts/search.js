@@ -10,9 +10,9 @@ import { Dialog } from "./layers.js";
 const SHOWN_MAX = 12;
 
 /** @param {string} text */
-const plain = (text) => text.toLowerCase().replaceAll(" ", "");
+const plain = (text) => text.toLowerCase().replace(/[ -]/g, "");
 
-/** @param {{ pages: import("./frame.js").Page[], close: () => void }} properties */
+/** @param {{ pages: import("../navigation.js").Page[], close: () => void }} properties */
 export function Search({ pages, close }) {
   const people = (usePeople() ?? []).map((person) => ({
     path: `/people/${person.id}`,
@@ -28,8 +28,8 @@ export function Search({ pages, close }) {
       name,
       hint: own.join(", "),
     }));
-  const all = [...pages.map((page) => ({ ...page, hint: "" })), ...people, ...numbers];
-  return html`<${Finder} label=${t`A person, a number or a page`} all=${all} close=${close}
+  const all = [...pages.map((page) => ({ ...page, hint: page.topics })), ...people, ...numbers];
+  return html`<${Finder} label=${t`A person, a number, a page or a setting`} all=${all} close=${close}
     pick=${({ path }) => go(path)} />`;
 }
 
@@ -39,8 +39,14 @@ export function Search({ pages, close }) {
  */
 export function Finder({ label, all, pick, close }) {
   const [[text, chosen], setState] = useState(["", 0]);
-  const found = all.filter((one) => plain(one.name + one.hint).includes(plain(text)));
-  const shown = found.slice(0, SHOWN_MAX);
+  const wanted = plain(text);
+  const found = all.filter((one) => plain(`${one.name},${one.hint}`).includes(wanted));
+  const { true: named = [], false: others = [] } = Object.groupBy(found, (one) =>
+    String(plain(one.name).includes(wanted)),
+  );
+  const shown = [...named, ...others].slice(0, SHOWN_MAX);
+  const hintOf = (/** @type {T} */ { hint }) =>
+    (text && hint.split(", ").find((part) => plain(part).includes(wanted))) || hint;
   const open = (/** @type {T} */ one) => {
     close();
     pick(one);
@@ -61,11 +67,11 @@ export function Finder({ label, all, pick, close }) {
           (one, place) => html`
           <li key=${one.name + one.hint}>
             <button aria-current=${place === chosen} onClick=${() => open(one)}>
-              <${Icon} name=${one.icon} size="16" />${one.name}<small>${one.hint}</small>
+              <${Icon} name=${one.icon} size="16" />${one.name}<small>${hintOf(one)}</small>
             </button>
           </li>`,
         )}
-        ${!shown.length && html`<li class="none">${t`Nothing is called “${text}”.`}</li>`}
+        ${!shown.length && html`<li class="none">${t`No results for “${text}”.`}</li>`}
       </ul>
     </${Dialog}>`;
 }

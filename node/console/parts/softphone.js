@@ -1,10 +1,24 @@
 // The phone in the browser, above whichever page is open.
-import { useNow } from "../changes.js";
+import { lastDigits } from "../calls.js";
+import { useChanges, useNow } from "../changes.js";
+import { useColleagues, useContacts } from "../directory.js";
 import { KEYS } from "../flow/steps.js";
-import { dial, resume, softphone, switchOff, switchOn } from "../softphone.js";
-import { html, useEffect, useRef, useState } from "../ui.js";
+import {
+  answer,
+  currentCall,
+  resume,
+  softphone,
+  switchOff,
+  switchOn,
+  toggleHold,
+  transfer,
+} from "../softphone.js";
+import { span } from "../times.js";
+import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Icon } from "./icon.js";
+import { Dialer, Parked } from "./softphone-directory.js";
+import { PhoneSettings } from "./softphone-settings.js";
 
 /** @typedef {import("../sip/call.js").Call} Call */
 
@@ -15,72 +29,109 @@ export const SoftphoneSwitch = () => html`
   </button>`;
 
 export function Softphone() {
+  useChanges();
   useEffect(() => void resume(), []);
-  const { isOn, call } = softphone;
-  if (!isOn) return undefined;
+  return softphone.isOn && html`<${Phone} />`;
+}
+
+function Phone() {
+  const [{ isReady, problem, trouble, calls }, [open, setOpen]] = [softphone, useState("")];
+  const [{ colleagues = [], codes, parked }, contacts] = [useColleagues(), useContacts()];
+  const entries = [...colleagues, ...contacts];
+  /** @param {string} name @param {string} icon @param {string} label */
+  const toggle = (name, icon, label) => html`
+    <button class="quiet" aria-label=${label} title=${label} aria-expanded=${open === name}
+      onClick=${() => setOpen(open === name ? "" : name)}><${Icon} name=${icon} size="16" /></button>`;
+  const partyOf = (/** @type {Call} */ { name, number }) => {
+    const known = entries.find(({ extension }) => lastDigits(extension) === lastDigits(number));
+    // A queue's name, or a prefix, stays.
+    const shown = /\p{L}/u.test(name) ? name : known?.name;
+    return shown ? `${shown} (${number})` : number;
+  };
+  const ready = trouble || (calls.length ? "" : t`Ready for calls`);
+  const isSmall = open === "small" && !calls.length;
   return html`
     <aside class="softphone card" aria-label=${t`Phone`}>
-      ${call && call.state !== "ended" ? html`<${InCall} call=${call} />` : html`<${Idle} />`}
+      <div class="buttons">
+        <p class="connection who tone-${isReady && !trouble ? "good" : "warn"}" role="status">
+          <span class="dot" />${isReady ? ready : problem || t`Connecting…`}
+        </p>
+        ${toggle("directory", "book", t`Directory`)}${toggle("settings", "sound", t`Audio and notifications`)}
+        ${toggle("small", open === "small" ? "up" : "down", t`Minimize`)}
+      </div>
+      ${calls.map(
+        (call) => html`
+        <${Line} key=${call.dialog.id} call=${call} partyOf=${partyOf} parkCode=${codes.park} />`,
+      )}
+      ${
+        !isSmall &&
+        html`
+        <${Parked} parked=${parked} codes=${codes} />
+        <${Dialer} entries=${entries} codes=${codes} showsAll=${open === "directory"} />`
+      }
+      ${open === "settings" && html`<${PhoneSettings} />`}
     </aside>`;
 }
 
-/** @param {number | string} failure */
-const aboutFailure = (failure) =>
-  ({
-    microphone: t`Allow this page to use the microphone.`,
-    403: t`You may not call this number.`,
-    404: t`This number does not exist.`,
-    480: t`Nobody has answered.`,
-    486: t`The number is busy.`,
-  })[failure] ?? t`The call has failed (${failure}).`;
-
-function Idle() {
-  const [{ isReady, problem, call }, number] = [softphone, useRef()];
-  const submitted = (/** @type {SubmitEvent} */ event) => {
-    event.preventDefault();
-    dial(number.current.value);
+/** Says who calls where a hidden tab can: in its title, and on the desktop. @param {string} text */
+function alert(text) {
+  const prefix = `📞 ${text} · `;
+  document.title = prefix + document.title;
+  /** @type {Notification | undefined} */
+  let shown;
+  try {
+    if (!document.hasFocus()) shown = new Notification(text, { requireInteraction: true });
+    shown?.addEventListener("click", () => focus());
+  } catch {
+    // Mobile browsers have none.
+  }
+  return () => {
+    document.title = document.title.replace(prefix, "");
+    shown?.close();
   };
-  const ready = call?.failure ? aboutFailure(call.failure) : t`Ready for calls`;
-  return html`
-    <p class="connection tone-${isReady ? "good" : "warn"}" role="status">
-      <span class="dot" />${isReady ? ready : problem || t`Connecting…`}
-    </p>
-    <form class="buttons" onSubmit=${submitted}>
-      <input type="tel" ref=${number} aria-label=${t`Number to call`} required />
-      <button class="main" disabled=${!isReady}>${t`Dial`}</button>
-    </form>`;
 }
 
-/** @param {{ call: Call }} properties */
-function InCall({ call }) {
-  const [now, [hasKeys, setKeys]] = [useNow(), useState(false)];
-  const { state, name, number, answeredAt, isMuted } = call;
-  const seconds = Math.max(0, Math.floor((now - answeredAt) / 1000));
-  const length = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`;
-  const party = name && name !== number ? `${name} (${number})` : number;
-  const about = { calling: t`Calling ${party}…`, ringing: t`${party} is calling` }[state];
+/** @param {{ call: Call, partyOf: (call: Call) => string, parkCode?: string }} properties */
+function Line({ call, partyOf, parkCode }) {
+  const [now, [hasKeypad, setKeypad]] = [useNow(), useState(false)];
+  const [{ state, isHeld, answeredAt, audio }, party] = [call, partyOf(call)];
+  const isRinging = state === "ringing";
+  const title = isRinging
+    ? t`${party} is calling`
+    : state === "calling"
+      ? t`Calling ${party}…`
+      : party;
+  useEffect(() => (isRinging ? alert(title) : undefined), [isRinging]);
+  const active = currentCall();
+  const consulted = isHeld && active && !active.isHeld ? active : undefined;
+  /** @param {string} text @param {() => unknown} action @param {string} [kind] */
+  const button = (text, action, kind) =>
+    html`<button class=${kind} onClick=${action}>${text}</button>`;
   return html`
-    <p>
-      <strong role=${state === "ringing" ? "alert" : "status"}>${about ?? party}</strong>
-      ${state === "talking" && html` <small>${length}</small>`}
-    </p>
-    <div class="buttons">
+    <section class="fields" aria-label=${party}>
+      <p>
+        <strong role=${isRinging ? "alert" : "status"}>${title}</strong>
+        ${state === "talking" && html` <small>${span(now - answeredAt)}${isHeld && ` · ${t`On hold`}`}</small>`}
+      </p>
+      <div class="buttons">
+        ${isRinging && button(t`Answer`, () => answer(call), "main")}
+        ${
+          !isRinging &&
+          !isHeld &&
+          html`
+          <button aria-pressed=${audio.isMuted} onClick=${() => call.mute(!audio.isMuted)}>${t`Mute`}</button>
+          <button aria-expanded=${hasKeypad} onClick=${() => setKeypad(!hasKeypad)}>${t`Keypad`}</button>`
+        }
+        ${state === "talking" && button(isHeld ? t`Resume` : t`Hold`, () => toggleHold(call))}
+        ${state === "talking" && parkCode && button(t`Park`, () => transfer(call, parkCode))}
+        ${consulted && button(t`Transfer to ${partyOf(consulted)}`, () => transfer(call, consulted), "main")}
+        ${button(isRinging ? t`Decline` : t`Hang up`, () => call.hangUp(), "danger")}
+      </div>
       ${
-        state === "ringing"
-          ? html`<button class="main" onClick=${() => call.answer()}>${t`Pick up`}</button>`
-          : html`
-          <button aria-pressed=${isMuted} onClick=${() => call.mute(!isMuted)}>${t`Mute`}</button>
-          <button aria-expanded=${hasKeys} onClick=${() => setKeys(!hasKeys)}>${t`Keys`}</button>`
+        hasKeypad &&
+        !isHeld &&
+        html`
+        <div class="keypad">${KEYS.map((key) => button(key, () => audio.press(key)))}</div>`
       }
-      <button class="danger" onClick=${() => call.hangUp()}>
-        ${state === "ringing" ? t`Decline` : t`Hang up`}
-      </button>
-    </div>
-    ${
-      hasKeys &&
-      html`
-      <div class="keypad">
-        ${KEYS.map((key) => html`<button onClick=${() => call.press(key)}>${key}</button>`)}
-      </div>`
-    }`;
+    </section>`;
 }

@@ -53,7 +53,7 @@ async function dial(button) {
 addEventListener("click", ({ target }) => {
   const within = (/** @type {string} */ name) =>
     /** @type {HTMLElement} */ (/** @type {Element} */ (target).closest?.(`[data-fipple-${name}]`));
-  if (within("key")) call?.press(within("key").dataset.fippleKey);
+  if (within("key")) call?.audio.press(within("key").dataset.fippleKey);
   else if (within("call") && call === undefined) dial(within("call"));
   else if (within("call")) call?.hangUp();
 });

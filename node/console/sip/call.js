@@ -1,12 +1,25 @@
-// One call of a browser: its SIP dialog, and its sound over WebRTC.
+// One call of a browser: its SIP dialog. The audio does not depend on the WebSocket, so an answered
+// call outlives it.
+import { CallAudio } from "./audio.js";
+import { NO_ANSWER } from "./connection.js";
 import { randomWord, uriIn } from "./message.js";
 import { ring } from "./ringing.js";
 
-/** How long the browser may look for its addresses, in milliseconds. SIP sends them all at once. */
-const GATHERS_MS = 1000;
+/** How often a request is tried on a new connection, and the pause between, in milliseconds. */
+const ATTEMPTS = 60;
+const RETRY_MS = 1000;
+
+/** How often a call without its connection asks whether it still exists, in milliseconds. */
+const POLL_MS = 2000;
+
+/** Asks FreeSWITCH to say who the other party is after a transfer or a pickup. */
+const WANTS_UPDATES = "X-FS-Support: update_display";
 
 /** @typedef {import("./message.js").Message} Message */
 /** @typedef {import("./connection.js").Connection} Connection */
+
+const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const tagIn = (/** @type {string} */ header) => /;tag=([^;]*)/.exec(header)?.[1];
 
 export class Call {
   /** @type {"calling" | "ringing" | "talking" | "ended"} */
@@ -15,36 +28,32 @@ export class Call {
   failure;
   /** When it was answered, in Unix milliseconds. */
   answeredAt = 0;
+  isHeld = false;
   /** @type {Dialog} */
   dialog;
+  audio = new CallAudio(() => this.hangUp(408));
   #connection;
   #changed;
+  #headers;
   #tag = randomWord();
-  #peer = new RTCPeerConnection();
-  #speaker = new Audio();
-  /** @type {MediaStreamTrack | undefined} */
-  #microphone;
   /** The INVITE of a call that rings here. @type {Message | undefined} */
   #invite;
+  #isAnswering = false;
   /** The own INVITE, once the switch has it. */
   #sent;
+  /** A dialog has one offer at a time. @type {Promise<unknown>} */
+  #offering = Promise.resolve();
   /** @type {(() => void) | undefined} */
   #stopRinging;
 
   /**
    * Calls a number, or rings for an INVITE. `changed` runs after each change of the state.
    * @param {Connection} connection @param {string | Message} party @param {() => void} changed
+   * @param {{ showsParty?: boolean, isWaiting?: boolean }} [how] `isWaiting`: behind another call.
    */
-  constructor(connection, party, changed) {
+  constructor(connection, party, changed, { showsParty, isWaiting } = {}) {
     [this.#connection, this.#changed] = [connection, changed];
-    this.#peer.addEventListener("track", ({ track }) => {
-      this.#speaker.srcObject = new MediaStream([track]);
-      // The call may end first.
-      this.#speaker.play().catch(() => {});
-    });
-    this.#peer.addEventListener("connectionstatechange", () => {
-      if (this.#peer.connectionState === "failed") this.hangUp(408);
-    });
+    this.#headers = showsParty ? [WANTS_UPDATES] : [];
     if (typeof party === "string") {
       [this.state, this.name, this.number] = ["calling", "", party];
       this.dialog = connection.dialog(party);
@@ -57,60 +66,114 @@ export class Call {
       this.number = /sip:([^@;>]*)/.exec(from)?.[1] ?? "";
       this.dialog = { id, uri, from: own, to: from, count: 0 };
       this.#respond(party, "180 Ringing");
-      this.#stopRinging = ring("incoming");
+      this.#stopRinging = ring(isWaiting ? "waiting" : "incoming");
     }
-    connection.calls.set(this.dialog.id, (request) => this.#receive(request));
-  }
-
-  get isMuted() {
-    return this.#microphone?.enabled === false;
+    connection.calls.set(this.dialog.id, (request, line) => this.#receive(request, line));
+    connection.closed.then(() => this.#outlive());
   }
 
   /** @param {boolean} isMuted */
   mute(isMuted) {
-    if (this.#microphone) this.#microphone.enabled = !isMuted;
+    this.audio.mute(isMuted);
     this.#changed();
   }
 
-  /** @param {string} keys */
-  press(keys) {
-    const { dtmf } = this.#peer.getSenders()[0] ?? {};
-    if (dtmf?.canInsertDTMF) dtmf.insertDTMF(dtmf.toneBuffer + keys, 160);
-  }
-
   async answer() {
-    const invite = this.#invite;
-    if (this.state !== "ringing" || this.#peer.remoteDescription) return;
+    if (this.state !== "ringing" || this.#isAnswering) return;
+    this.#isAnswering = true;
     try {
-      await this.#peer.setRemoteDescription({ type: "offer", sdp: invite.body });
-      const sdp = (await this.#openMicrophone()) && (await this.#describe());
+      await this.audio.accept("offer", this.#invite.body);
+      const sdp = await this.#describe();
       if (this.state !== "ringing") return;
-      this.#respond(invite, "200 OK", sdp);
+      this.#respond(this.#invite, "200 OK", sdp);
       this.#talk();
     } catch {
       this.hangUp(488);
     }
   }
 
+  /** Resolves to whether the switch has agreed. @param {boolean} isHeld */
+  hold(isHeld) {
+    const offer = async () => {
+      if (this.state !== "talking" || this.isHeld === isHeld) return true;
+      this.audio.hold(isHeld);
+      const invite = { method: "INVITE", headers: this.#headers, sdp: await this.audio.describe() };
+      const { status, body, count } = await this.#ask(invite);
+      if (status === 200) {
+        (await this.#connection.live())?.post(this.dialog, { method: "ACK", count });
+        await this.audio.accept("answer", body);
+        this.isHeld = isHeld;
+      } else {
+        await this.audio.rollBack();
+        this.audio.hold(this.isHeld);
+      }
+      this.#changed();
+      return status === 200;
+    };
+    return (this.#offering = this.#offering.then(offer).catch(() => this.state === "ended"));
+  }
+
+  /**
+   * Hands the other party to a number, or to the other party of a second call (RFC 5589). The
+   * switch then ends this call. Resolves to its status.
+   * @param {string | Call} target
+   */
+  async transfer(target) {
+    await this.#offering;
+    let uri = this.#connection.dialog(typeof target === "string" ? target : target.number).uri;
+    if (typeof target !== "string") {
+      const { id, from, to } = target.dialog;
+      uri += `?Replaces=${encodeURIComponent(`${id};to-tag=${tagIn(to)};from-tag=${tagIn(from)}`)}`;
+    }
+    const headers = [`Refer-To: <${uri}>`, `Referred-By: ${this.#connection.dialog().to}`];
+    return (await this.#ask({ method: "REFER", headers })).status;
+  }
+
   /** Also declines a call, and stops calling. @param {number | string} [failure] */
   hangUp(failure) {
     if (this.state === "ringing") this.#respond(this.#invite, "486 Busy Here");
-    else if (this.state === "talking") this.#connection.post(this.dialog, { method: "BYE" });
-    else if (this.state === "calling") this.#cancel();
-    this.#end(failure);
+    const isUp = this.state === "talking";
+    const leaving = isUp
+      ? this.#ask({ method: "BYE" })
+      : this.state === "calling" && this.#cancel();
+    this.#end(failure, leaving);
   }
 
-  #cancel() {
-    if (this.#sent) this.#connection.post(this.dialog, { method: "CANCEL", ...this.#sent });
+  async #cancel() {
+    if (!this.#sent) return;
+    (await this.#connection.live())?.post(this.dialog, { method: "CANCEL", ...this.#sent });
+  }
+
+  /** Sends a request of the dialog, over a new connection if need be. @param {SipRequest} request */
+  async #ask(request) {
+    for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+      const line = await this.#connection.live();
+      const response = await line?.ask(this.dialog, request);
+      if (response?.status === 481) this.#end();
+      if (response && response !== NO_ANSWER) return response;
+      line?.close();
+      if (this.state === "ended" && request.method !== "BYE") break;
+      await pause(RETRY_MS);
+    }
+    return NO_ANSWER;
+  }
+
+  /** The switch sends its BYE only over the connection that is gone. */
+  async #outlive() {
+    if (this.state !== "talking") return this.hangUp(408);
+    while (this.state === "talking") {
+      await this.#ask({ method: "INFO" });
+      await pause(POLL_MS);
+    }
   }
 
   async #dial() {
-    const sdp = (await this.#openMicrophone()) && (await this.#describe());
+    const sdp = await this.#describe();
     if (this.state !== "calling") return;
     let described;
     const hear = (/** @type {Message} */ { body }) =>
-      (described ??= body ? this.#peer.setRemoteDescription({ type: "answer", sdp: body }) : null);
-    const invite = { method: "INVITE", sdp };
+      (described ??= body ? this.audio.accept("answer", body) : null);
+    const invite = { method: "INVITE", headers: this.#headers, sdp };
     const response = await this.#connection.ask(this.dialog, invite, (progress, sent) => {
       this.#sent = sent;
       // The caller has hung up before the switch had the call.
@@ -119,59 +182,54 @@ export class Call {
       else if (progress.status === 180 && !described) this.#stopRinging ??= ring("outgoing");
       hear(progress)?.catch(() => this.hangUp(488));
     });
+    if (response === NO_ANSWER) return this.hangUp(408);
     if (response.status >= 300) return this.#end(response.status);
     const [to, uri] = [response.header("To"), uriIn(response.header("Contact"))];
     Object.assign(this.dialog, { to, uri });
-    this.#connection.post(this.dialog, { method: "ACK", count: this.dialog.count });
+    this.#connection.post(this.dialog, { method: "ACK", count: response.count });
     if (this.state !== "calling") {
       this.#connection.post(this.dialog, { method: "BYE" });
       return;
     }
+    this.#show(response);
     this.#talk();
     await hear(response);
   }
 
-  /** Ends the call if there is none. */
-  async #openMicrophone() {
-    const stream = await navigator.mediaDevices?.getUserMedia({ audio: true }).catch(() => {});
-    this.#microphone = stream ? stream.getAudioTracks()[0] : undefined;
-    if (!stream) this.hangUp("microphone");
-    else if (this.state === "ended") this.#microphone.stop();
-    else this.#peer.addTrack(this.#microphone, stream);
-    return this.state !== "ended";
-  }
-
-  /** The own offer or answer. */
+  /** The first offer or answer. Ends the call if there is no microphone. */
   async #describe() {
-    await this.#peer.setLocalDescription();
-    await new Promise((resolve) => {
-      const check = () => this.#peer.iceGatheringState === "complete" && resolve(undefined);
-      this.#peer.addEventListener("icegatheringstatechange", check);
-      setTimeout(resolve, GATHERS_MS);
-      check();
-    });
-    return this.#peer.localDescription.sdp;
+    if (!(await this.audio.useDevices())) this.hangUp("microphone");
+    return this.state === "ended" ? "" : this.audio.describe();
   }
 
   /** @param {Message} request @param {string} status */
-  #respond(request, status, sdp = "") {
-    const contact = `Contact: ${this.#connection.contact}`;
-    this.#connection.send(request.response(status, this.#tag, [contact], sdp));
+  #respond(request, status, sdp = "", line = this.#connection) {
+    const headers = [`Contact: ${line.contact}`, ...this.#headers];
+    line.send(request.response(status, this.#tag, headers, sdp));
   }
 
-  /** @param {Message} request */
-  async #receive(request) {
+  /** @param {Message} request @param {Connection} line */
+  async #receive(request, line) {
     const { method, body } = request;
-    let sdp = method === "INVITE" ? this.#peer.localDescription?.sdp : "";
+    let sdp = method === "INVITE" ? this.audio.sdp : "";
     if (body && ["INVITE", "UPDATE"].includes(method)) {
-      const offered = this.#peer.setRemoteDescription({ type: "offer", sdp: body });
-      sdp = await offered.then(() => this.#describe()).catch(() => "");
-      if (!sdp) return this.#respond(request, "488 Not Acceptable Here");
+      const offered = this.audio.accept("offer", body);
+      sdp = await offered.then(() => this.audio.describe()).catch(() => "");
+      if (!sdp) return this.#respond(request, "488 Not Acceptable Here", "", line);
     }
-    this.#respond(request, "200 OK", sdp);
+    this.#respond(request, "200 OK", sdp, line);
+    this.#show(request);
     const isCancelled = method === "CANCEL" && this.state === "ringing";
     if (isCancelled) this.#respond(this.#invite, "487 Request Terminated");
     if (isCancelled || method === "BYE") this.#end();
+  }
+
+  /** @param {Message} message */
+  #show(message) {
+    const [name, number] = ["Name", "Number"].map((part) => message.header(`X-FS-Display-${part}`));
+    if (!number) return;
+    [this.name, this.number] = [name === "Outbound Call" ? "" : name, number];
+    this.#changed();
   }
 
   #talk() {
@@ -180,14 +238,16 @@ export class Call {
     this.#changed();
   }
 
-  /** @param {number | string} [failure] */
-  #end(failure) {
+  /** @param {number | string} [failure] @param {unknown} [leaving] The switch has yet to be told. */
+  #end(failure, leaving) {
     if (this.state === "ended") return;
     [this.state, this.failure] = ["ended", failure];
-    this.#connection.calls.delete(this.dialog.id);
+    Promise.resolve(leaving).then(() => {
+      this.#connection.calls.delete(this.dialog.id);
+      this.#connection.release();
+    });
     this.#stopRinging?.();
-    this.#microphone?.stop();
-    this.#peer.close();
+    this.audio.close();
     this.#changed();
   }
 }

@@ -5,7 +5,7 @@ import { Message, proof, randomWord, write } from "./message.js";
 const PATIENCE_MS = 8000;
 
 /** What a request gets if the switch does not answer. */
-const NO_ANSWER = new Message("SIP/2.0 408 Request Timeout\r\n\r\n");
+export const NO_ANSWER = new Message("SIP/2.0 408 Request Timeout\r\n\r\n");
 
 /** @param {string} url @returns {Promise<WebSocket | undefined>} */
 const connect = (url) =>
@@ -26,7 +26,12 @@ export class Connection {
   /** A browser does not know its address. The switch answers over the connection. */
   #host = `${randomWord()}.invalid`;
   contact = `<sip:${randomWord()}@${this.#host};transport=wss>`;
-  /** What gets the switch's requests, by Call-ID. @type {Map<string, (it: Message) => void>} */
+  /** The connection that replaces this one. @type {Promise<Connection | undefined> | undefined} */
+  #successor;
+  /**
+   * What gets the switch's requests, by Call-ID.
+   * @type {Map<string, (it: Message, line: Connection) => void>}
+   */
   calls = new Map();
   /** Gets each new call. @type {((invite: Message) => void) | undefined} */
   onCall;
@@ -60,6 +65,28 @@ export class Connection {
     const socket = this.url === primary ? undefined : await connect(primary);
     socket?.close();
     return Boolean(socket);
+  }
+
+  /**
+   * This connection while it is open, and after that a new one to the same switch, on which the
+   * dialogs of this one continue. Undefined if the switch accepts none.
+   * @returns {Promise<Connection | undefined>}
+   */
+  async live() {
+    if (this.#socket.readyState === WebSocket.OPEN) return this;
+    this.#successor ??= connect(this.url).then((socket) => {
+      if (!socket) return (this.#successor = undefined);
+      const next = new Connection(socket, this.login, this.url);
+      [next.#host, next.contact, next.calls] = [this.#host, this.contact, this.calls];
+      return next;
+    });
+    return (await this.#successor)?.live();
+  }
+
+  /** Closes the successors that no call needs any more. */
+  release() {
+    if (this.calls.size) return;
+    this.#successor?.then((next) => (next?.release(), next?.close()));
   }
 
   close() {
@@ -132,7 +159,7 @@ export class Connection {
     const isNew = !message.header("To").includes(";tag=");
     if (message.status) this.#waiting.get(`${id} ${message.header("CSeq")}`)?.(message);
     else if (!id || message.method === "ACK") return;
-    else if (this.calls.has(id)) this.calls.get(id)(message);
+    else if (this.calls.has(id)) this.calls.get(id)(message, this);
     else if (message.method === "INVITE" && isNew && this.onCall) this.onCall(message);
     else if (["NOTIFY", "OPTIONS"].includes(message.method)) this.send(message.response("200 OK"));
     else this.send(message.response(isNew ? "405 Method Not Allowed" : "481 No Such Call"));

@@ -13,6 +13,7 @@ export class Message {
     /** 0 for a request. */
     this.status = Number(/^SIP\/2\.0 (\d+)/.exec(start)?.[1] ?? 0);
     this.method = this.header("CSeq").split(" ").at(-1);
+    this.count = Number.parseInt(this.header("CSeq"), 10);
   }
 
   /** The lines of one header. @param {string} name */

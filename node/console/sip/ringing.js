@@ -1,9 +1,9 @@
-// The tones of a phone that rings, and of one that waits for an answer.
+// The tones of a phone that rings, that has a call waiting, and that waits for an answer.
 
 /** The frequency in Hz, and the seconds of the tone and of the whole cycle. */
-const TONES = { incoming: [880, 0.8, 2], outgoing: [425, 1, 5] };
+const TONES = { incoming: [880, 0.8, 2], waiting: [440, 0.3, 5], outgoing: [425, 1, 5] };
 
-/** Returns what stops it. @param {"incoming" | "outgoing"} kind */
+/** Returns what stops it. @param {keyof typeof TONES} kind */
 export function ring(kind) {
   const [[frequency, toneS, cycleS], context] = [TONES[kind], new AudioContext()];
   const buffer = context.createBuffer(1, cycleS * context.sampleRate, context.sampleRate);

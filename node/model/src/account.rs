@@ -110,6 +110,10 @@ view! {
         is_prepaid: bool = "prepaid";
         /// The percentage of its credit that each zone gets in advance.
         credit_share: Entries<'a, u64> = "credit_share";
+        /// Whether it may present only its own and the approved numbers on a parent's trunks.
+        has_own_caller_ids: bool = "own_caller_ids";
+        /// The other numbers that it may present.
+        approved_caller_ids: List<'a, &'a str> = "approved_caller_ids";
         /// Where it is taxed.
         billing_address: Address<'a> = "billing_address";
         /// Its tax class.

@@ -16,6 +16,12 @@ view! {
         digests: Option<&'a str> = "pvt_login.secret";
         /// The API key, unless it is sealed.
         api_key: Option<&'a str> = "api_key";
+        /// Its TOTP secret and recovery codes, if logins need them.
+        second_factor: Option<&'a Value> = "pvt_second_factor";
+        /// What tells one second factor from the next.
+        second_factor_stamp: &'a str = "pvt_second_factor.stamp";
+        /// The name of a user's [`Role`].
+        role_name: &'a str = "pvt_role";
     }
 
     /// The code with which an operator creates a login.
@@ -33,7 +39,36 @@ view! {
     }
 }
 
+/// A job that needs more than an employee's rights, and less than an admin's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// Sees all calls, and keeps the contacts and the blocked callers.
+    Receptionist,
+    /// Sees all calls, and runs the queues.
+    Supervisor,
+}
+
+impl Role {
+    /// Its name in documents and in REST.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Receptionist => "receptionist",
+            Self::Supervisor => "supervisor",
+        }
+    }
+
+    /// The role with this name.
+    pub fn named(name: &str) -> Option<Self> {
+        [Self::Receptionist, Self::Supervisor].into_iter().find(|role| role.name() == name)
+    }
+}
+
 impl<'a> Principal<'a> {
+    /// A user's role, if any.
+    pub fn role(self) -> Option<Role> {
+        Role::named(self.role_name())
+    }
+
     /// Whether it is enabled. A blank or malformed flag keeps phones working, but refuses logins.
     pub fn allows_logins(self) -> bool {
         self.0.get("enabled").is_none_or(|flag| bool::read(flag) == Some(true))

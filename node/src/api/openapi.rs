@@ -186,6 +186,7 @@ fn operation(route: &Route) -> Value {
         let content = json!({ "application/json": { "schema": schema } });
         operation.insert("requestBody".into(), json!({ "required": true, "content": content }));
     }
+    operation.insert("x-access".into(), access(route));
     if route.access == Access::Open {
         operation.insert("security".into(), json!([]));
     }
@@ -193,6 +194,18 @@ fn operation(route: &Route) -> Value {
         operation.insert("tags".into(), json!(["accounts"]));
     }
     Value::Object(operation)
+}
+
+/// Who may call a route. An `owner` is any user, for what belongs to them.
+fn access(route: &Route) -> Value {
+    let all: &[&str] = match route.access {
+        Access::Open => &["anybody"],
+        Access::LoggedIn => &["any_login"],
+        Access::Operator => &["operator"],
+        Access::AccountAdmin => &["operator", "admin"],
+        Access::AccountUser => &["operator", "admin", "owner"],
+    };
+    all.iter().copied().chain(route.roles.iter().map(|role| role.name())).collect()
 }
 
 fn responses(route: &Route) -> Value {

@@ -54,6 +54,8 @@ pub(super) fn all() -> Vec<Route> {
         super::billing::ratedecks::routes(),
         #[cfg(feature = "rates")]
         super::billing::charges::routes(),
+        #[cfg(feature = "console")]
+        super::billing::statements::routes(),
         #[cfg(feature = "stewards")]
         super::billing::ledgers::routes(),
         #[cfg(feature = "stewards")]

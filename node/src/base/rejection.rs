@@ -19,6 +19,12 @@ pub enum Rejection {
     /// A login failed. Does not say why, so that nobody can find out which accounts exist.
     #[error("the account, username, password or key is wrong")]
     WrongCredentials,
+    /// The password is right, but the login needs a second factor.
+    #[error("this login also needs the code from an authenticator app, or a recovery code")]
+    CodeNeeded,
+    /// The second factor is wrong.
+    #[error("the code is wrong, or was used before")]
+    WrongCode,
     /// The caller lacks the right to do this.
     #[error("you are not allowed to do this")]
     Forbidden,

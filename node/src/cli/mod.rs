@@ -46,6 +46,7 @@ mod features;
 mod files;
 mod flow;
 mod formats;
+mod groups;
 #[cfg(managed)]
 mod home;
 mod install;
@@ -145,7 +146,7 @@ pub fn main() -> ExitCode {
 }
 
 fn parse() -> Arguments {
-    let matches = Arguments::command().get_matches();
+    let matches = groups::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     #[cfg(managed)]
     if matches.value_source("data_dir") == Some(clap::parser::ValueSource::DefaultValue)

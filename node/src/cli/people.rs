@@ -84,12 +84,15 @@ pub(super) struct Settings {
     /// Whom he may call. Emergency calls always work
     #[arg(long, value_parser = ["inside", "national", "everywhere"])]
     may_call: Option<String>,
-    /// Let him log in to the console with this name, and print a new password
+    /// Let them log in to the console with this name, and print a new password
     #[arg(long, value_name = "NAME")]
     login: Option<String>,
-    /// Whether he may change everything in the account
+    /// Whether they may change everything in the account
     #[arg(long, value_name = "true|false")]
     admin: Option<bool>,
+    /// What they may do beyond an employee
+    #[arg(long, value_parser = ["receptionist", "supervisor", "none"])]
+    role: Option<String>,
     /// The zone whose switches the phones use [default for a new person: an edge's own, or the
     /// account's main zone]
     #[arg(long)]
@@ -118,9 +121,12 @@ impl Settings {
             "password": password,
             "is_admin": self.admin,
         });
-        // A node of an earlier release would refuse the field.
+        // A node of an earlier release would refuse these fields.
         if let Some(zone) = self.zone {
             request["zone"] = zone.into();
+        }
+        if let Some(role) = self.role {
+            request["role"] = if role == "none" { "" } else { &role }.into();
         }
         Ok((request, password))
     }

@@ -60,7 +60,8 @@ impl<'a> Adder<'a> {
             eprintln!("read {} records, back to {at}", self.read);
         }
         if record.is_charged() {
-            self.listed.add(record);
+            // Each call counts once, at the price of the account that has made it.
+            self.listed.add(&Record { resale: Vec::new(), ..record });
         }
     }
 

@@ -1,5 +1,5 @@
 //! A seller imports price lists, and its customer's calls have prices and costs. The customer can
-//! neither see the costs nor choose its prices.
+//! neither see the costs nor choose its own prices, but it can resell.
 
 use fipple_tests::Client;
 use serde_json::{Value, json};
@@ -45,12 +45,57 @@ fn a_call_has_the_price_of_its_seller_and_the_cost_of_its_carrier() {
             done(&market.admin_of(account), "GET", &format!("{account}/charges"), &Value::Null);
         json!(["account", "carrier", "calls", "price", "cost"].map(|name| &found[0][name]))
     };
-    assert_eq!(sums(seller), json!(["branch", "telco", 2, "0.05", "0.02"]));
+    assert_eq!(sums(seller), json!(["customer", "telco", 2, "0.05", "0.02"]));
     assert_eq!(sums(branch), json!(["branch", null, 2, "0.05", "0.00"]));
     let total = &market.run(&["records", "--since", "2026-01-01", "--by", "carrier"])[0];
     assert_eq!((&total["carrier"], &total["price"]), (&json!("telco"), &json!("0.05")));
     let cdrs = done(&buyer, "GET", &format!("{branch}/cdrs"), &Value::Null);
     assert_eq!(cdrs.as_array().unwrap().iter().filter(|cdr| cdr["cost"] == 0.03).count(), 1);
+}
+
+#[test]
+fn each_level_pays_its_own_price_and_has_a_statement() {
+    let market = Market::open();
+    let Market { seller, customer: reseller, branch, .. } = &market;
+    let rows = "Germany,49,0.02,60/60\nFrance,33,0.005,60/60\n";
+    market.import("cost", "All,4,0.01,60/60\nAll,3,0.01,60/60\n", &["--carrier", "telco", "--yes"]);
+    market.import("wholesale", rows, &["--for", "customer", "--yes"]);
+    let admin = market.admin_of(reseller);
+    let upload = format!("{reseller}/ratedecks/raw?name=retail&currency=CHF&steps=30/6");
+    let retail = admin.send("POST", &upload, "Prefix,Rate\n49,0.5\n33,0.5\n43,0.5\n").unwrap();
+    let limits = json!({ "ratedeck_id": retail.body["data"]["id"] });
+    done(&admin, "PATCH", &format!("{branch}/limits"), &limits);
+
+    // The seller would lose money on France, and the reseller cannot buy Austria.
+    for number in ["+4930123456", "+33123456789", "+43123456789"] {
+        market.call(number);
+    }
+    let records = market.records(4);
+    assert_eq!(records.iter().filter(|record| record["direction"] == "outbound").count(), 1);
+    let charges = |account: &str| -> Value {
+        let all = done(&market.admin_of(account), "GET", &format!("{account}/charges"), &Value::Null);
+        let row = |one: &Value| json!(["account", "price", "currency", "cost"].map(|name| &one[name]));
+        let mut rows: Vec<_> = all.as_array().unwrap().iter().map(row).collect();
+        rows.sort_by_key(Value::to_string);
+        rows.into()
+    };
+    assert_eq!(charges(seller), json!([["customer", "0.02", "EUR", "0.01"]]));
+    let both = json!([["branch", "0.25", "CHF", "0.02"], ["customer", "0.02", "EUR", "0.00"]]);
+    assert_eq!(charges(reseller), both);
+    assert_eq!(charges(branch), json!([["branch", "0.25", "CHF", "0.00"]]));
+
+    let month = &done(&admin, "GET", &format!("{branch}/charges"), &Value::Null)[0]["month"];
+    let path = |account: &str| format!("{account}/statements/{}", month.as_str().unwrap());
+    let lines = |account: &str| -> Value {
+        let lines = &done(&admin, "GET", &path(account), &Value::Null)["lines"];
+        let row = |one: &Value| json!(["account", "billed_minutes", "price"].map(|name| &one[name]));
+        lines.as_array().unwrap().iter().map(row).collect()
+    };
+    assert_eq!(lines(reseller), json!([["branch", "1.00", "0.02"]]));
+    assert_eq!(lines(branch), json!([["branch", "0.50", "0.25"]]));
+    let csv = admin.get(&format!("{}?accept=csv", path(branch))).unwrap().body;
+    assert!(csv.as_str().unwrap().ends_with("total;;1;0,50;0,25;0,00;CHF\r\n"), "{csv}");
+    assert_eq!(admin.get(&format!("{branch}/statements/2026-13")).unwrap().status, 400);
 }
 
 #[test]
@@ -97,7 +142,8 @@ fn lists_are_replaced_whole_and_apply_only_where_their_owner_says() {
         ask(client, "PATCH", &format!("{account}/limits"), &json!({ "ratedeck_id": deck })).status
     };
     assert!(own.is_string());
-    assert_eq!([&own, &deck].map(|deck| assign(&buyer, branch, deck)), [400, 400]);
+    assert_eq!([&own, &deck].map(|deck| assign(&buyer, branch, deck)), [200, 400]);
+    assert_eq!(assign(operator, customer, &own), 400);
     assert_eq!(assign(&buyer, customer, &Value::Null), 403);
     let new = json!({ "name": "new", "limits": { "ratedeck_id": deck } });
     assert_eq!(ask(&buyer, "PUT", customer, &new).status, 400);

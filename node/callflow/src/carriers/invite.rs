@@ -11,6 +11,10 @@ use crate::text::{self, is_plain};
 /// The variable of a leg with the [`fipple_rates::Tariff`] that its account pays.
 pub const PRICE: &str = "fipple_price";
 
+/// The variable of a leg with what the resellers above its account pay, the highest first:
+/// `ACCOUNT/TARIFF+ACCOUNT/TARIFF`. The tariff of one who pays nothing is empty.
+pub const RESALE: &str = "fipple_resale";
+
 /// The variable of a leg with the [`fipple_rates::Tariff`] of its carrier.
 pub const COST: &str = "fipple_cost";
 

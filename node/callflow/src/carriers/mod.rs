@@ -18,7 +18,7 @@ pub use emergency::EmergencyInvite;
 pub use failover::NO_CREDIT;
 pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
 pub(crate) use invite::Invite;
-pub use invite::{COST, PRICE, RATED_NUMBER};
+pub use invite::{COST, PRICE, RATED_NUMBER, RESALE};
 pub use numbers::NUMBER_FORMATS;
 
 /// The name of a carrier's gateway in the switch's configuration. `index` is its place in the

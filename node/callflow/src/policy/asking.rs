@@ -42,6 +42,12 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     if withheld.is_some() && !is_emergency {
         identity.privacy = Privacy::FULL;
     }
+    let is_parents = |trunk: &Trunk<'_>| trunk.owner_id().is_some_and(|owner| owner != account.id);
+    if let Some(limits) = chain.as_ref().ok().and_then(Chain::caller_id_limits)
+        && trunks.iter().any(is_parents)
+    {
+        identity.keep_to_own(turn, limits);
+    }
     let mut request = Request {
         call,
         country: &account.country,

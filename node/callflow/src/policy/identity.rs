@@ -1,10 +1,11 @@
 //! The caller ID and privacy of an outside leg.
 
-use fipple_model::Party;
+use fipple_model::{Document, Limits, Party};
 
 use super::{Call, Purpose};
 use crate::caller::Caller;
 use crate::engine::Turn;
+use crate::number::normalized;
 use crate::privacy::Privacy;
 use crate::text::number;
 
@@ -49,6 +50,30 @@ impl<'a> Identity<'a> {
             kind: if is_emergency { Some("emergency") } else { call.caller_id_type },
             diverted_by,
             privacy,
+        }
+    }
+
+    /// Replaces the numbers that the account neither owns nor has had approved with its main number.
+    /// An outside caller who is sent on keeps theirs.
+    pub(super) fn keep_to_own(&mut self, turn: &Turn<'_>, limits: Limits<'_>) {
+        let account = &turn.program.account;
+        let is_own = |number: &str| {
+            let number = normalized(number, &account.country);
+            number.starts_with('+')
+                && (limits.approved_caller_ids().any(|approved| approved == number)
+                    || turn.document(&number).is_some_and(|it| Document(it).kind() == "number"))
+        };
+        let main = number(account.view().settings().caller_id("external").number);
+        let main = || Some(main.clone()).filter(|main| is_own(main));
+        let outsider = turn.facts.device.is_none().then(|| Caller::as_called(turn).number);
+        for caller in [&mut self.internal, &mut self.external, &mut self.emergency] {
+            if outsider.as_ref() != Some(&caller.number) && !is_own(&caller.number) {
+                let hidden = (!caller.is_extension()).then(|| "anonymous".to_owned());
+                caller.number = main().or(hidden).unwrap_or_else(|| caller.number.clone());
+            }
+        }
+        if self.diverted_by.as_deref().is_some_and(|number| !is_own(number)) {
+            self.diverted_by = main();
         }
     }
 

@@ -5,7 +5,7 @@ use fipple_rates::Tariff;
 
 use super::Reason;
 use super::destination::Destination;
-use crate::carriers::{COST, PRICE, RATED_NUMBER};
+use crate::carriers::{COST, PRICE, RATED_NUMBER, RESALE};
 use crate::number::Class;
 use crate::text::{is_plain, number};
 
@@ -16,6 +16,8 @@ view! {
         written: &'a str = "tariff";
         /// The prepaid accounts that pay, as `fipple_credit.lua` reads them.
         payers: &'a str = "payers";
+        /// The value of [`RESALE`].
+        resale: &'a str = "resale";
     }
 }
 
@@ -37,6 +39,7 @@ pub(super) struct Charge<'a> {
     pub(super) cost: Option<Tariff>,
     /// The prepaid accounts that pay, each with its rate, as `fipple_credit.lua` reads them.
     payers: &'a str,
+    resale: &'a str,
 }
 
 impl<'a> Rates<'a> {
@@ -57,7 +60,7 @@ impl<'a> Rates<'a> {
             // The call needs no credit, so its CDR must not show a price.
             return Ok(Charge { cost, ..Charge::default() });
         }
-        let charge = Charge { price, cost, payers };
+        let charge = Charge { price, cost, payers, resale: prices.map_or("", Quote::resale) };
         if trunk.required_margin().is_some_and(|percent| !charge.leaves_margin(percent)) {
             return Err(Reason::NoMargin(trunk.name().to_owned()));
         }
@@ -68,7 +71,10 @@ impl<'a> Rates<'a> {
 impl Charge<'_> {
     /// Amounts in different currencies cannot be compared, and pass.
     fn leaves_margin(&self, percent: u64) -> bool {
-        let (Some(price), Some(cost)) = (&self.price, &self.cost) else { return true };
+        // The seller earns what the highest reseller pays.
+        let highest = self.resale.split('+').next().and_then(|level| level.split_once('/'));
+        let price = highest.map_or(self.price.clone(), |(_, tariff)| tariff.parse().ok());
+        let (Some(price), Some(cost)) = (&price, &self.cost) else { return true };
         let amount = |tariff: &Tariff| u128::from(tariff.rate.typical_price().0);
         !price.currency.is_empty() && price.currency != cost.currency
             || 100 * amount(price) >= (100 + u128::from(percent)).saturating_mul(amount(cost))
@@ -81,6 +87,9 @@ impl Charge<'_> {
         let mut variables: Vec<_> = known.map(|(name, one)| format!("{name}={one}")).collect();
         if !variables.is_empty() {
             variables.push(format!("{RATED_NUMBER}={}", number(&to.rated_number())));
+        }
+        if is_plain(self.resale, "-_./+~") {
+            variables.push(format!("{RESALE}={}", self.resale));
         }
         if is_plain(self.payers, "-_/+") {
             variables.push(format!("fipple_credit={}", self.payers));

@@ -50,6 +50,11 @@ impl<'a> Chain<'a> {
         self.levels[0].account
     }
 
+    /// The account's limits, if they restrict its caller IDs.
+    pub(super) fn caller_id_limits(&self) -> Option<Limits<'a>> {
+        self.levels[0].limits.filter(|limits| limits.has_own_caller_ids())
+    }
+
     pub(super) fn limits(&self) -> Vec<CallLimit> {
         let limit = |level: &Level<'_>| {
             let calls = level.limits?.concurrent_calls()?;

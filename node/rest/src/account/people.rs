@@ -30,6 +30,13 @@ pub struct Person {
     pub limited_to: Option<String>,
     /// Whether they administer the account.
     pub is_admin: bool,
+    /// What they may do beyond an employee.
+    #[cfg_attr(test, schemars(extend("enum" = ["receptionist", "supervisor"])))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// True if their login needs a second factor. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_second_factor: Option<bool>,
     /// Their username in the console.
     pub username: String,
     /// Whether they have a login to the console.

@@ -44,7 +44,7 @@ async fn replace(mut request: AccountRequest) -> Result<Response, Failure> {
         addresses: Vec<String>,
     }
     // This finds an account that does not exist.
-    request.authorize().await?;
+    request.authorize(&[]).await?;
     let wrong = |rule, why: &str| Rejection::Invalid(Problems::one("addresses", rule, why));
     let read = |text: &String| {
         let why = format!("{text:?} is not an IP address with a port, such as 127.0.0.1:9300");

@@ -9,8 +9,8 @@ use crate::api::crossbar;
 use crate::api::http::outcome::Failure;
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::{Data, DataOrUnset, List};
-use crate::api::http::route::{LIST, Route, account_route};
-use crate::pbx::accounts::types::{Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
+use crate::api::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
+use crate::pbx::accounts::types::{CONTACT, Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
 
 pub(crate) fn routes() -> Vec<Route> {
     TYPES.iter().filter(|kind| kind.collection != "accounts").flat_map(of_kind).collect()
@@ -85,5 +85,11 @@ fn kind_route<F>(
 where
     F: Future<Output = Result<Response, Failure>> + Send + 'static,
 {
+    let roles = match kind.name {
+        CONTACT => RECEPTION,
+        "queue" if method == Method::GET => BOTH_ROLES,
+        _ => &[],
+    };
     account_route(method, path, AccountUser, move |request| handler(request, kind), summary)
+        .also_for(roles)
 }

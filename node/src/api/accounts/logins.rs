@@ -32,10 +32,18 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
+/// The field in which clients of Kazoo send a code.
+#[derive(Deserialize)]
+pub(crate) struct SecondFactor {
+    #[serde(default, rename = "multi_factor_response")]
+    pub(crate) code: String,
+}
+
 /// `PUT /v2/user_auth`
 async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let login: UserLogin = request.data()?;
-    let login = request.state.accounts.log_in(&login, &request.address).await?;
+    let (accounts, SecondFactor { code }) = (&request.state.accounts, request.data()?);
+    let login = accounts.log_in_with_code(&login, &code, &request.address).await?;
     logged_in(&request.state, login).await
 }
 

@@ -174,10 +174,15 @@ impl AccountRequest {
         self.caller.as_ref().map_or_else(|| Who::Account(self.account().to_owned()), Caller::who)
     }
 
-    /// Finds out which rights the caller has in the account.
-    pub(crate) async fn authorize(&mut self) -> Result<(), Failure> {
+    /// Finds out which rights the caller has in the account. These roles have all, for this request.
+    pub(crate) async fn authorize(&mut self, roles: &[fipple_model::Role]) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
-        self.rights = Some(accounts.rights(self.caller()?, self.account()).await?);
+        let rights = accounts.rights(self.caller()?, self.account()).await?;
+        let has_role = matches!(
+            self.caller()?,
+            Caller::Member(session) if session.role.is_some_and(|role| roles.contains(&role))
+        );
+        self.rights = Some(if has_role { Rights::All } else { rights });
         if let [_, account, collection, number, ..] = &mut self.path[..]
             && collection == "phone_numbers"
         {

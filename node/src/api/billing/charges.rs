@@ -1,10 +1,12 @@
 //! `/v2/accounts/{account_id}/charges`: the sums of the calls that an account pays or sells.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
 use axum::response::Response;
+use fipple_protocol::NodeId;
 use fipple_rest::account::StoredTotal;
 use serde::Deserialize;
 use serde_json::Value;
@@ -21,7 +23,7 @@ use crate::api::state::ApiState;
 use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals, stored};
 use crate::pbx::records::words;
 use crate::store::documents::database_of;
-use crate::store::journal::{PAGE_MAX, Search};
+use crate::store::journal::{Key, PAGE_MAX, Search};
 
 /// How many pages of records one request adds up. The client adds up the rest, and can show how
 /// far it is.
@@ -33,7 +35,7 @@ pub(crate) fn routes() -> Vec<Route> {
         account_route(Method::GET, path, AccountAdmin, charges, "Add up prices and costs")
             .describe(
                 "Each entry has the sums of one month, account and carrier, for the calls of this \
-                 page. Add those of the next pages. Only the seller sees carriers and costs.",
+                 page. Add those of the next pages. Only sellers and resellers see their costs.",
             )
             .parameters(&["StartKey", "CreatedFrom"])
             .returns(List("Charge")),
@@ -59,26 +61,34 @@ async fn of_expired(
 ) -> Result<Success, Failure> {
     let times = since_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX);
     let mut all = stored(&state.documents, account.as_deref(), times).await?;
+    all.retain(|one| one.slot.item.caller.is_empty());
     all.retain(|one| account.as_ref().is_none_or(|account| *account == one.slot.account));
     Success::ok(&all.into_iter().map(StoredTotal::from).collect::<Vec<_>>())
 }
 
-async fn charges(request: AccountRequest) -> Result<Response, Failure> {
-    let own = request.account();
-    let mut search = Search {
-        account: None,
-        asker: Some(own.to_owned()),
-        limit: PAGE_MAX,
-        ..search_of(&request)?
-    };
-    search.terms.extend(request.parameter("call").map(words::call));
-    let (is_filtered, times) = (!search.terms.is_empty(), search.since_ms..until_ms(&request)?);
+/// The sums of what an account has bought and sold.
+pub(super) struct Sums {
+    pub(super) totals: Totals,
+    next: Option<Key>,
+    pub(super) unanswered: Vec<NodeId>,
+}
+
+/// Adds up at most so many pages of the calls that a search finds. `times` are those of all pages.
+pub(super) async fn add_up(
+    request: &AccountRequest,
+    search: Search,
+    times: Range<u64>,
+    pages: usize,
+) -> Result<Sums, Failure> {
+    let (own, is_filtered) = (request.account(), !search.terms.is_empty());
+    let mut search =
+        Search { account: None, asker: Some(own.to_owned()), limit: PAGE_MAX, ..search };
     search.terms.insert(0, words::charged(own));
-    let timezone = field(&request, own, own, "timezone").await;
+    let timezone = field(request, own, own, "timezone").await;
     let (mut listed, mut next, mut unanswered) = (Subtotals::default(), None, Vec::new());
-    for _ in 0..PAGES_MAX {
+    for _ in 0..pages {
         let page = request.state.records.page(search.clone()).await?;
-        page.records.into_iter().for_each(|record| listed.add(record));
+        page.records.iter().for_each(|record| listed.add(record));
         unanswered.extend(page.unanswered);
         next = page.next;
         let Some(before) = next.clone() else { break };
@@ -90,17 +100,24 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
     let closed = if is_filtered { Vec::new() } else { stored(documents, Some(own), times).await? };
     let (open, mut totals) = (listed.except(&closed), Totals::default());
     // The stored totals come once, with the last page.
-    for Subtotal { mut slot, mut amounts } in
-        closed.into_iter().filter(|_| next.is_none()).chain(open)
-    {
+    let all = closed.into_iter().filter(|_| next.is_none()).chain(open);
+    for Subtotal { mut slot, mut amounts } in all.filter(|one| !one.slot.item.is_resold) {
         if slot.seller != own {
             let [.., cost, _] = &mut amounts.0;
             (*cost, slot.item.cost_currency, slot.item.name) = Default::default();
         }
-        if slot.seller == own || slot.item.has_price {
+        if slot.seller == own || slot.account == own && slot.item.has_price {
             totals.add(Group::of(&slot, timezone.as_str().unwrap_or("UTC")), amounts);
         }
     }
+    Ok(Sums { totals, next, unanswered })
+}
+
+async fn charges(request: AccountRequest) -> Result<Response, Failure> {
+    let (own, mut search) = (request.account(), search_of(&request)?);
+    search.terms.extend(request.parameter("call").map(words::call));
+    let times = search.since_ms..until_ms(&request)?;
+    let Sums { totals, next, unanswered } = add_up(&request, search, times, PAGES_MAX).await?;
     let mut entries = Vec::new();
     for (group, total) in totals.0 {
         let mut entry = total.with(&group);
@@ -112,7 +129,7 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// A field of a document; null if the document is gone.
-async fn field(request: &AccountRequest, account: &str, id: &str, name: &str) -> Value {
+pub(super) async fn field(request: &AccountRequest, account: &str, id: &str, name: &str) -> Value {
     let found = request.state.documents.get(&database_of(account), id).await;
     found.ok().flatten().and_then(|entry| entry.fields().remove(name)).unwrap_or_default()
 }

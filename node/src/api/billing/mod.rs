@@ -1,4 +1,4 @@
-//! Routes for rate decks, charges, credit and fraud alarms.
+//! Routes for rate decks, charges, statements, credit and fraud alarms.
 
 #[cfg(feature = "rates")]
 pub(super) mod charges;
@@ -8,3 +8,5 @@ pub(super) mod fraud;
 pub(super) mod ledgers;
 #[cfg(feature = "rates")]
 pub(super) mod ratedecks;
+#[cfg(feature = "console")]
+pub(super) mod statements;

@@ -14,7 +14,7 @@ use crate::api::http::outcome::{Failure, Gaps, Success};
 use crate::api::http::path::Names;
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::{Data, ListWithGaps};
-use crate::api::http::route::{Route, account_route, route};
+use crate::api::http::route::{BOTH_ROLES, Route, account_route, route};
 use crate::api::state::ApiState;
 use crate::pbx::accounts::Rights;
 use crate::pbx::history::{Call, History};
@@ -45,7 +45,8 @@ pub(crate) fn routes() -> Vec<Route> {
             story_in_account,
             "Get the story of one of the account's calls",
         )
-        .returns(Data("Story")),
+        .returns(Data("Story"))
+        .also_for(BOTH_ROLES),
     ]
 }
 

@@ -1,5 +1,5 @@
 //! `/v2/accounts/{account_id}/calls`: one entry for each call, with the names of its parties. Users
-//! see their own calls.
+//! without a role see their own calls.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -9,9 +9,12 @@ use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Party, no_fields};
+use fipple_protocol::NodeId;
 use futures_util::{StreamExt, stream};
+use serde_json::json;
 
 use super::legs::{Call, live_calls};
+use super::period::Period;
 use super::spreadsheet::Spreadsheet;
 use super::timezone;
 use crate::api::accounts::request::AccountRequest;
@@ -20,15 +23,19 @@ use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::{check_export, check_whole, log_page};
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::{Data, List};
-use crate::api::http::route::{Route, account_route};
+use crate::api::http::route::{BOTH_ROLES, Route, account_route};
 use crate::pbx::accounts::{Rejection, Rights};
 use crate::pbx::history::{self, History, Query};
 use crate::store::documents::database_of;
+use crate::store::journal::PAGE_MAX;
 
 const ALL: &str = "/v2/accounts/{account_id}/calls";
 
 /// The most calls on a page. Each needs the documents of its parties.
 const PAGE_CALLS: u32 = 100;
+
+/// How many pages the chart of a day reads. Home asks for it every minute.
+const TODAY_PAGES_MAX: usize = 10;
 
 pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
@@ -41,9 +48,11 @@ pub(super) fn routes() -> Vec<Route> {
                 "RecordText",
                 "RecordUser",
                 "RecordMissed",
+                "CreatedFrom",
                 "Partial",
             ])
-            .returns(List("Call")),
+            .returns(List("Call"))
+            .also_for(BOTH_ROLES),
         account_route(
             get.clone(),
             &format!("{ALL}/live"),
@@ -51,7 +60,17 @@ pub(super) fn routes() -> Vec<Route> {
             live,
             "List the calls that are up",
         )
-        .returns(List("Call")),
+        .returns(List("Call"))
+        .also_for(BOTH_ROLES),
+        account_route(
+            get.clone(),
+            &format!("{ALL}/today"),
+            AccountUser,
+            today,
+            "Count today's calls by hour",
+        )
+        .returns(Data("CallsToday"))
+        .also_for(BOTH_ROLES),
         account_route(
             get,
             &format!("{ALL}/{{uuid}}"),
@@ -59,7 +78,8 @@ pub(super) fn routes() -> Vec<Route> {
             one,
             "Get a call that has ended",
         )
-        .returns(Data("Call")),
+        .returns(Data("Call"))
+        .also_for(BOTH_ROLES),
     ]
 }
 
@@ -107,6 +127,28 @@ async fn spreadsheet(request: AccountRequest, query: Query) -> Result<Response, 
     Ok((headers, Body::from_stream(body)).into_response())
 }
 
+/// `GET /v2/accounts/{account_id}/calls/today`
+async fn today(request: AccountRequest) -> Result<Response, Failure> {
+    let (period, mut query) = (Period::today(&request).await?, query_of(&request).await?);
+    (query.search.since_ms, query.search.limit) = (period.times.start, PAGE_MAX);
+    let (mut answered, mut missed, mut is_complete) = ([0_u32; 24], [0_u32; 24], true);
+    for pages in 1..=TODAY_PAGES_MAX {
+        let page = History(&request.state.records).calls(&query).await?;
+        for call in page.records.iter().filter_map(|call| Call::of(call, &query.owners)) {
+            let started_at_ms = call.legs.first().map_or(0, |caller| caller.started_at_ms);
+            let hour = period.local(started_at_ms.max(period.times.start)).hour().unsigned_abs();
+            let counts = if call.result() == "answered" { &mut answered } else { &mut missed };
+            counts[usize::from(hour)] += 1;
+        }
+        is_complete &=
+            page.unanswered.is_empty() && (page.next.is_none() || pages < TODAY_PAGES_MAX);
+        let Some(next) = page.next else { break };
+        query = query.after(next);
+    }
+    let counts = json!({ "answered": answered, "unanswered": missed, "is_complete": is_complete });
+    Ok(Success::ok(&counts)?.into_response())
+}
+
 /// `GET /v2/accounts/{account_id}/calls/{uuid}`
 async fn one(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(3).map_or("", String::as_str);
@@ -120,6 +162,17 @@ async fn one(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/calls/live`
 async fn live(request: AccountRequest) -> Result<Response, Failure> {
+    let (mut calls, unanswered) = calls_up(&request).await?;
+    if let Rights::Own(user) = request.rights()? {
+        calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
+    }
+    log_page(&request, &calls, None, &unanswered)
+}
+
+/// All calls of the account that are up, and the nodes that did not answer.
+pub(super) async fn calls_up(
+    request: &AccountRequest,
+) -> Result<(Vec<Call>, Vec<NodeId>), Failure> {
     let listing = request.state.ask_calls(|calls| async move { calls.list().await }).await;
     let account = Some(request.account());
     let own = listing.channels.iter().filter(|channel| channel.account.as_deref() == account);
@@ -131,11 +184,7 @@ async fn live(request: AccountRequest) -> Result<Response, Failure> {
         other => other == account,
     });
     let calls = live_calls(&legs.collect::<Vec<_>>(), request.state.host.clock.unix_ms());
-    let mut calls = named(&request, calls).await?;
-    if let Rights::Own(user) = request.rights()? {
-        calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
-    }
-    log_page(&request, &calls, None, &listing.unanswered)
+    Ok((named(request, calls).await?, listing.unanswered))
 }
 
 /// Gives calls the names that the account has for their parties.

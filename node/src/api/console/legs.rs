@@ -84,6 +84,14 @@ impl Leg {
 }
 
 impl Call {
+    pub(super) fn result(&self) -> &'static str {
+        match self.outcome {
+            _ if self.is_missed => "missed",
+            Some(history::Outcome::Abandoned | history::Outcome::Failed) => "not answered",
+            _ => "answered",
+        }
+    }
+
     /// None if a queue or an application has only rung a phone, and nobody answered.
     pub(super) fn of(call: &history::Call, owners: &Owners) -> Option<Self> {
         let first = call.first();

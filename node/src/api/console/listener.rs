@@ -41,7 +41,7 @@ impl ResolvesServerCert for Certificates {
 }
 
 /// Where browsers reach the cluster, if it has a certificate.
-pub(super) fn url(state: &ApiState) -> Option<String> {
+pub(in crate::api) fn url(state: &ApiState) -> Option<String> {
     let name = state.https.name()?;
     Some(match state.https_address.port() {
         443 => format!("https://{name}"),

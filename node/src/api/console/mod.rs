@@ -1,24 +1,29 @@
 //! The web console: its `files`, the port for HTTPS (`listener`), and the routes that it needs
 //! beside the others. Programs can use them too. The pages themselves are in `node/console`.
 
+mod blocked_callers;
 mod browsers;
 mod calls;
 mod carriers;
 mod certificate;
+mod colleagues;
+mod customers;
 mod email;
 mod example;
 pub(super) mod files;
 mod hours;
 mod legs;
 pub(super) mod listener;
+mod logins;
 mod operators;
 mod people;
+pub(super) mod period;
 mod phone_setup;
 mod phones;
 mod queue_report;
 mod queues;
 mod session;
-mod spreadsheet;
+pub(super) mod spreadsheet;
 mod trunk_test;
 mod webhooks;
 
@@ -38,9 +43,13 @@ use crate::services::outbox::Outbox;
 pub(super) fn routes() -> Vec<Route> {
     let all = [
         session::routes(),
+        logins::routes(),
         operators::routes(),
         certificate::routes(),
         people::routes(),
+        colleagues::routes(),
+        blocked_callers::routes(),
+        customers::routes(),
         phone_setup::routes(),
         browsers::routes(),
         calls::routes(),

@@ -2,6 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_rest::account::Person;
 
 use super::phone_setup;
 use crate::api::accounts::request::AccountRequest;
@@ -35,7 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
             .takes("PersonSettings")
             .returns(Data("Person")),
         account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person")
-            .describe("Takes him out of groups too. `named_by` lists them.")
+            .describe("Takes them out of groups too. `named_by` lists them.")
             .returns(Data("Person")),
         phones("phones", "Give a person another phone"),
         phones("phones/{device}", "Give a person's phone a new password"),
@@ -75,17 +76,26 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
         if present.is_none() && wanted.zone.is_none() {
             wanted.zone = default_zone(&request.state, account);
         }
-        let Saved { id, phone, pin, unassigned } =
-            accounts.save_person(&requester, account, present, wanted).await?;
-        let mut person = accounts.person(&Rights::All, account, &id).await?;
-        if let Some(phone) = phone {
-            person.phone = Some(phone_setup::settings(&request, &phone).await?);
-        }
-        (person.pin, person.unassigned_numbers) = (pin, unassigned);
+        let saved = accounts.save_person(&requester, account, present, wanted).await?;
+        let person = shown(&request, account, saved).await?;
         let status = if present.is_some() { StatusCode::OK } else { StatusCode::CREATED };
         Ok(Success::ok(&person)?.status(status).into_response())
     })
     .await
+}
+
+/// A person who has just been saved, with the new passwords.
+pub(super) async fn shown(
+    request: &AccountRequest,
+    account: &str,
+    Saved { id, phone, pin, unassigned }: Saved,
+) -> Result<Person, Failure> {
+    let mut person = request.state.accounts.person(&Rights::All, account, &id).await?;
+    if let Some(phone) = phone {
+        person.phone = Some(phone_setup::settings(request, account, &phone).await?);
+    }
+    (person.pin, person.unassigned_numbers) = (pin, unassigned);
+    Ok(person)
 }
 
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
@@ -101,5 +111,6 @@ async fn set_up_phone(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (id, phone) = (part(&request, 3).unwrap_or_default(), part(&request, 5));
     let phone = accounts.set_up_phone(&requester, request.account(), id, phone).await?;
-    Ok(Success::ok(&phone_setup::settings(&request, &phone).await?)?.into_response())
+    Ok(Success::ok(&phone_setup::settings(&request, request.account(), &phone).await?)?
+        .into_response())
 }

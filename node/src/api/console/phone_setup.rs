@@ -37,19 +37,25 @@ fn now_s(state: &ApiState) -> u64 {
     state.host.clock.unix_ms() / 1_000
 }
 
+/// As SVG; none if the text is too long for one.
+pub(super) fn qr_code(text: &str) -> Option<String> {
+    Some(QrCode::new(text).ok()?.render::<svg::Color<'_>>().build())
+}
+
 /// The settings of a phone that has just got its password. The link needs HTTPS, because it leads
 /// to that password.
 pub(super) async fn settings(
     request: &AccountRequest,
+    account: &str,
     phone: &str,
 ) -> Result<PhoneSettings, Failure> {
-    let (state, account) = (&request.state, request.account());
+    let state = &request.state;
     let login = state.accounts.phone_login(account, phone).await?;
     let browser = Some(request.browser()).filter(|browser| browser.is_encrypted);
     let origin = listener::url(state).or_else(|| browser?.origin());
     let key = linphone::key(&login, now_s(state));
     let link = origin.map(|origin| format!("{origin}/provision/{account}/{key}/linphone.xml"));
-    let code = link.as_ref().and_then(|link| QrCode::new(link).ok());
+    let qr_svg = link.as_deref().and_then(qr_code);
     let Placement { account: fields, zone, .. } =
         state.phones.provisioning.placement(account, phone).await?;
     let servers = servers::find(state, account, &fields, zone.as_deref()).await;
@@ -69,7 +75,7 @@ pub(super) async fn settings(
         expiry_seconds: servers.expiry_seconds(),
         srv_domain: servers.srv_domain,
         link,
-        qr_svg: code.map(|code| code.render::<svg::Color<'_>>().build()),
+        qr_svg,
     })
 }
 

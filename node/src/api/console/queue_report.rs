@@ -3,23 +3,20 @@
 use std::collections::BTreeMap;
 
 use axum::http::Method;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Device, Fields, Queue, User};
-use jiff::Timestamp;
-use jiff::civil::{Date, DateTime};
-use jiff::tz::TimeZone;
+use jiff::civil::Date;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::spreadsheet::Spreadsheet;
-use super::{all_of, timezone};
+use super::period::Period;
+use super::{all_of, spreadsheet};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::paging::{check_whole, invalid};
 use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::Content::Data;
-use crate::api::http::route::{Route, account_route};
+use crate::api::http::route::{Route, SUPERVISORS, account_route};
 use crate::pbx::accounts::Rejection;
 use crate::pbx::history::waits::{Wait, WaitEnd};
 use crate::pbx::history::{History, Owners, Query};
@@ -55,6 +52,7 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("With `accept=csv`, the response is a spreadsheet of the rows in `by`.")
             .parameters(&["ReportFrom", "ReportTo", "ReportQueue", "ReportBy", "Partial"])
             .returns(Data("QueueReport"))
+            .also_for(SUPERVISORS)
             .errors(&[400, 404, 503]),
     ]
 }
@@ -103,48 +101,6 @@ impl Figures {
     }
 }
 
-/// Whole days in the account's time zone.
-pub(super) struct Period {
-    zone: TimeZone,
-    days: [Date; 2],
-    pub(super) since_ms: u64,
-    until_ms: u64,
-}
-
-impl Period {
-    pub(super) async fn today(request: &AccountRequest) -> Result<Self, Failure> {
-        Self::of(request, None, None).await
-    }
-
-    async fn of(
-        request: &AccountRequest,
-        from: Option<Date>,
-        to: Option<Date>,
-    ) -> Result<Self, Failure> {
-        let zone = TimeZone::get(&timezone(request).await?).unwrap_or(TimeZone::UTC);
-        let to = to.unwrap_or_else(|| local(request.state.host.clock.unix_ms(), &zone).date());
-        let from = from.unwrap_or(to);
-        let start_ms = |day: Date| {
-            let start = day.at(0, 0, 0, 0).to_zoned_datetime(zone.clone()).ok()?;
-            u64::try_from(start.timestamp().as_millisecond()).ok()
-        };
-        let times = start_ms(from).zip(to.tomorrow().ok().and_then(start_ms));
-        let wrong = || invalid("from", "must be a day after 1970, and not after `to`");
-        let (since_ms, until_ms) = times.filter(|_| from <= to).ok_or_else(wrong)?;
-        Ok(Self { zone, days: [from, to], since_ms, until_ms })
-    }
-
-    /// A wait belongs to the time at which it began.
-    pub(super) fn has(&self, wait: &Wait) -> bool {
-        (self.since_ms..self.until_ms).contains(&wait.entered_at_ms)
-    }
-}
-
-fn local(unix_ms: u64, zone: &TimeZone) -> DateTime {
-    let at = Timestamp::from_millisecond(unix_ms.cast_signed()).unwrap_or_default();
-    zone.to_datetime(at)
-}
-
 fn day(request: &AccountRequest, name: &str) -> Result<Option<Date>, Failure> {
     let wrong = |_| invalid(name, "must be a day, such as 2026-12-24");
     request.parameter(name).map(|text| text.parse().map_err(wrong)).transpose()
@@ -166,7 +122,7 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
     groups.insert("queue", queues.keys().map(|id| (id.clone(), total)).collect());
     for wait in waits(&request, &period, &queues).await? {
         let Some(queue) = queues.get(&wait.queue).map(Queue) else { continue };
-        let at = local(wait.entered_at_ms, &period.zone);
+        let at = period.local(wait.entered_at_ms);
         let agent = match &wait.end {
             WaitEnd::Answered { agent, .. } => Some(agent.clone()),
             _ => None,
@@ -197,7 +153,8 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
         rows.into_iter().map(row).collect::<Vec<_>>()
     };
     if request.wants_csv() {
-        return spreadsheet(&request, by, &rows(by)).await;
+        let name = format!("queue-calls-by-{by}");
+        return spreadsheet::respond(&request, &name, &COLUMNS, &rows(by)).await;
     }
     let [from, to] = period.days.map(|day| day.to_string());
     let report = json!({
@@ -220,8 +177,8 @@ async fn waits(
     }
     let search = Search {
         terms: vec![queues.keys().flat_map(|id| words::queue(id)).collect()],
-        since_ms: period.since_ms,
-        before: Key { at_ms: period.until_ms + LATE_MS, id: String::new() },
+        since_ms: period.times.start,
+        before: Key { at_ms: period.times.end + LATE_MS, id: String::new() },
         limit: PAGE_MAX,
         ..Search::all(Some(request.account().to_owned()))
     };
@@ -237,18 +194,6 @@ async fn waits(
         }
     }
     Err(invalid("from", "the period has over 50,000 calls: choose a shorter one, or one queue"))
-}
-
-async fn spreadsheet(
-    request: &AccountRequest,
-    by: &str,
-    rows: &[Value],
-) -> Result<Response, Failure> {
-    let country = request.state.accounts.country(request.account()).await?;
-    let text = Spreadsheet::new(&country, String::new()).table(&COLUMNS, rows);
-    let disposition = format!("attachment; filename=\"queue-calls-by-{by}.csv\"");
-    let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &disposition)];
-    Ok((headers, text).into_response())
 }
 
 #[cfg(test)]

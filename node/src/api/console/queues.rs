@@ -12,14 +12,15 @@ use jiff::civil::DateTime;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::queue_report::{Figures, Period};
+use super::period::Period;
+use super::queue_report::Figures;
 use super::{all_of, kind};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::crossbar::agent_states::{Staff, callers_in};
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::AccountUser;
 use crate::api::http::route::Content::Data;
-use crate::api::http::route::{Route, account_route};
+use crate::api::http::route::{BOTH_ROLES, Route, account_route};
 use crate::api::switches::broadcast::{Answers, ask_all};
 use crate::base::hex::from_hex;
 use crate::pbx::accounts::{Rejection, Rights};
@@ -37,7 +38,8 @@ pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/{id}/board";
     vec![
         account_route(Method::GET, path, AccountUser, board, "Get the wallboard of a queue")
-            .describe("For admins, and for the queue's agents.")
+            .describe("For admins, receptionists, supervisors and the queue's agents.")
+            .also_for(BOTH_ROLES)
             .returns(Data("QueueBoard"))
             .errors(&[503]),
     ]
@@ -184,7 +186,7 @@ async fn today(
     let period = Period::today(request).await?;
     let mut search = Search {
         terms: vec![words::queue(id)],
-        since_ms: period.since_ms,
+        since_ms: period.times.start,
         ..Search::all(Some(request.account().to_owned()))
     };
     let mut figures = Figures::default();

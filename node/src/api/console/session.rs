@@ -59,11 +59,11 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
         }
         token => token?,
     };
-    let shown = shown(&request, accounts.visitor(&token).await?.as_ref())?;
+    let shown = shown(&request, accounts.visitor(&token).await?.as_ref()).await?;
     Ok(with_cookie(&request, shown.status(StatusCode::CREATED), &token))
 }
 
-async fn visitor(request: &AccountRequest) -> Result<Option<Visitor>, Failure> {
+pub(super) async fn visitor(request: &AccountRequest) -> Result<Option<Visitor>, Failure> {
     let Some(token) = request.browser().token() else { return Ok(None) };
     Ok(request.state.accounts.visitor(token).await?)
 }
@@ -71,7 +71,7 @@ async fn visitor(request: &AccountRequest) -> Result<Option<Visitor>, Failure> {
 /// `GET /v2/session`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let visitor = visitor(&request).await?;
-    let shown = shown(&request, visitor.as_ref())?;
+    let shown = shown(&request, visitor.as_ref()).await?;
     let Some(visitor) = visitor else { return Ok(shown.into_response()) };
     let expires_s = match &visitor {
         Visitor::Operator(session) => session.expires_s,
@@ -86,14 +86,14 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `DELETE /v2/session`
 async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
-    let shown = shown(&request, None)?;
+    let shown = shown(&request, None).await?;
     let Some(visitor) = visitor(&request).await? else { return Ok(shown.into_response()) };
     request.state.accounts.log_visitor_out(&visitor).await?;
     Ok(with_cookie(&request, shown, ""))
 }
 
 /// An empty token deletes the cookie.
-fn with_cookie(request: &AccountRequest, success: Success, token: &str) -> Response {
+pub(super) fn with_cookie(request: &AccountRequest, success: Success, token: &str) -> Response {
     let browser = request.browser();
     let seconds = if token.is_empty() { 0 } else { SESSION_SECONDS };
     let secure = if browser.is_encrypted { "; Secure" } else { "" };
@@ -103,7 +103,7 @@ fn with_cookie(request: &AccountRequest, success: Success, token: &str) -> Respo
     ([(SET_COOKIE, cookie)], success).into_response()
 }
 
-fn shown(request: &AccountRequest, visitor: Option<&Visitor>) -> Result<Success, Failure> {
+async fn shown(request: &AccountRequest, visitor: Option<&Visitor>) -> Result<Success, Failure> {
     let mut shown = match visitor {
         None => json!({ "role": Value::Null }),
         Some(Visitor::Operator(session)) => json!({ "role": "operator", "name": session.name }),
@@ -112,9 +112,13 @@ fn shown(request: &AccountRequest, visitor: Option<&Visitor>) -> Result<Success,
             "name": session.name,
             "account_id": session.account,
             "owner_id": session.subject,
+            "user_role": session.role.map(fipple_model::Role::name),
         }),
     };
     let state = &request.state;
+    if let Some(visitor) = visitor {
+        shown["recovery_codes"] = json!(state.accounts.recovery_codes(visitor).await?);
+    }
     let members = state.cluster.members().borrow().clone();
     let own = members.all.get(&state.cluster.local());
     shown["node"] = json!(own.map(|own| &own.name));

@@ -1,10 +1,15 @@
 //! Calls as a file that a spreadsheet opens by a double click: one row for each call, with names
 //! and local times.
 
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
+use fipple_rates::Money;
+use serde_json::Value;
 
 use super::legs::{Call, Leg};
-use crate::pbx::history::Outcome;
+use crate::api::accounts::request::AccountRequest;
+use crate::api::http::outcome::Failure;
 use crate::pbx::records::csv::{BYTE_ORDER_MARK, cell};
 
 const COLUMNS: [&str; 12] = [
@@ -41,14 +46,6 @@ impl Spreadsheet {
         format!("{BYTE_ORDER_MARK}{}\r\n", COLUMNS.join(self.separator))
     }
 
-    /// A whole file of other rows. Each column is a field and its heading.
-    pub(super) fn table(&self, columns: &[(&str, &str)], rows: &[serde_json::Value]) -> String {
-        let line = |cells: Vec<String>| cells.join(self.separator) + "\r\n";
-        let heading = line(columns.iter().map(|(_, heading)| (*heading).to_owned()).collect());
-        let rows = rows.iter().map(|row| line(columns.iter().map(|it| cell(&row[it.0])).collect()));
-        format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>())
-    }
-
     /// The row for an entry of `GET /v2/accounts/{account_id}/calls`.
     pub(super) fn row(&self, call: &Call) -> String {
         let nobody = Leg::default();
@@ -61,11 +58,6 @@ impl Spreadsheet {
         // Whoever gets a failed transfer back has answered twice.
         names.dedup();
         let length_ms = ends.max().unwrap_or_default().saturating_sub(caller.started_at_ms);
-        let result = match call.outcome {
-            _ if call.is_missed => "missed",
-            Some(Outcome::Abandoned | Outcome::Failed) => "not answered",
-            _ => "answered",
-        };
         let (price, currency) = call.price.as_ref().map(|it| (it.0.to_string(), &*it.1)).unzip();
         let point = if self.separator == ";" { "," } else { "." };
         let cells = [
@@ -75,7 +67,7 @@ impl Spreadsheet {
             text(&call.dialled_name),
             text(&call.dialled),
             text(&names.join(" + ")),
-            result.to_owned(),
+            call.result().to_owned(),
             (length_ms / 1_000).to_string(),
             (call.talk_ms / 1_000).to_string(),
             text(&call.id),
@@ -84,6 +76,28 @@ impl Spreadsheet {
         ];
         cells.join(self.separator) + "\r\n"
     }
+}
+
+/// A whole file of other rows. Each column is a field and its heading.
+pub(in crate::api) async fn respond(
+    request: &AccountRequest,
+    name: &str,
+    columns: &[(&str, &str)],
+    rows: &[Value],
+) -> Result<Response, Failure> {
+    let country = request.state.accounts.country(request.account()).await?;
+    let separator = Spreadsheet::new(&country, String::new()).separator;
+    let shown = |value: &Value| match value.as_str().filter(|it| it.parse::<Money>().is_ok()) {
+        Some(decimal) if separator == ";" => decimal.replace('.', ","),
+        _ => cell(value),
+    };
+    let line = |cells: Vec<String>| cells.join(separator) + "\r\n";
+    let heading = line(columns.iter().map(|(_, heading)| (*heading).to_owned()).collect());
+    let rows = rows.iter().map(|row| line(columns.iter().map(|it| shown(&row[it.0])).collect()));
+    let text = format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>());
+    let disposition = format!("attachment; filename=\"{name}.csv\"");
+    let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &disposition)];
+    Ok((headers, text).into_response())
 }
 
 /// A phone number becomes a formula that gives it as text. Otherwise it would lose its `+` or `0`.
@@ -114,7 +128,7 @@ mod tests {
             dialled: "+4930123456".into(),
             dialled_name: "Müller; Söhne".into(),
             talk_ms: 61_000,
-            price: Some((fipple_rates::Money(125_000), "EUR".into())),
+            price: Some((Money(125_000), "EUR".into())),
             legs: vec![leg("=1+1", true), leg("Bob", false), leg("Ann", true)],
             ..Call::default()
         };

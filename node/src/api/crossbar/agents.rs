@@ -17,7 +17,7 @@ use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser};
 use crate::api::http::route::Content::{Data, List};
-use crate::api::http::route::{Route, account_route};
+use crate::api::http::route::{Route, SUPERVISORS, account_route};
 use crate::api::switches::broadcast::ask_attached;
 use crate::pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use crate::store::documents::database_of;
@@ -25,19 +25,21 @@ use crate::store::documents::database_of;
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;
 
-const OTHERS: &str = "Only an admin can see or change the status of another agent.";
+const OTHERS: &str = "Only an admin or a supervisor can see or change the status of another agent.";
 
 pub(super) fn routes() -> Vec<Route> {
     let status_route = |path: &str| {
         account_route(GET, &below(path), AccountUser, status, "Get the status of an agent")
-            .describe("For admins, and for that agent.")
+            .describe("For admins, supervisors and that agent.")
+            .also_for(SUPERVISORS)
             .returns(Data("AgentStatus"))
             .errors(&[503])
     };
     let change_route = |path: &str| {
         let summary = "Log an agent in or out, or pause them";
         account_route(POST, &below(path), AccountUser, set_status, summary)
-            .describe("For admins, and for that agent.")
+            .describe("For admins, supervisors and that agent.")
+            .also_for(SUPERVISORS)
             .takes("AgentAction")
             .returns(Data("AgentStatus"))
             .errors(&[503])
@@ -56,6 +58,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Get the status of all agents",
         )
         .returns(Data("AgentStatuses"))
+        .also_for(SUPERVISORS)
         .errors(&[503]),
         status_route("agents/status/{id}"),
         change_route("agents/status/{id}"),
@@ -73,6 +76,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Count the callers and agents in each queue",
         )
         .returns(Data("QueueStats"))
+        .also_for(SUPERVISORS)
         .errors(&[503]),
         roster_route(GET, "List the agents of a queue").returns(Data("Ids")),
         roster_route(POST, "Replace the agents of a queue").takes("Ids").returns(Data("Ids")),

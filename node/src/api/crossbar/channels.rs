@@ -182,7 +182,7 @@ async fn parker(state: &ApiState, caller: &ChannelInfo) -> Option<String> {
 }
 
 /// The occupied places in a switch's answer: `<extension uuid="UUID">PLACE</extension>`.
-fn places_in(answer: &str) -> impl Iterator<Item = (&str, &str)> {
+pub(in crate::api) fn places_in(answer: &str) -> impl Iterator<Item = (&str, &str)> {
     answer.split("<extension uuid=\"").skip(1).filter_map(|part| {
         let (uuid, rest) = part.split_once("\">")?;
         Some((rest.split_once('<')?.0, uuid))

@@ -175,7 +175,7 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let button = ClickToCall(&button);
     if button.requires_token() {
         request.authenticate().await?;
-        request.authorize().await?;
+        request.authorize(&[]).await?;
     }
     let fields = request.optional_fields()?;
     let written = request.parameter("contact").unwrap_or_else(|| Connect(&fields).contact());

@@ -10,7 +10,7 @@ mod apps;
 mod branding;
 mod carriers;
 mod channel_control;
-mod channels;
+pub(super) mod channels;
 mod click_to_call;
 mod connectivity;
 pub(super) mod derived;

@@ -7,7 +7,7 @@ use fipple_model::{Document, User};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::api::accounts::logins::logged_in;
+use crate::api::accounts::logins::{SecondFactor, logged_in};
 use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::http::route::Access::Open;
@@ -22,8 +22,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::PUT, PATH, Open, request_link, "Send a link for a new password")
             .describe(
-                "Sends it to the user's email address, if there is such a user. `api_cors` has to \
-                 name the origin of `ui_url`.",
+                "Sends it to the user's email address, if there is such a user. `ui_url` has to \
+                 be the console, or an origin in `api_cors`.",
             )
             .takes("RecoveryRequest")
             .creates("Empty")
@@ -43,15 +43,15 @@ async fn request_link(request: AccountRequest) -> Result<Response, Failure> {
             origin != "*" && (rest.is_empty() || rest.starts_with(['/', '?', '#']))
         })
     };
-    if !request.state.cors.iter().any(is_known) {
+    #[cfg(feature = "console")]
+    let console = crate::api::console::listener::url(&request.state);
+    #[cfg(not(feature = "console"))]
+    let console = None;
+    if !request.state.cors.iter().chain(&console).any(is_known) {
         let why = "must be the address of a web interface that the operator names in api_cors";
         return Err(Rejection::Invalid(Problems::one("ui_url", "invalid", why)).into());
     }
-    if !has_mail_server(&request).await? {
-        let message = "The operator has set up no server for emails. Ask an admin of your account \
-                       for a new password.";
-        return Err(Failure::new(StatusCode::CONFLICT, "no_mail_server", message));
-    }
+    check_mail_server(&request).await?;
     request.state.accounts.request_recovery(&wanted, &request.address).await?;
     Ok(Success::ok(&json!({}))?.status(StatusCode::CREATED).into_response())
 }
@@ -63,15 +63,25 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
         reset_id: String,
     }
     let Link { reset_id } = request.data()?;
-    let login = request.state.accounts.recover(&reset_id, &request.address).await?;
+    let SecondFactor { code } = request.data()?;
+    let login = request.state.accounts.recover(&reset_id, &code, &request.address).await?;
     logged_in(&request.state, login).await
 }
 
-async fn has_mail_server(request: &AccountRequest) -> Result<bool, Failure> {
+pub(in crate::api) async fn check_mail_server(request: &AccountRequest) -> Result<(), Failure> {
+    if has_mail_server(request).await? {
+        return Ok(());
+    }
+    let message = "The operator has set up no server for emails. Ask an admin of your account for \
+                   a new password.";
+    Err(Failure::new(StatusCode::CONFLICT, "no_mail_server", message))
+}
+
+pub(in crate::api) async fn has_mail_server(request: &AccountRequest) -> Result<bool, Failure> {
     Ok(request.state.documents.get(CLUSTER_DATABASE, MAIL_SERVER).await?.is_some())
 }
 
-/// The email for a new user. Unlike Kazoo's, it has a link instead of his password.
+/// The email for a new user. Unlike Kazoo's, it has a link instead of the password.
 pub(in crate::api) struct Welcome {
     /// The web interface that the link leads to.
     ui_url: String,

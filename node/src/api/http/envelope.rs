@@ -43,6 +43,8 @@ struct Envelope<'a> {
     error: Option<&'a str>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     gaps: Option<&'a Gaps>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    messages: Option<Value>,
     #[serde(flatten)]
     extra: Option<&'a Map<String, Value>>,
 }
@@ -56,16 +58,22 @@ pub(crate) async fn wrap(
     let started_at = tokio::time::Instant::now();
     let id = id_of(request.headers(), &*state.host.random);
     let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+    #[cfg(feature = "console")]
+    let wants_codes = super::messages::are_wanted(request.headers());
     request.extensions_mut().insert(RequestId(id.clone()));
     let mut response = request_id::done_for(Some(id.clone()), next.run(request)).await;
     let mut failure = None;
     if let Some(outcome) = response.extensions_mut().remove::<Outcome>() {
         let headers = std::mem::take(response.headers_mut());
+        #[cfg(feature = "console")]
+        let messages = wants_codes.then(|| super::messages::of(&outcome));
+        #[cfg(not(feature = "console"))]
+        let messages = None;
         response = match &outcome {
-            Outcome::Success(success) => render_success(success, &id),
+            Outcome::Success(success) => render_success(success, &id, messages),
             Outcome::Failure(reason) => {
                 failure = Some(reason.code);
-                render_failure(reason, &id)
+                render_failure(reason, &id, messages)
             }
         };
         // axum has listed the allowed methods if it refused this one, and a login sets a cookie.
@@ -108,7 +116,7 @@ pub(crate) fn as_in_crossbar(
     response
 }
 
-fn render_success(success: &Success, id: &str) -> Response {
+fn render_success(success: &Success, id: &str, messages: Option<Value>) -> Response {
     let envelope = Envelope {
         data: &success.data,
         request_id: id,
@@ -118,6 +126,7 @@ fn render_success(success: &Success, id: &str) -> Response {
         message: None,
         error: None,
         gaps: success.gaps.as_ref(),
+        messages,
         extra: Some(&success.extra),
     };
     let mut response = (success.status, to_json(&envelope)).into_response();
@@ -128,7 +137,7 @@ fn render_success(success: &Success, id: &str) -> Response {
     response
 }
 
-fn render_failure(failure: &Failure, id: &str) -> Response {
+fn render_failure(failure: &Failure, id: &str, messages: Option<Value>) -> Response {
     let status = failure.status.as_str().to_owned();
     // Crossbar puts the status into `error`, the word for programs into `message`, and the sentence
     // for people into `data`.
@@ -149,6 +158,7 @@ fn render_failure(failure: &Failure, id: &str) -> Response {
         message: Some(message),
         error: Some(error),
         gaps: None,
+        messages,
         extra: None,
     };
     let mut response = (failure.status, to_json(&envelope)).into_response();

@@ -11,6 +11,8 @@ pub(super) mod envelope;
 pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
+#[cfg(feature = "console")]
+mod messages;
 pub(super) mod metrics;
 pub(super) mod outcome;
 pub(super) mod paging;

@@ -119,6 +119,9 @@ impl From<Rejection> for Failure {
             Rejection::NotAuthenticated | Rejection::WrongCredentials => {
                 Self::new(StatusCode::UNAUTHORIZED, "invalid_credentials", message)
             }
+            Rejection::CodeNeeded | Rejection::WrongCode => {
+                Self::new(StatusCode::UNAUTHORIZED, "second_factor_required", message)
+            }
             Rejection::Forbidden | Rejection::ForAccountAbove => {
                 Self::new(StatusCode::FORBIDDEN, "forbidden", message)
             }

@@ -6,6 +6,7 @@ use axum::handler::Handler as AxumHandler;
 use axum::http::Method;
 use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
+use fipple_model::Role;
 use futures_util::future::BoxFuture;
 
 use super::outcome::Failure;
@@ -15,6 +16,10 @@ use crate::api::state::ApiState;
 /// The parameters of lists under `/v2/accounts`.
 pub(crate) const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom", "FullDocs"];
 
+pub(crate) const RECEPTION: &[Role] = &[Role::Receptionist];
+pub(crate) const SUPERVISORS: &[Role] = &[Role::Supervisor];
+pub(crate) const BOTH_ROLES: &[Role] = &[Role::Receptionist, Role::Supervisor];
+
 /// One route of the API.
 pub(crate) struct Route {
     pub(crate) method: Method,
@@ -23,6 +28,8 @@ pub(crate) struct Route {
     /// What the route does, in one line that starts with a verb.
     pub(crate) summary: String,
     pub(crate) access: Access,
+    /// Whom it serves like an admin, in their own account.
+    pub(crate) roles: &'static [Role],
     pub(crate) handler: Handler,
     /// What a client developer must know beyond the summary.
     pub(crate) description: &'static str,
@@ -126,6 +133,7 @@ impl Route {
             path: path.to_owned(),
             summary: summary.into(),
             access,
+            roles: &[],
             handler,
             description: "",
             parameters: &[],
@@ -138,6 +146,11 @@ impl Route {
     /// Lets anyone call it, without a key.
     pub(crate) fn open(self) -> Self {
         Self { access: Access::Open, ..self }
+    }
+
+    /// Serves users with these roles like an admin.
+    pub(crate) fn also_for(self, roles: &'static [Role]) -> Self {
+        Self { roles, ..self }
     }
 
     pub(crate) fn describe(self, description: &'static str) -> Self {

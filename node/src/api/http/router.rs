@@ -10,6 +10,7 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::from_fn_with_state;
 use axum::response::Response;
 use axum::routing::any;
+use fipple_model::Role;
 
 use super::idempotency::NoKey;
 use super::outcome::Failure;
@@ -24,12 +25,12 @@ use crate::pbx::accounts::{Caller, Rejection, Rights};
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, handler, .. } in routes {
+    for Route { method, path, access, roles, handler, .. } in routes {
         match handler {
             Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
             Handler::Axum(handler) => locked = locked.route(&path, *handler),
             Handler::Account(handler) => {
-                accounts.push(AccountRoute { method, path, access, handler });
+                accounts.push(AccountRoute { method, path, access, roles, handler });
             }
         }
     }
@@ -102,6 +103,7 @@ struct AccountRoute {
     method: Method,
     path: String,
     access: Access,
+    roles: &'static [Role],
     handler: AccountHandler,
 }
 
@@ -153,7 +155,7 @@ async fn dispatch(
         Access::Open | Access::LoggedIn => true,
         Access::Operator => *request.caller()? == Caller::Operator,
         Access::AccountUser | Access::AccountAdmin => {
-            request.authorize().await?;
+            request.authorize(route.roles).await?;
             route.access == Access::AccountUser || *request.rights()? == Rights::All
         }
     };

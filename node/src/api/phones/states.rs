@@ -105,6 +105,12 @@ impl Registrations {
         Self { found, answered }
     }
 
+    #[cfg(feature = "console")]
+    pub(crate) fn is_reachable(&self, account: &str, device: &str) -> bool {
+        let bindings = self.found.get(&(account.to_owned(), device.to_owned()));
+        bindings.into_iter().flatten().any(|binding| binding.absence.is_none())
+    }
+
     /// The states of an account's devices, in their order.
     pub(crate) async fn states(
         &self,

@@ -9,8 +9,10 @@ use fipple_crdt::{Entry, Revision, Write};
 use fipple_model::{Account, Callflow, Document, PhoneNumber, Step};
 use serde_json::{Map, Value, json};
 
+use super::caller_ids::OWN_CALLER_IDS;
 use super::lists::summary;
 use super::numbers::{MAY_ADD, PROVISIONAL, number_of};
+use super::quantities::LIMITS;
 use super::rights::check_from_above;
 use super::types::{
     ACCOUNT, API_KEY, CALLFLOW, NUMBER, Naming, RATEDECK, RECORDING, RESOURCE, SMS_OPT_OUT, TASK,
@@ -328,6 +330,9 @@ impl Accounts {
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
         self.check_may_permit(&requester.caller, &Map::new(), &fields).await?;
         self.check_ratedeck(&requester.caller, place, &Map::new(), &fields).await?;
+        if place.kind.name == LIMITS {
+            self.check_caller_ids(&requester.caller, &Map::new(), &fields).await?;
+        }
         self.count_large(&requester.caller, &fields)?;
         let at_s = self.now_ms()? / 1_000 + GREGORIAN_S;
         let own = json!({ TYPE_INDEX: place.kind.name, "pvt_created": at_s, "pvt_modified": at_s });
@@ -399,6 +404,7 @@ impl Accounts {
                     is_private(name)
                         || (place.kind.name == API_KEY && name == API_KEY)
                         || (place.kind.name == ACCOUNT && name == MAY_ADD)
+                        || (place.kind.name == LIMITS && name == OWN_CALLER_IDS)
                         // Changing a number's settings must not take it out of service.
                         || (place.kind.name == NUMBER && name == "state")
                 });
@@ -414,6 +420,9 @@ impl Accounts {
             check_from_above(&requester.caller, place, &before, &after)?;
             self.check_may_permit(&requester.caller, &before, &after).await?;
             self.check_ratedeck(&requester.caller, place, &before, &after).await?;
+            if place.kind.name == LIMITS {
+                self.check_caller_ids(&requester.caller, &before, &after).await?;
+            }
             check_claims(place.kind, &before, &after)?;
             self.check_site(place.account, &before, &after).await?;
             self.check_effects(place, &before, &after).await?;

@@ -5,11 +5,20 @@
 //! `collections` reads and writes them. `sessions` finds out who sends a request, and `rights` what
 //! the sender may do. Names, JSON and error words are those of Kazoo's Crossbar.
 
+#[cfg(feature = "console")]
+mod addresses;
 pub(crate) mod audit;
+#[cfg(feature = "console")]
+mod blocking;
+mod caller_ids;
 pub(crate) mod changes;
 pub(crate) mod collections;
 pub(crate) mod credentials;
+#[cfg(feature = "console")]
+pub(crate) mod customers;
 mod effects;
+#[cfg(feature = "console")]
+pub(crate) mod enrollment;
 #[cfg(feature = "console")]
 pub(crate) mod example;
 mod export;
@@ -19,6 +28,8 @@ mod field;
 pub(crate) mod filters;
 #[cfg(feature = "console")]
 pub(crate) mod invitations;
+#[cfg(feature = "console")]
+mod links;
 mod lists;
 mod numbers;
 #[cfg(feature = "console")]
@@ -37,6 +48,7 @@ mod recovery;
 mod recurrence;
 pub(crate) mod reviews;
 mod rights;
+mod second_factor;
 pub(crate) mod sessions;
 mod sites;
 mod star_codes;
@@ -105,6 +117,8 @@ struct Inner {
     reviews: Mutex<reviews::Reviews>,
     /// Held by who reads what has changed.
     reviewing: tokio::sync::Mutex<()>,
+    #[cfg(feature = "console")]
+    addresses: tokio::sync::Mutex<addresses::Addresses>,
     /// Held while a password is hashed.
     #[cfg(feature = "console")]
     hashing: Arc<tokio::sync::Mutex<()>>,
@@ -139,6 +153,8 @@ impl Accounts {
             family: tokio::sync::Mutex::default(),
             reviews: Mutex::default(),
             reviewing: tokio::sync::Mutex::default(),
+            #[cfg(feature = "console")]
+            addresses: tokio::sync::Mutex::default(),
             #[cfg(feature = "console")]
             hashing: Arc::default(),
             audited: AtomicU32::default(),

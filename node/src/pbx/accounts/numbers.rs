@@ -83,8 +83,8 @@ impl Accounts {
     }
 
     /// Assigns a number to a sub-account without a trunk, which gets no calls to it otherwise. The
-    /// number must be free, and the requester entitled to it. Returns false if the account still
-    /// needs it.
+    /// number must be free or a spare one of an account above, and the requester entitled to it.
+    /// Returns false if the account still needs it.
     #[cfg(feature = "console")]
     pub(super) async fn assign_number(
         &self,
@@ -99,7 +99,12 @@ impl Accounts {
         if is_top || has_trunk {
             return Ok(true);
         }
-        if self.is_free(id).await? {
+        let holder = self.holder_of(&requester.caller, id).await?;
+        if holder
+            .is_some_and(|(it, _)| Account::new(account, &fields).ancestors().any(|up| up == it))
+        {
+            self.fetch_number(requester, to).await?;
+        } else if self.is_free(id).await? {
             let fields = Map::from_iter([(PROVISIONAL.to_owned(), true.into())]);
             self.create(requester, &Rights::All, account, kind, Some(id), fields).await?;
         }

@@ -11,6 +11,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::field::Form;
+use super::second_factor::Holder;
 use super::sessions::{SEPARATOR, SESSION_SECONDS, USER_ENDED_KEPT};
 use super::token::{self, Token};
 use super::{Accounts, Problems, Rejection};
@@ -62,6 +63,13 @@ pub(super) fn operator_name(typed: &str) -> Result<String, Rejection> {
     Err(Rejection::Invalid(Problems::one("name", "pattern", why)))
 }
 
+impl Holder {
+    pub(super) fn operator(name: &str) -> Self {
+        let document = format!("{OPERATOR}.{}", name.to_ascii_lowercase());
+        Self { database: OPERATORS_DATABASE.to_owned(), document }
+    }
+}
+
 fn write_to(name: &str, edit: Edit) -> Write {
     Write::new(OPERATORS_DATABASE, format!("{OPERATOR}.{name}"), edit)
 }
@@ -98,7 +106,7 @@ impl Accounts {
         }
     }
 
-    /// Creates an operator, or gives one a new password.
+    /// Creates an operator, or replaces one, who then has no second factor.
     pub(super) async fn set_operator(&self, name: &str, hash: String) -> Result<(), Error> {
         let fields = json!({ TYPE_INDEX: OPERATOR, "password": hash, "stamp": self.new_id()? });
         self.documents().put(OPERATORS_DATABASE, &format!("{OPERATOR}.{name}"), fields).await

@@ -15,6 +15,8 @@ use crate::pbx::emergency_numbers;
 pub(crate) struct OutboundReview {
     /// The PSTN numbers that it presents, but does not own.
     pub(crate) foreign_caller_ids: Named,
+    /// Whether its calls get another number instead.
+    pub(crate) replaces_caller_ids: bool,
     pub(crate) concurrent_calls: Option<u64>,
     pub(crate) ancestors: Vec<String>,
 }
@@ -35,12 +37,16 @@ impl Accounts {
         };
         let presented = public(self.presented_numbers(account).await?);
         if !presented.is_empty() {
-            for number in presented.difference(&public(self.owned_numbers(account.id).await?)) {
+            let mut allowed = public(self.owned_numbers(account.id).await?);
+            allowed.extend(limits.approved_caller_ids().map(str::to_owned));
+            for number in presented.difference(&allowed) {
                 foreign_caller_ids.add(|| number.clone());
             }
         }
         Ok(OutboundReview {
             foreign_caller_ids,
+            replaces_caller_ids: limits.has_own_caller_ids()
+                && !self.suppliers(id).await?.is_empty(),
             concurrent_calls: limits.concurrent_calls(),
             ancestors: account.ancestors().map(str::to_owned).collect(),
         })

@@ -41,6 +41,30 @@ pub(crate) fn checked(
 }
 
 impl Accounts {
+    /// Replaces or removes a field that clients cannot write.
+    #[cfg(feature = "console")]
+    pub(super) async fn set_private(
+        &self,
+        requester: &Requester,
+        place: Place<'_>,
+        (name, value): (&str, Option<Value>),
+    ) -> Result<(), Error> {
+        let entry = self.entry(place).await?.ok_or_else(|| super::collections::unknown(place))?;
+        let mut fields = entry.fields();
+        if fields.remove(name) == value {
+            return Ok(());
+        }
+        fields.extend(value.map(|value| (name.to_owned(), value)));
+        let (database, edit) = (
+            crate::store::documents::database_of(place.account),
+            fipple_crdt::Edit::Replace(fields),
+        );
+        let write = fipple_crdt::Write::new(database, place.id, edit);
+        let write = fipple_crdt::Write { expected: Some(entry.revision), ..write };
+        let public = name.trim_start_matches(super::PRIVATE).to_owned();
+        self.write_audited(requester, place, ("patch", vec![public]), write).await
+    }
+
     /// A document with its private fields, if the caller may see it.
     pub(crate) async fn stored(
         &self,

@@ -1,6 +1,7 @@
 //! Slow hashes of operators' passwords. An attacker who steals a full member can decrypt the
 //! hashes.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
 use ring::pbkdf2::{self, PBKDF2_HMAC_SHA256};
@@ -26,6 +27,31 @@ pub(super) fn check_password(password: &str) -> Result<(), Rejection> {
     }
     let why = format!("needs at least {PASSWORD_MIN} characters");
     Err(Rejection::Invalid(Problems::one("password", "minLength", why)))
+}
+
+/// What people type in a row, in either direction.
+const RUNS: [&str; 4] = [
+    "01234567890123456789",
+    "abcdefghijklmnopqrstuvwxyz",
+    "qwertyuiopasdfghjkl",
+    "qwertzuiopasdfghjkl",
+];
+
+/// The same for a password that somebody chooses for their own login.
+pub(super) fn check_own_password(password: &str, username: &str) -> Result<(), Rejection> {
+    check_password(password)?;
+    let plain = password.to_lowercase();
+    let (word, reversed) =
+        (plain.trim_matches(|c: char| !c.is_alphabetic()), plain.chars().rev().collect::<String>());
+    if RUNS.iter().any(|run| run.contains(&plain) || run.contains(&reversed))
+        || BTreeSet::from_iter(plain.chars()).len() < 4
+        || ["password", "passwort", "welcome", "fipple", &username.to_lowercase()].contains(&word)
+        || plain == username.to_lowercase()
+    {
+        let why = "is too easy to guess";
+        return Err(Rejection::Invalid(Problems::one("password", "invalid", why)));
+    }
+    Ok(())
 }
 
 fn hash(rounds: u32, salt: &str, password: &str) -> Option<String> {
@@ -74,6 +100,21 @@ impl Accounts {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_first_guesses_are_refused() {
+        for weak in [
+            "1234567890",
+            "9876543210",
+            "qwertyuiop",
+            "aaaaaaaaaaaa",
+            "Password123!",
+            "Ada2026!!!!",
+        ] {
+            assert!(check_own_password(weak, "ada").is_err(), "{weak}");
+        }
+        assert!(check_own_password("ada rings twice", "ada").is_ok());
+    }
 
     #[test]
     fn a_hash_fits_its_password_only() {

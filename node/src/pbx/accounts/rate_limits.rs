@@ -88,6 +88,10 @@ const GROWTH: Rate = Rate { burst: GROWTH_BYTES_BURST, per_second: ACCOUNT_LARGE
 const LOGOUTS: Rate = Rate { burst: 10.0, per_second: 1.0 / 60.0 };
 const FAILURES: Rate = Rate { burst: LOGIN_FAILURES_BURST, per_second: LOGIN_FAILURES_PER_SECOND };
 
+/// Wrong codes for one login, from any address: a year of guessing at one node has a chance of one
+/// in ten, and needs the password.
+const GUESSES: Rate = Rate { burst: 10.0, per_second: 1.0 / 900.0 };
+
 impl Rates {
     /// Takes this many if there is one left. What is missing has to grow back first.
     fn take(&mut self, who: &str, count: f64, rate: Rate, now: Instant) -> bool {
@@ -158,6 +162,14 @@ impl Accounts {
     fn take(&self, who: &str, count: f64, rate: Rate) -> Result<(), Rejection> {
         let is_taken = self.rates().take(who, count, rate, Instant::now());
         is_taken.then_some(()).ok_or(Rejection::TooManyRequests)
+    }
+
+    /// Counts an attempt at a second factor.
+    ///
+    /// # Errors
+    /// [`Rejection::TooManyRequests`].
+    pub(super) fn guess<'a>(&'a self, who: &'a str) -> Result<Attempt<'a>, Rejection> {
+        self.take(who, 1.0, GUESSES).map(|()| Attempt { accounts: self, who })
     }
 
     /// Counts a request from an account.

@@ -1,5 +1,5 @@
-//! Who may use which price list. The account that has a carrier sells the calls through it, so only
-//! its own lists apply.
+//! Who may use which rate deck. The account that has a trunk sells the calls through it. Its decks
+//! apply, and those of the resellers between it and the caller.
 
 use fipple_model::{Document, Limits, Trunk};
 use fipple_rest::account::RatedeckUser;
@@ -44,7 +44,7 @@ impl Accounts {
     ) -> Result<(), Error> {
         let owners = match place.kind.name {
             RESOURCE => vec![place.account.to_owned()],
-            LIMITS => self.possible_sellers(place.account, field == SMS_RATEDECK_ID).await?,
+            LIMITS => self.possible_sellers(place, field == SMS_RATEDECK_ID).await?,
             _ => return Ok(()),
         };
         for owner in owners {
@@ -57,7 +57,8 @@ impl Accounts {
                 return Ok(());
             }
         }
-        let why = "must name a price list with prices, in the account that has the carriers";
+        let why =
+            "must name a rate deck with prices, of the account with the trunks or of a reseller";
         Err(Rejection::Invalid(Problems::one(field, "invalid", why)).into())
     }
 
@@ -69,16 +70,22 @@ impl Accounts {
         limits: &Map<String, Value>,
     ) -> Result<(), Error> {
         let kind = type_of_collection(LIMITS).ok_or(Rejection::Forbidden)?;
-        let place = Place { account: parent.unwrap_or_default(), kind, id: LIMITS };
+        let place = Place { account: parent.unwrap_or_default(), kind, id: "" };
         self.check_ratedeck(caller, place, &Map::new(), limits).await
     }
 
-    /// The account whose carriers an account uses. While there is none, it and all above it.
-    async fn possible_sellers(&self, account: &str, for_sms: bool) -> Result<Vec<String>, Error> {
+    /// The account whose trunks an account uses and, for calls, the resellers between them. While
+    /// there is none, it and all above it. A new account has its parent's place, without an ID.
+    async fn possible_sellers(
+        &self,
+        limits: Place<'_>,
+        for_sms: bool,
+    ) -> Result<Vec<String>, Error> {
+        let account = limits.account;
         let standing = self.account(account).await?.map(|entry| Standing::of(&entry));
         let mut line = standing.map(|standing| standing.pvt_tree).unwrap_or_default();
         line.push(account.to_owned());
-        for one in line.iter().rev() {
+        for (depth, one) in line.iter().enumerate().rev() {
             let carriers =
                 self.documents().find_all(&database_of(one), TYPE_INDEX, RESOURCE).await?;
             let fits = |carrier: Map<String, Value>| match for_sms {
@@ -86,7 +93,9 @@ impl Accounts {
                 false => Trunk::new("", &carrier).takes_calls(),
             };
             if carriers.iter().any(|carrier| fits(carrier.fields())) {
-                return Ok(vec![one.clone()]);
+                let below = line[depth + 1..].iter().filter(|_| !for_sms);
+                let resellers = below.filter(|id| *id != account || limits.id.is_empty());
+                return Ok([one].into_iter().chain(resellers).cloned().collect());
             }
         }
         Ok(line)
@@ -101,7 +110,7 @@ impl Accounts {
         else {
             return Ok(());
         };
-        let why = format!("{} uses this price list: choose another one there first", user.name);
+        let why = format!("{} uses this rate deck: choose another one there first", user.name);
         Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into())
     }
 

@@ -2,14 +2,15 @@
 //!
 //! The operator, who has the node's admin key or a login, may do everything. An admin of an account
 //! may do everything in the account and the accounts below it. Other users can see and change what
-//! belongs to them. For everyone else, an account that exists looks like one that does not.
+//! belongs to them, and a role adds the routes that name it. For everyone else, an account that
+//! exists looks like one that does not.
 
 use fipple_crdt::Entry;
 use fipple_model::{Account, Document, Principal};
 use serde_json::{Map, Value};
 
 use super::numbers::MAY_ADD;
-use super::types::{ACCOUNT, RATE, USER, WHITELABEL};
+use super::types::{ACCOUNT, CONTACT, RATE, USER, WHITELABEL};
 use super::{Accounts, Place, Rejection, Session};
 use crate::Error;
 use crate::base::fair_share::Who;
@@ -156,7 +157,7 @@ impl Rights {
             Self::All => true,
             Self::Own(user) => {
                 (kind == USER && id == user)
-                    || kind == ACCOUNT
+                    || [ACCOUNT, CONTACT].contains(&kind)
                     || Document(fields).owner_id() == Some(user)
             }
         }

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use fipple_crdt::Write;
-use fipple_model::{Document, Fields, Principal, User};
+use fipple_model::{Document, Fields, Principal, Role, User};
 use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -18,6 +18,7 @@ use super::credentials::{digests, former_plain_name, plain_name};
 use super::numbers::in_login;
 use super::rate_limits::{Attempt, source};
 use super::rights::Standing;
+use super::second_factor::Holder;
 use super::token::{self, Token};
 use super::types::{API_KEY, USER};
 use super::{Accounts, Caller, Rejection, is_id};
@@ -53,6 +54,8 @@ pub struct Session {
     pub subject: String,
     /// Whether it may do everything in the account.
     pub is_admin: bool,
+    /// What a user may do beyond that, unless they are an admin.
+    pub role: Option<Role>,
     /// Its name.
     pub name: String,
     /// When the session expires, in Unix seconds.
@@ -106,11 +109,12 @@ impl Subject {
             && [USER, API_KEY].contains(&Document(&self.0).kind())
     }
 
-    /// What a token's signature covers: the rest of the token, the password or key, and a
-    /// salt that no revoked node knows.
+    /// What a token's signature covers: the rest of the token, the password or key, a salt that no
+    /// revoked node knows, and the second factor.
     fn signed(&self, head: &str, salt: &str) -> Vec<u8> {
         let prints: Vec<_> = Principal(&self.0).prints().collect();
-        format!("{head}\n{}{salt}", prints.join(" ")).into_bytes()
+        let factor = Principal(&self.0).second_factor_stamp();
+        format!("{head}\n{}{salt}{factor}", prints.join(" ")).into_bytes()
     }
 }
 
@@ -135,6 +139,16 @@ impl Accounts {
     /// [`Rejection::WrongCredentials`], whichever of them is wrong. [`Rejection::TooManyRequests`]
     /// after too many failed attempts.
     pub async fn log_in(&self, login: &UserLogin, from: &str) -> Result<Login, Error> {
+        self.log_in_with_code(login, "", from).await
+    }
+
+    /// The same with a second factor.
+    pub(crate) async fn log_in_with_code(
+        &self,
+        login: &UserLogin,
+        code: &str,
+        from: &str,
+    ) -> Result<Login, Error> {
         let accounts = self.accounts_named(login).await?;
         let who = format!("login {} {}", accounts.first().map_or("", String::as_str), source(from));
         let attempt = self.attempt(&who).await?;
@@ -144,7 +158,7 @@ impl Accounts {
                 let user = self.user_by(&account, &login.credentials.to_ascii_lowercase()).await?;
                 found = found.or(user.map(|user| (account, user)));
             }
-            self.begin(found).await
+            self.begin(found, code).await
         };
         judge(attempt, begun.await)
     }
@@ -154,7 +168,10 @@ impl Accounts {
     /// # Errors
     /// [`Rejection::WrongCredentials`] if the user may not log in.
     pub(crate) async fn log_in_as(&self, account: &str, user: &str) -> Result<Login, Error> {
-        self.begin(Some((account.to_owned(), user.to_owned()))).await
+        self.check_logouts(account, user)?;
+        let mut number = [0; 8];
+        self.inner.host.random.fill(&mut number).map_err(Error::io("create a session ID"))?;
+        self.sign(account.to_owned(), user.to_owned(), to_hex(&number)).await
     }
 
     /// The accounts that a login can mean.
@@ -201,7 +218,7 @@ impl Accounts {
             for digest in all.iter().filter(|_| is_id(account)) {
                 found = found.or(self.user_by(account, digest).await?);
             }
-            self.begin(found.map(|user| (account.to_owned(), user))).await
+            self.begin(found.map(|user| (account.to_owned(), user)), "").await
         };
         let login = judge(attempt, begun.await)?;
         self.count_request(account)?;
@@ -234,10 +251,10 @@ impl Accounts {
         if key.len() >= UNGUESSABLE_KEY_BYTES
             && let Some(found) = self.find_key(key).await?
         {
-            return self.begin(Some(found)).await;
+            return self.begin(Some(found), "").await;
         }
         let attempt = self.attempt(&who).await?;
-        let begun = async { self.begin(self.find_key(key).await?).await };
+        let begun = async { self.begin(self.find_key(key).await?, "").await };
         judge(attempt, begun.await)
     }
 
@@ -253,12 +270,17 @@ impl Accounts {
         }))
     }
 
-    pub(super) async fn begin(&self, found: Option<(String, String)>) -> Result<Login, Error> {
+    /// Logs in whoever has proven a password or key. Every such login passes the second factor.
+    pub(super) async fn begin(
+        &self,
+        found: Option<(String, String)>,
+        code: &str,
+    ) -> Result<Login, Error> {
         let (account, subject) = found.ok_or(Rejection::WrongCredentials)?;
-        self.check_logouts(&account, &subject)?;
-        let mut number = [0; 8];
-        self.inner.host.random.fill(&mut number).map_err(Error::io("create a session ID"))?;
-        self.sign(account, subject, to_hex(&number)).await
+        let login = self.log_in_as(&account, &subject).await?;
+        self.check_code(&Holder { database: database_of(&account), document: subject }, code)
+            .await?;
+        Ok(login)
     }
 
     /// A token for the session with this ID, from now on.
@@ -410,7 +432,7 @@ impl Accounts {
     }
 
     /// The rights of an account, if it exists, and it and the accounts above it are enabled.
-    async fn standing(&self, account: &str) -> Result<Option<Standing>, Error> {
+    pub(super) async fn standing(&self, account: &str) -> Result<Option<Standing>, Error> {
         let Some(entry) = self.account(account).await? else { return Ok(None) };
         let mut standing = Standing::of(&entry);
         for above in &standing.pvt_tree {
@@ -447,5 +469,6 @@ fn session_of(
 ) -> Session {
     let name =
         User::new("", &present.0).username().unwrap_or(Document(&present.0).name()).to_owned();
-    Session { account, subject, is_admin: present.is_admin(), name, expires_s, id }
+    let role = Principal(&present.0).role();
+    Session { account, subject, is_admin: present.is_admin(), role, name, expires_s, id }
 }

@@ -3,6 +3,7 @@
 use fipple_crdt::{Edit, Entry, Revision, Write};
 use serde_json::{Map, Value, json};
 
+use super::caller_ids::OWN_CALLER_IDS;
 use super::collections::{LIST_BATCH_ROWS, Page, Place, Shown};
 use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
@@ -49,6 +50,11 @@ impl<'a> Place<'a> {
     /// The document about an account.
     pub fn of_account(id: &'a str) -> Self {
         Self { account: id, kind: account_kind(), id }
+    }
+
+    #[cfg(feature = "console")]
+    pub(crate) fn of_user(account: &'a str, id: &'a str) -> Self {
+        Self { account, kind: &TYPES[1], id }
     }
 }
 
@@ -153,7 +159,12 @@ impl Accounts {
         } else if requester.caller != Caller::Operator {
             return Err(Rejection::Forbidden.into());
         }
-        let limits = limits_of_new(data.remove(LIMITS))?;
+        let mut limits = limits_of_new(data.remove(LIMITS))?;
+        if parent.is_some() {
+            let usual = Map::from_iter([(OWN_CALLER_IDS.to_owned(), true.into())]);
+            limits.entry(OWN_CALLER_IDS).or_insert(true.into());
+            self.check_caller_ids(&requester.caller, &usual, &limits).await?;
+        }
         self.check_ratedeck_of_new(&requester.caller, parent, &limits).await?;
         let id = self.new_id()?;
         // Monster UI sends an empty one.
@@ -233,7 +244,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_kind_for_accounts_comes_first() {
+    fn the_kinds_for_accounts_and_users_come_first() {
+        assert_eq!(TYPES[1].name, super::super::types::USER);
         assert_eq!(account_kind().name, super::super::types::ACCOUNT);
     }
 }

@@ -1,31 +1,45 @@
 //! Sessions of the console, where operators and users log in with the same form.
 
+use fipple_model::User;
 use serde::Deserialize;
 
+use super::addresses::UserId;
 use super::credentials::digests;
 use super::operators::OperatorSession;
 use super::rate_limits::source;
+use super::second_factor::Holder;
 use super::sessions::judge;
 use super::{Accounts, Session, UserLogin};
 use crate::Error;
+
+/// How many users with the same address a login tries. The others have to name their account.
+const NAMESAKES: usize = 16;
 
 /// What somebody sends to log in to the console.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PasswordLogin {
+    /// A username, or a user's email address.
+    #[serde(default)]
     name: String,
     password: String,
-    /// The name or realm of a user's account. Not needed if the cluster has only one.
+    /// The name or realm of a user's account. Not needed with an email address, or if the cluster
+    /// has only one.
     #[serde(default)]
     account: String,
     /// The code of a link. With it, `name` becomes an operator with this password.
     code: Option<String>,
+    /// The token of an invitation or a reset. With it, the user gets this password.
+    link: Option<String>,
+    /// The second factor.
+    #[serde(default)]
+    otp: String,
 }
 
 impl PasswordLogin {
     /// Anybody can name another account to get more attempts, so operators have none.
     pub(crate) fn may_be_operator(&self) -> bool {
-        self.account.trim().is_empty()
+        self.account.trim().is_empty() && self.link.is_none()
     }
 }
 
@@ -45,6 +59,9 @@ impl Accounts {
         login: &PasswordLogin,
         from: &str,
     ) -> Result<String, Error> {
+        if let Some(link) = &login.link {
+            return self.choose_password(link, (&login.password, &login.otp), from).await;
+        }
         let accounts = self.accounts_meant(login.account.trim()).await?;
         let who = format!("login {} {}", accounts.first().map_or("", String::as_str), source(from));
         let may_be_operator = login.may_be_operator();
@@ -59,22 +76,40 @@ impl Accounts {
                 && let Some(operator) = self.operator(name).await?
                 && self.has_password(&operator, password).await?
             {
+                self.check_code(&Holder::operator(name), &login.otp).await?;
                 return self.operator_token(name, None).await;
             }
             let mut found = None;
-            for account in &accounts {
-                for digest in digests(name, password) {
-                    let user = self.user_by(account, &digest).await?;
+            for (account, username) in self.logins_meant(name, &login.account, &accounts).await? {
+                for digest in digests(&username, password) {
+                    let user = self.user_by(&account, &digest).await?;
                     found = found.or(user.map(|user| (account.clone(), user)));
                 }
             }
-            Ok(self.begin(found).await?.token)
+            Ok(self.begin(found, &login.otp).await?.token)
         };
         judge(attempt, token.await)
     }
 
+    /// The accounts and usernames that a name can stand for. `accounts` are those that `office` can.
+    pub(super) async fn logins_meant(
+        &self,
+        name: &str,
+        office: &str,
+        accounts: &[String],
+    ) -> Result<Vec<(String, String)>, Error> {
+        let mut all: Vec<_> = accounts.iter().map(|it| (it.clone(), name.to_owned())).collect();
+        let users = if name.contains('@') { self.users_at(name).await? } else { Vec::new() };
+        let fits = |(account, _): &UserId| office.trim().is_empty() || accounts.contains(account);
+        for (account, id) in users.into_iter().filter(fits).take(NAMESAKES) {
+            let user = self.enabled_user(&account, &id).await?.unwrap_or_default();
+            all.extend(User::new(&id, &user).username().map(|name| (account, name.to_owned())));
+        }
+        Ok(all)
+    }
+
     /// The accounts with this name or realm. Without one, the only account that there is.
-    async fn accounts_meant(&self, typed: &str) -> Result<Vec<String>, Error> {
+    pub(super) async fn accounts_meant(&self, typed: &str) -> Result<Vec<String>, Error> {
         if typed.is_empty() {
             return Ok(Vec::from_iter(self.only_account().await));
         }

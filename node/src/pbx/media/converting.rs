@@ -34,10 +34,10 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
     let mut reader = symphonia::default::get_probe()
         .probe(&Hint::new(), stream, format, metadata)
         .map_err(|_| unsupported.clone())?;
-    let track = reader.default_track(TrackType::Audio).ok_or("it contains no sound")?;
+    let track = reader.default_track(TrackType::Audio).ok_or("it contains no audio")?;
     let codec = track.codec_params.as_ref().and_then(|parameters| parameters.audio());
     let decoder = symphonia::default::get_codecs()
-        .make_audio_decoder(codec.ok_or("it contains no sound")?, &AudioDecoderOptions::default());
+        .make_audio_decoder(codec.ok_or("it contains no audio")?, &AudioDecoderOptions::default());
     let mut decoder = decoder.map_err(|_| unsupported)?;
     let track = track.id;
     let (mut sound, mut frames) = (None, Vec::<f32>::new());
@@ -62,7 +62,7 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
         sound.add(&frames, decoded.spec().channels().count())?;
     }
     let samples = sound.map(Resampling::finish).transpose()?.filter(|samples| !samples.is_empty());
-    Ok(wav::pcm(RATE, samples.ok_or("it contains no sound")?.into_iter()))
+    Ok(wav::pcm(RATE, samples.ok_or("it contains no audio")?.into_iter()))
 }
 
 /// The name of a format that people have, and that the node cannot decode.

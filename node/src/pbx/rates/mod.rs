@@ -1,7 +1,7 @@
 //! Finds the price and the cost of a call.
 //!
-//! The account that has the carriers is the seller. Its price lists are documents (`stored`), of
-//! which nodes keep those in memory that calls need (`cache`). `exceptions` are single prices that
+//! The account that has the carriers is the seller. Its rate decks, and those of resellers, are
+//! documents (`stored`). Nodes keep those in memory that calls need (`cache`). `exceptions` are single prices that
 //! apply instead. [`fipple_rates`] does the arithmetic.
 
 mod cache;
@@ -86,6 +86,11 @@ impl Rates {
             }
             let limits = self.fields(account, Limits::ID).await?;
             let own = Limits(&limits).ratedeck_id().unwrap_or_default();
+            for reseller in line.iter().take(depth).skip(1).filter(|_| id.is_empty()) {
+                if self.stored(reseller, own).await?.is_some() {
+                    return self.listed(reseller, own, number).await;
+                }
+            }
             // It may name a list of an account whose carriers it has used before.
             if id.is_empty() && !own.is_empty() && self.stored(seller, own).await?.is_some() {
                 own.clone_into(&mut id);
@@ -100,6 +105,34 @@ impl Rates {
         let currency =
             self.stored(seller, &id).await?.map(|list| list.currency).unwrap_or_default();
         Ok(Found::Tariff(Tariff { rate, currency, account: (*seller).to_owned(), source, name }))
+    }
+
+    /// What the resellers of such a line pay, as in [`fipple_callflow::RESALE`]. None if one of them
+    /// cannot buy the call.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn resale(
+        &self,
+        line: &[&str],
+        number: &str,
+    ) -> Result<Option<String>, Error> {
+        let (mut levels, mut deck_owners) = (Vec::new(), Vec::new());
+        for (depth, account) in line.iter().enumerate().skip(1).rev().filter(|_| line.len() > 2) {
+            let tariff = match self.price(&line[..=depth], number).await? {
+                Found::NotListed => return Ok(None),
+                Found::NoList if deck_owners.iter().any(|owner| owner == account) => String::new(),
+                Found::NoList => continue,
+                Found::Tariff(Tariff { rate, currency, account: owner, .. }) => {
+                    deck_owners.push(owner);
+                    let (account, source, name) = Default::default();
+                    Tariff { rate, currency, account, source, name }.to_string()
+                }
+            };
+            levels.extend((depth + 1 < line.len()).then(|| format!("{account}/{tariff}")));
+        }
+        levels.reverse();
+        Ok(Some(levels.join("+")))
     }
 
     /// The prepaid accounts of such a line, each with the price that it pays.

@@ -71,6 +71,25 @@ pub(crate) struct Item {
     pub(crate) cost_currency: String,
     /// Calls that have only a cost are not shown to the buyer.
     pub(crate) has_price: bool,
+    /// Whether these calls have further totals, one for each level's sale.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_resold: bool,
+    /// In such a total, the account that has made the calls.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub(crate) caller: String,
+}
+
+impl Item {
+    /// Whose total it is stored as. Each caller's days are closed by themselves, so the sales of its
+    /// calls are kept apart, under `SELLER/CALLER`.
+    pub(crate) fn stored_under(&self, (account, seller): Parties) -> Parties {
+        (account, if self.caller.is_empty() { seller } else { format!("{seller}/{}", self.caller) })
+    }
+}
+
+/// The seller in what [`Item::stored_under`] returns.
+pub(crate) fn seller_in(stored: &str) -> &str {
+    stored.split_once('/').map_or(stored, |(seller, _)| seller)
 }
 
 /// The totals of two parties on one day, by the start of each slot.
@@ -124,7 +143,7 @@ pub(crate) fn tag(account: &str) -> String {
 
 /// What the names of these parties' documents start with.
 pub(crate) fn prefix((account, seller): &Parties) -> String {
-    format!("{TOTALS}.{}.{}.", tag(account), tag(seller))
+    format!("{TOTALS}.{}.{}.", tag(account), tag(seller_in(seller)))
 }
 
 /// The closed days in the documents with such names. `is_wanted` gets the tags of the account and
@@ -179,7 +198,8 @@ pub(crate) async fn store(
         return Ok(());
     }
     let (((account, seller), day), text) = (key, json!(totals).to_string());
-    let mut name = format!("{prefix}{}", tag(&node.to_string()));
+    let caller = &seller[seller_in(&seller).len()..];
+    let mut name = format!("{prefix}{}", tag(&format!("{node}{caller}")));
     let mut days = stored(documents, &name).await?.days;
     if days.values().chain([&text]).map(String::len).sum::<usize>() > MAX_DOCUMENT_BYTES / 2 {
         (name, days) = (format!("{name}.{day}"), BTreeMap::new());

@@ -5,6 +5,7 @@ use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::charges::Level;
 use super::facts::{Event, Facts};
 use super::taxes::Tax;
 use crate::store::journal::Key;
@@ -115,6 +116,9 @@ pub(crate) struct Record {
     /// The ID of the price list, or of the rate that applied instead.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) ratedeck: String,
+    /// What the resellers between the seller and the leg's account pay, the highest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) resale: Vec<Level>,
     /// What the carrier charges the seller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cost: Option<Money>,
@@ -260,7 +264,8 @@ impl Record {
         let facts = self.facts.iter_mut().flat_map(|it| [&mut it.parent, &mut it.user]);
         let events =
             self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user, &mut it.queue]);
-        for text in texts.into_iter().chain(facts).chain(events) {
+        let levels = self.resale.iter_mut().flat_map(|it| [&mut it.account, &mut it.currency]);
+        for text in texts.into_iter().chain(facts).chain(events).chain(levels) {
             text.retain(|letter| !letter.is_control());
             let is_end = |end: &usize| text.is_char_boundary(*end);
             let end = (0..=RECORD_TEXT_MAX_BYTES.min(text.len())).rev().find(is_end);

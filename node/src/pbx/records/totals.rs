@@ -21,7 +21,10 @@ pub(crate) struct Group {
     /// In which the calls ended, such as `2026-12`.
     pub(crate) month: String,
     pub(crate) account_id: String,
-    /// The account that has the carrier.
+    /// Whose calls the account has resold; empty for its own.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) calling_account_id: String,
+    /// The account that has the trunk, or a reseller.
     pub(crate) seller_id: String,
     pub(crate) resource_id: String,
     pub(crate) currency: String,
@@ -41,6 +44,9 @@ impl Group {
         Self {
             month: time.chars().take("2026-12".len()).collect(),
             account_id: slot.account.clone(),
+            calling_account_id: Some(slot.item.caller.clone())
+                .filter(|caller| *caller != slot.account)
+                .unwrap_or_default(),
             seller_id: slot.seller.clone(),
             resource_id: own.unwrap_or(&slot.item.name).to_owned(),
             currency: slot.item.currency.clone(),
@@ -111,7 +117,7 @@ pub(crate) struct Subtotal {
 impl From<Subtotal> for StoredTotal {
     fn from(Subtotal { slot, amounts: Amounts(amounts) }: Subtotal) -> Self {
         let Slot { at_ms, account, seller, item } = slot;
-        let Item { name, currency, cost_currency, has_price } = item;
+        let Item { name, currency, cost_currency, has_price, .. } = item;
         let [amounts @ .., charged_seconds] = amounts;
         Self {
             at_ms,
@@ -130,7 +136,8 @@ impl From<Subtotal> for StoredTotal {
 impl From<StoredTotal> for Subtotal {
     fn from(total: StoredTotal) -> Self {
         let StoredTotal { at_ms, account, seller, name, currency, cost_currency, .. } = total;
-        let item = Item { name, currency, cost_currency, has_price: total.has_price };
+        let item =
+            Item { name, currency, cost_currency, has_price: total.has_price, ..Item::default() };
         let amounts = [&total.amounts[..], &[total.charged_seconds]].concat().into();
         Self { slot: Slot { at_ms, account, seller, item }, amounts }
     }
@@ -141,10 +148,11 @@ impl From<StoredTotal> for Subtotal {
 pub(crate) struct Subtotals(BTreeMap<Slot, Amounts>);
 
 impl Subtotals {
-    pub(crate) fn add(&mut self, record: Record) {
-        let ((item, amounts), at_ms) = (record.charge(), closed::slot(record.ended_at_ms).start);
-        let slot = Slot { at_ms, account: record.account, seller: record.seller, item };
-        self.0.entry(slot).or_default().include(amounts);
+    pub(crate) fn add(&mut self, record: &Record) {
+        let at_ms = closed::slot(record.ended_at_ms).start;
+        for ((account, seller), item, amounts) in record.charges() {
+            self.0.entry(Slot { at_ms, account, seller, item }).or_default().include(amounts);
+        }
     }
 
     /// Those that are not stored. Read the stored ones last: CDRs may expire while they are added.
@@ -174,7 +182,8 @@ pub(crate) async fn stored(
     let mut all = Vec::new();
     for (((account, seller), _), day) in closed::read(documents, "", &is_wanted).await? {
         for (item, slots) in day.0 {
-            let slot = Slot { at_ms: 0, account: account.clone(), seller: seller.clone(), item };
+            let seller = closed::seller_in(&seller).to_owned();
+            let slot = Slot { at_ms: 0, account: account.clone(), seller, item };
             for (&at_ms, &amounts) in slots.range(times.start..) {
                 if closed::slot(at_ms).end <= times.end {
                     all.push(Subtotal { slot: Slot { at_ms, ..slot.clone() }, amounts });

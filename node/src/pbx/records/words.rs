@@ -83,6 +83,7 @@ fn of_record(record: &Record) -> Vec<String> {
     if record.is_charged() {
         words.push(format!("m{}", record.seller));
         words.extend((record.account != record.seller).then(|| format!("m{}", record.account)));
+        words.extend(record.resale.iter().map(|level| format!("m{}", level.account)));
     }
     words
 }

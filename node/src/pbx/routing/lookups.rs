@@ -256,10 +256,15 @@ impl Router {
         let seller = seller.unwrap_or_default();
         let line: Vec<_> = line_of(account).into_iter().skip_while(|id| *id != seller).collect();
         let payers = self.payers(&line, number, call).await?;
-        let price = match payers {
-            Some(_) => self.rates.price(&line, number).await?,
-            None => Found::NotListed,
+        let resale = self.rates.resale(&line, number).await?;
+        let mut price = match (&payers, &resale) {
+            (Some(_), Some(_)) => self.rates.price(&line, number).await?,
+            _ => Found::NotListed,
         };
+        if let Found::Tariff(tariff) = &mut price {
+            // The deck may be a reseller's, but the CDR names the account with the trunk.
+            seller.clone_into(&mut tariff.account);
+        }
         let mut found = vec![(String::new(), price)];
         for (id, carrier) in &carriers {
             let list = Trunk::new(id, carrier).ratedeck_id().unwrap_or_default();
@@ -276,6 +281,7 @@ impl Router {
             found.into_iter().filter_map(|(id, found)| Some((id, fields(found)?))).collect();
         if let Some((_, own)) = found.iter_mut().find(|(id, _)| id.is_empty()) {
             own.insert("payers".to_owned(), payers.into());
+            own.insert("resale".to_owned(), resale.into());
         }
         Ok(found)
     }

@@ -102,7 +102,7 @@ impl<'a> Party<'a> {
 
     fn calls(&self) -> Moment {
         let text = match self.leg.is_outbound() {
-            true => format!("A program calls {}", self.name),
+            true => format!("An application calls {}", self.name),
             false => format!("{} calls {}", self.name, self.leg.destination_number),
         };
         self.moment(self.leg.created_at_ms, "calls", text)

@@ -70,7 +70,7 @@ fn a_call_that_was_cut_off_says_why_after_everything_that_led_there() {
         phone("d3", None, (9_000, "LOSE_RACE", "system")),
     ];
     let story = tell(&caller(74_020, "MEDIA_TIMEOUT", "system"), others, steps, &names());
-    let cut_off = "The switch ends the call because no sound comes from Ann: the network or the \
+    let cut_off = "The switch ends the call because no audio comes from Ann: the network or the \
                    power has failed there";
     let expected = [
         "Ben (+13125550100) calls 100",
@@ -107,7 +107,7 @@ fn the_summary_names_whoever_ended_the_call() {
     );
     let transferred = Some((6_000, "NORMAL_CLEARING", "callee"));
     assert_eq!(summary(ended("caller"), transferred), ben);
-    assert_eq!(summary(ended("system"), None), "The callflow or a program ends the call");
+    assert_eq!(summary(ended("system"), None), "The callflow or an application ends the call");
     let crashed = summary(caller(9_000, "SYSTEM_SHUTDOWN", "system"), None);
     assert_eq!(crashed, "The switch stops or crashes, and the call is lost");
 }

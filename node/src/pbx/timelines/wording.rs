@@ -35,7 +35,7 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<String> {
         "play" => ("the announcement {}", "an announcement"),
         "park" => ("the parking place {}", "a parking place"),
         "stream" => ("a program", "a program"),
-        "listen" => return Some("A program begins to listen".to_owned()),
+        "listen" => return Some("An application begins to listen".to_owned()),
         "acdc_member" => ("the queue {}", "a queue"),
         "resources" | "offnet" => ("the carrier {}", "a carrier"),
         other => return Some(format!("The callflow runs {other}")),
@@ -66,8 +66,8 @@ pub(super) fn not_taken(cause: &str, party: &str) -> String {
 /// A leg to the node that carries a stream ends.
 pub(super) fn stream_ends(cause: &str) -> &'static str {
     match cause {
-        "NORMAL_CLEARING" => "The stream to the program ends",
-        "NETWORK_OUT_OF_ORDER" => "A node cannot reach the program",
+        "NORMAL_CLEARING" => "The stream to the application ends",
+        "NETWORK_OUT_OF_ORDER" => "A node cannot reach the application",
         _ => "A node cannot relay the audio, so the switch tries another node",
     }
 }
@@ -85,7 +85,7 @@ pub(super) fn unreached(cause: &str) -> String {
 pub(super) fn cut_off(cause: &str, party: &str) -> Option<String> {
     Some(match cause {
         "MEDIA_TIMEOUT" => format!(
-            "The switch ends the call because no sound comes from {party}: the network or the \
+            "The switch ends the call because no audio comes from {party}: the network or the \
              power has failed there"
         ),
         "RECOVERY_ON_TIMER_EXPIRE" => {
@@ -106,7 +106,7 @@ pub(super) fn ack_timeout(party: &str) -> String {
 /// The switch hangs up on the caller.
 pub(super) fn ended(cause: &str) -> String {
     match cause {
-        "NORMAL_CLEARING" => "The callflow or a program ends the call".to_owned(),
+        "NORMAL_CLEARING" => "The callflow or an application ends the call".to_owned(),
         "UNALLOCATED_NUMBER" | "NO_ROUTE_DESTINATION" => "The number does not exist".to_owned(),
         "USER_BUSY" => "The caller hears the busy tone".to_owned(),
         "NO_ANSWER" => "The call ends because nobody answers".to_owned(),

@@ -16,6 +16,8 @@ mod payments;
 mod pot;
 mod reconciling;
 mod script;
+#[cfg(feature = "console")]
+mod statement;
 mod watching;
 
 use std::collections::BTreeSet;

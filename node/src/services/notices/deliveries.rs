@@ -28,7 +28,7 @@ impl Notices {
                 let failing = Notice::new(
                     format!("webhook/{account}/{id}"),
                     format!("The webhook {name} fails: {problem}"),
-                    "Its program hears nothing. Events wait for seven days, and after three the \
+                    "Its application gets nothing. Events wait for seven days, and after three the \
                      webhook is disabled.",
                     "Mend the server or the webhook's `uri`, and enable it; or delete it.",
                 );

@@ -183,7 +183,7 @@ impl Notices {
             Some((Outlook::Works, _)) => return Ok(None),
             Some((Outlook::NoRoute, switch)) => (
                 format!("Emergency calls fail on {switch}: no carrier takes them"),
-                "Enable emergency calls for a carrier on the Carriers page, or ask your operator \
+                "Enable emergency calls for a trunk on the SIP trunks page, or ask your operator \
                  for a route.",
             ),
             Some((Outlook::Down, switch)) => {

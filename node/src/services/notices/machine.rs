@@ -85,7 +85,7 @@ impl Notices {
             found.push(Notice::new(
                 format!("switch_busy/{switch}"),
                 format!("Switch {switch} is short of CPU time: {shortage}"),
-                "Sound may break up, and new calls wait or go to the fallback.",
+                "Audio may break up, and new calls wait or go to the fallback.",
                 "Stop other programs on its machine, or limit its calls: see docs/sizing.md.",
             ));
         }

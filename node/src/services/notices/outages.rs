@@ -23,9 +23,9 @@ fn notice((Service { kind, account, name }, problem): (Service, String)) -> Noti
         ),
         Kind::Program => Notice::new(
             key("stream"),
-            format!("The program at {name} fails: {problem}"),
+            format!("The application at {name} fails: {problem}"),
             "Its callers take the branch `failed`, and nothing is transcribed.",
-            "Start the program, or correct its URL.",
+            "Start the application, or correct its URL.",
         ),
         Kind::Pivot => Notice::new(
             key("pivot"),

@@ -14,10 +14,15 @@ impl Notices {
         for (id, (name, review)) in &reviews {
             let numbers = &review.foreign_caller_ids;
             if numbers.count > 0 {
+                let effect = if review.replaces_caller_ids {
+                    "These calls present its main number instead, or none."
+                } else {
+                    "The calls still go out, but carriers may reject them or flag them as spoofed."
+                };
                 let notice = Notice::new(
                     format!("foreign_caller_id/{id}"),
                     format!("{name} presents caller IDs that it does not own: {numbers}"),
-                    "The calls still go out, but carriers may reject them or flag them as spoofed.",
+                    effect,
                     "Change the caller ID, or have the number added to the account.",
                 );
                 found.push(notice.of_account(id));

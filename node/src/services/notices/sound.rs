@@ -78,7 +78,7 @@ impl Notices {
         }
         let (latest, mut found) = (self.records.page(all).await?.records, Vec::new());
         for (suspect, count) in suspects(&bad, &latest) {
-            let title = |who: &str| format!("{count} calls of {who} had bad sound within an hour");
+            let title = |who: &str| format!("{count} calls of {who} had bad audio within an hour");
             found.push(match suspect {
                 Suspect::Switch(switch) => Notice::new(
                     format!("sound/switch/{switch}"),

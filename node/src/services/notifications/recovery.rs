@@ -23,6 +23,11 @@ const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose 
                             this link within an hour:\n\n{link}\n\nAfter that, ask for a new link \
                             on the login page.\n";
 
+const INVITATION_TEXT: &str = "You have a login for the phone system of {account}. Your username is \
+                               {username}. To choose a password, open this link within three \
+                               days:\n\n{link}\n\nAfter that, choose \"Forgot your password?\" on \
+                               the login page.\n";
+
 /// The email with a link. None if the user has opened it already, or has no address.
 pub(super) async fn letters(
     outbox: &Outbox,
@@ -42,7 +47,7 @@ pub(super) async fn letters(
     let receiver = user.email().and_then(|email| email.parse::<Mailbox>().ok());
     let Some((link, receiver)) = link.zip(receiver) else { return Ok(None) };
     let link = address(request.ui_url(), &link);
-    let letters = vec![email(receiver, (account, user), (&link, request.is_welcome()))];
+    let letters = vec![email(receiver, (account, user), (&link, request))];
     // The link itself is only in the email.
     Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
 }
@@ -57,7 +62,7 @@ fn address(interface: &str, link: &str) -> String {
 fn email(
     receiver: Mailbox,
     (account, user): (Account<'_>, User<'_>),
-    (link, is_new): (&str, bool),
+    (link, request): (&str, PasswordReset<'_>),
 ) -> Letter {
     let own = account.recovery_email();
     let value = |word: &str| match word {
@@ -66,7 +71,8 @@ fn email(
         "username" => Some(user.username().unwrap_or_default().to_owned()),
         _ => None,
     };
-    let templates = match is_new {
+    let templates = match request.is_welcome() {
+        true if request.is_invitation() => [WELCOME_SUBJECT, INVITATION_TEXT],
         true => [WELCOME_SUBJECT, WELCOME_TEXT],
         false => [own.subject().unwrap_or(SUBJECT), own.text().unwrap_or(TEXT)],
     };

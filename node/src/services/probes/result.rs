@@ -50,16 +50,16 @@ impl Measured {
             return Some(reason_for(cause));
         }
         let (Some(delay_ms), Some(lost)) = (self.delay_ms, self.lost_percent) else {
-            return Some("the call is answered, but its sound does not come back".to_owned());
+            return Some("the call is answered, but its audio does not come back".to_owned());
         };
         let quieter_db = self.level_db.unwrap_or(0).min(0).unsigned_abs();
         let ring_ms = self.ring_ms.or(self.answer_ms).unwrap_or(0);
         if lost > limits.lost_percent {
-            Some(format!("{lost} % of the sound is lost"))
+            Some(format!("{lost} % of the audio is lost"))
         } else if delay_ms > limits.delay_ms {
-            Some(format!("the sound comes back after {delay_ms} ms"))
+            Some(format!("the audio comes back after {delay_ms} ms"))
         } else if quieter_db > limits.quieter_db {
-            Some(format!("the sound comes back {quieter_db} dB quieter"))
+            Some(format!("the audio comes back {quieter_db} dB quieter"))
         } else {
             (ring_ms > limits.ring_ms).then(|| format!("it rings only after {ring_ms} ms"))
         }
@@ -239,14 +239,14 @@ mod tests {
     fn each_limit_has_its_reason() {
         for (json, reason) in [
             (r#""delay_ms":500,"lost_percent":5,"level_db":-20,"ring_ms":10000"#, ""),
-            (r#""delay_ms":505,"lost_percent":0"#, "the sound comes back after 505 ms"),
-            (r#""delay_ms":0,"lost_percent":6"#, "6 % of the sound is lost"),
+            (r#""delay_ms":505,"lost_percent":0"#, "the audio comes back after 505 ms"),
+            (r#""delay_ms":0,"lost_percent":6"#, "6 % of the audio is lost"),
             (
                 r#""delay_ms":0,"lost_percent":0,"level_db":-21"#,
-                "the sound comes back 21 dB quieter",
+                "the audio comes back 21 dB quieter",
             ),
             (r#""delay_ms":0,"lost_percent":0,"answer_ms":10001"#, "it rings only after 10001 ms"),
-            (r#""answer_ms":9"#, "the call is answered, but its sound does not come back"),
+            (r#""answer_ms":9"#, "the call is answered, but its audio does not come back"),
             (r#""ring_ms":9,"cause":"NO_ANSWER""#, "nobody answers"),
         ] {
             let fault = measured(&format!("{{{json}}}")).fault(&Limits::default());

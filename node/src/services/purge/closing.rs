@@ -44,9 +44,10 @@ impl Purge {
                     let search = Search { account, terms: vec![words::charged(party)], ..search };
                     let page = self.records.page(search).await?;
                     for record in page.records {
-                        let (item, amounts) = record.charge();
-                        let sums = totals.entry((record.account, record.seller)).or_default();
-                        sums.add(item, record.ended_at_ms, amounts);
+                        for (parties, item, amounts) in record.charges() {
+                            let sums = totals.entry(item.stored_under(parties)).or_default();
+                            sums.add(item, record.ended_at_ms, amounts);
+                        }
                     }
                     (page.next, page.unanswered)
                 }

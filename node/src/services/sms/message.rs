@@ -79,6 +79,9 @@ pub(crate) struct Message {
     pub(super) device: String,
     /// The prepaid accounts that have paid for it.
     pub(super) payers: BTreeMap<String, Money>,
+    /// The postpaid accounts that owe something for it, with the currency.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) debtors: BTreeMap<String, (Money, String)>,
     /// The carrier that has taken or delivered it, as `account/ID`.
     pub(super) carrier: String,
     pub(super) submitted: Vec<Submitted>,
@@ -101,6 +104,11 @@ impl Message {
     /// Whether something is still to happen to it.
     pub(super) fn is_open(&self) -> bool {
         matches!(self.state, State::Receiving | State::Queued | State::Sent)
+    }
+
+    /// Whether it has failed before any part of it went out.
+    pub(super) fn is_free(&self) -> bool {
+        self.state == State::Failed && self.submitted.is_empty()
     }
 
     /// Ends a message from a backup, which may have been sent since. False if it was not open.
@@ -147,6 +155,7 @@ impl Message {
         // One that was refused has no parts.
         let counts = self.direction == Direction::Outbound && self.parts > 0;
         entry.terms.extend(counts.then(|| SENT_OUT.to_owned()));
+        entry.terms.extend(self.debtors.keys().map(|account| format!("m{account}")));
         entry
     }
 

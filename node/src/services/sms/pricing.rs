@@ -29,6 +29,9 @@ impl Sms {
             match self.rates.listed(seller, &list, &message.to).await? {
                 Found::Tariff(tariff) => {
                     let price = Money(tariff.rate.per_minute.0 * u64::from(message.parts));
+                    if !is_prepaid && (account != seller || *account == message.account) {
+                        message.debtors.insert(account.clone(), (price, tariff.currency.clone()));
+                    }
                     (message.price, message.currency) = (Some(price), tariff.currency);
                     payers.extend((is_prepaid && price.0 > 0).then_some((account, price)));
                 }
@@ -54,9 +57,38 @@ impl Sms {
         Ok(())
     }
 
+    /// Hands over the currency and price of each message for which the account of a search owes
+    /// something. Returns the nodes that did not answer.
+    ///
+    /// # Errors
+    /// If the log cannot be read.
+    #[cfg(feature = "console")]
+    pub(crate) async fn each_postpaid(
+        &self,
+        mut search: crate::store::journal::Search,
+        mut add: impl FnMut(&str, Money),
+    ) -> Result<Vec<fipple_protocol::NodeId>, Error> {
+        use crate::store::journal::{Kind, Term};
+
+        let (account, mut unanswered) = (search.account.take().unwrap_or_default(), Vec::new());
+        (search.kind, search.asker) = (Some(Kind::Sms.name().to_owned()), Some(account.clone()));
+        search.terms = vec![vec![Term::whole(format!("m{account}"))]];
+        loop {
+            let page = self.outbox.log.page(search.clone()).await?;
+            for message in page.entries().filter_map(Message::read).filter(|it| !it.is_free()) {
+                if let Some((price, currency)) = message.debtors.get(&account) {
+                    add(currency, *price);
+                }
+            }
+            unanswered.extend(page.unanswered);
+            let Some(next) = page.next else { return Ok(unanswered) };
+            search.before = next;
+        }
+    }
+
     /// Gives the price back if a message has failed before any part of it went out.
     pub(super) async fn refund(&self, message: &Message) -> Result<(), Error> {
-        if message.state != State::Failed || !message.submitted.is_empty() {
+        if !message.is_free() {
             return Ok(());
         }
         for (account, amount) in &message.payers {

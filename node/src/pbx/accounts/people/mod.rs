@@ -3,6 +3,7 @@
 //! A person is no document of its own. `office` finds the documents that belong together,
 //! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
 
+pub(crate) mod colleagues;
 pub(super) mod draft;
 #[cfg(feature = "console")]
 pub(crate) mod list;
@@ -15,6 +16,8 @@ mod saving;
 pub(crate) mod systems;
 #[cfg(test)]
 mod tests;
+
+use std::collections::BTreeSet;
 
 use fipple_model::Document;
 use fipple_rest::account::Person;
@@ -58,8 +61,9 @@ impl Accounts {
     ) -> Result<Page, Error> {
         let page = self.list(rights, account, kind("users")?, query).await?;
         let office = Office::read(self, account).await?;
-        let ids = page.entries.iter().map(|user| Document::of(user).id());
-        let entries = ids.filter_map(|id| Some(json!(office.person(id).ok()?.shown()))).collect();
+        let ids: BTreeSet<_> = page.entries.iter().map(|user| Document::of(user).id()).collect();
+        let people = office.people(|id| ids.contains(id));
+        let entries = people.iter().map(|person| json!(person.shown())).collect();
         Ok(Page { entries, ..page })
     }
 

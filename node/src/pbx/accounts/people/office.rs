@@ -10,6 +10,7 @@ use super::restriction::MayCall;
 use crate::Error;
 use crate::pbx::accounts::types::Type;
 use crate::pbx::accounts::{Accounts, Rejection, Rights};
+use crate::store::documents::BROWSER_DEVICE;
 
 /// Documents of one kind, by their IDs.
 pub(super) type Documents = BTreeMap<String, Fields>;
@@ -44,11 +45,18 @@ pub(super) fn owned<'a>(all: &'a Documents, user: &'a str) -> impl Iterator<Item
     all.iter().filter(move |(_, fields)| fipple_model::Document(fields).owner_id() == Some(user))
 }
 
-/// Whether the first step of a callflow rings this user.
+fn owner((_, fields): Document<'_>) -> &str {
+    fipple_model::Document(fields).owner_id().unwrap_or_default()
+}
+
+/// The user whom the first step of a callflow rings.
+fn rung_by(callflow: &Fields) -> Option<&str> {
+    let step = Callflow(callflow).first_step().filter(|step| step.module() == "user")?;
+    Some(step.data().id())
+}
+
 pub(super) fn rings(callflow: &Fields, user: &str) -> bool {
-    Callflow(callflow)
-        .first_step()
-        .is_some_and(|step| step.module() == "user" && step.data().id() == user)
+    rung_by(callflow) == Some(user)
 }
 
 /// Whether people outside can call this number.
@@ -78,24 +86,44 @@ impl Office {
     }
 
     pub(super) fn person<'a>(&'a self, id: &'a str) -> Result<Person<'a>, Rejection> {
+        self.people(|user| user == id).pop().ok_or_else(|| unknown(id))
+    }
+
+    /// Reads each document once, however many people are wanted.
+    pub(super) fn people(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Person<'_>> {
+        let wanted = self.users.iter().filter(|(id, _)| is_wanted(id));
+        let mut all: BTreeMap<&str, Person<'_>> = wanted
+            .map(|(id, user)| {
+                let (user, chain) = (User::new(id, user), &self.chain[..]);
+                let (phones, mailbox, callflow) = Default::default();
+                (id.as_str(), Person { id, user, phones, mailbox, callflow, chain })
+            })
+            .collect();
+        // Nobody sets up the phone in the browser.
+        for phone in self.devices.iter().filter(|(id, _)| !id.starts_with(BROWSER_DEVICE)) {
+            all.get_mut(owner(phone)).into_iter().for_each(|person| person.phones.push(phone));
+        }
+        for mailbox in self.mailboxes.iter().rev() {
+            all.get_mut(owner(mailbox)).into_iter().for_each(|it| it.mailbox = Some(mailbox));
+        }
+        for callflow in &self.callflows {
+            let Some(person) = all.get_mut(owner(callflow)) else { continue };
+            let is_direct = |(_, fields): Document<'_>| rings(fields, person.id);
+            if is_direct(callflow) || !person.callflow.is_some_and(is_direct) {
+                person.callflow = Some(callflow);
+            }
+        }
         // Callflows that were written by hand often have no owner.
-        let unowned = || {
-            let mut all = self.callflows.iter();
-            all.find(|(_, one)| Callflow(one).owner_id().is_none() && rings(one, id))
-        };
-        let own = owned(&self.callflows, id).max_by_key(|(_, callflow)| rings(callflow, id));
-        let mut phones: Vec<_> = owned(&self.devices, id).collect();
-        // Nobody sets that one up.
-        phones.retain(|(id, _)| !id.starts_with(crate::store::documents::BROWSER_DEVICE));
-        phones.sort_by_key(|&(id, phone)| Device::new(id, phone).sip_username());
-        Ok(Person {
-            id,
-            user: User::new(id, self.users.get(id).ok_or_else(|| unknown(id))?),
-            phones,
-            mailbox: owned(&self.mailboxes, id).next(),
-            callflow: own.or_else(unowned),
-            chain: &self.chain,
-        })
+        for callflow in self.callflows.iter().filter(|one| owner(*one).is_empty()) {
+            if let Some(person) = rung_by(callflow.1).and_then(|user| all.get_mut(user)) {
+                person.callflow.get_or_insert(callflow);
+            }
+        }
+        let mut all: Vec<_> = all.into_values().collect();
+        for person in &mut all {
+            person.phones.sort_by_key(|&(id, phone)| Device::new(id, phone).sip_username());
+        }
+        all
     }
 
     /// The name of the callflow or mailbox that has a number, unless it is this person's.
@@ -177,6 +205,8 @@ impl Person<'_> {
             may_call: may_call.word().to_owned(),
             limited_to: (in_effect != may_call).then(|| in_effect.word().to_owned()),
             is_admin: self.user.is_admin(),
+            role: Principal(self.user.fields).role().map(|role| role.name().to_owned()),
+            has_second_factor: Principal(self.user.fields).second_factor().map(|_| true),
             username: self.user.username().unwrap_or_default().to_owned(),
             can_log_in: Principal(self.user.fields).login().is_some(),
             is_forwarded: settings.forwarding().unwrap_or_default().is_enabled(),

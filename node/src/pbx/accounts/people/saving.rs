@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fipple_model::{Document, Fields, Mailbox, User, full_name};
+use fipple_model::{Document, Fields, Mailbox, Role, User, full_name};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -24,6 +24,9 @@ const EXTENSIONS: std::ops::Range<u32> = 101..1_000_000;
 /// How long a person's phones ring before the mailbox answers, in seconds.
 const RING_SECONDS: u32 = 20;
 
+/// Private, because nodes of earlier releases let users write any public field that they do not know.
+const ROLE: &str = "pvt_role";
+
 const PIN_DIGITS: usize = 6;
 
 /// The longest name of a phone, mailbox or callflow, in characters.
@@ -44,6 +47,8 @@ pub(crate) struct PersonChange {
     pin: Option<String>,
     may_call: Option<MayCall>,
     is_admin: Option<bool>,
+    /// Empty for none.
+    role: Option<String>,
     username: Option<String>,
     password: Option<String>,
     /// Whether he is to have a phone. New people get one.
@@ -157,6 +162,10 @@ impl Accounts {
         let saved = saving.write(&mut draft).await;
         let written = draft.written();
         let mut saved = draft.finish(saved).await?;
+        if let Some(name) = &saving.wanted.role {
+            let role = Role::named(name).map(|role| role.name().into());
+            self.set_private(requester, Place::of_user(account, &saved.id), (ROLE, role)).await?;
+        }
         if saving.wanted.numbers.is_some() {
             for id in &saving.numbers.outside {
                 let place = Place { account, kind: kind("phone_numbers")?, id };
@@ -245,6 +254,9 @@ impl Saving<'_> {
     fn check(&self) -> Result<(), Error> {
         let PersonChange { pin, password, phone, .. } = &self.wanted;
         password.as_deref().map_or(Ok(()), check_password)?;
+        if self.wanted.role.as_ref().is_some_and(|it| !it.is_empty() && Role::named(it).is_none()) {
+            return Err(invalid("role", "enum", "must be receptionist, supervisor or empty"));
+        }
         if pin.as_ref().is_some_and(|pin| !is_pin(pin)) {
             return Err(invalid("pin", "pattern", "must have 4 to 15 digits"));
         }

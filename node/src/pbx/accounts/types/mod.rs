@@ -64,6 +64,8 @@ pub const ACCOUNT: &str = "account";
 pub const USER: &str = "user";
 /// The kind for call flows.
 pub const CALLFLOW: &str = "callflow";
+/// The kind for entries of the shared phone book.
+pub const CONTACT: &str = "contact";
 /// The kind for API keys.
 pub const API_KEY: &str = "api_key";
 /// The kind for phone numbers.
@@ -101,7 +103,7 @@ const fn kind(
 }
 
 /// All kinds.
-pub static TYPES: [Type; 32] = [
+pub static TYPES: [Type; 33] = [
     tenants::ACCOUNTS,
     people::USERS,
     people::DEVICES,
@@ -134,6 +136,7 @@ pub static TYPES: [Type; 32] = [
     programs::RECORDINGS,
     programs::SMS_OPT_OUTS,
     tenants::AUDIT_LOG,
+    people::CONTACTS,
 ];
 
 /// Finds a kind by its name in paths.

@@ -5,7 +5,7 @@ use super::shared::{
     ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, OWNER, TIMEZONE, name,
 };
-use super::{Type, USER, kind};
+use super::{CONTACT, Type, USER, kind};
 use crate::pbx::accounts::field::{
     Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
 };
@@ -192,6 +192,20 @@ pub(super) const DEVICES: Type = kind(
     "A phone or another SIP device",
     &DEVICE_FIELDS,
     &["name", "device_type", "owner_id", "enabled", "mac_address", "flags"],
+);
+
+static CONTACT_FIELDS: [Field; 4] = [
+    name("The name"),
+    text_of("company", "The company", 0, 128),
+    text_of("number", "The number to call", 1, 35).required(),
+    text_of("mobile", "A second number", 0, 35),
+];
+pub(super) const CONTACTS: Type = kind(
+    (CONTACT, "contacts"),
+    ("a contact", "contacts"),
+    "An entry in the phone book that all users of the account can read",
+    &CONTACT_FIELDS,
+    &["name", "company", "number", "mobile"],
 );
 
 static ENDPOINT: Kind = Kind::Object(&[

@@ -87,7 +87,7 @@ const CALLS_MAX: i64 = 1_000_000;
 const UNLIMITED: i64 = -1;
 static QUANTITY: Kind = Kind::Integer { min: 0, max: CALLS_MAX };
 static PERCENT: Kind = Kind::Integer { min: 0, max: 100 };
-static LIMITS_FIELDS: [Field; 16] = [
+static LIMITS_FIELDS: [Field; 18] = [
     integer(
         "resource_consuming_calls",
         "The maximum number of simultaneous calls through carriers on each switch. Emergency calls \
@@ -123,6 +123,12 @@ static LIMITS_FIELDS: [Field; 16] = [
             flag("stop", "Whether an alarm also stops such calls"),
         ],
     ),
+    flag(
+        "own_caller_ids",
+        "Whether it presents only its own and approved numbers on a parent's trunks. New \
+         sub-accounts get true",
+    ),
+    list("approved_caller_ids", "The other numbers that it may present, in E.164 format", &ID),
     object(
         "billing_address",
         "Where the customer is taxed",

@@ -1,0 +1,56 @@
+// Whom the reader can call: colleagues with their presence, parked callers, and contacts.
+import { session } from "./session.js";
+import { oncePerAnswer, useData } from "./store.js";
+import { compare, t } from "./words.js";
+
+/** How often presence is read, in seconds. */
+const PRESENCE_S = 2;
+
+/** An admin who looks at another office still calls in their own. @param {string} rest */
+const own = (rest) => `/v2/accounts/${session?.account_id}/${rest}`;
+
+/** @param {DirectoryEntry[]} all */
+const byName = (all) => all.toSorted((one, other) => compare(one.name, other.name));
+
+const sortedColleagues = oncePerAnswer(({ extensions }) => byName(extensions));
+
+const contactNumbers = oncePerAnswer((/** @type {Doc[]} */ all) =>
+  byName(
+    all.flatMap(({ id, name, company, number, mobile }) =>
+      [...new Set([number, mobile].filter(Boolean))].map((extension) => ({
+        id: `${id} ${extension}`,
+        name: company ? `${name} (${company})` : name,
+        extension,
+      })),
+    ),
+  ),
+);
+
+/** Each number of each contact. */
+export const useContacts = () => contactNumbers(useData(own("contacts?paginate=false"), 60)) ?? [];
+
+/**
+ * @returns {{ colleagues?: DirectoryEntry[], codes: Record<string, string | undefined>,
+ *   parked: { slot: string, name: string | null, number: string | null }[] }}
+ */
+export function useColleagues() {
+  const all = useData(own("colleagues"), 15);
+  const { busy = {}, parked = [] } = useData(own("colleagues/presence"), PRESENCE_S) ?? {};
+  const colleagues = sortedColleagues(all)
+    ?.filter(({ id }) => id !== session?.owner_id)
+    .map((one) => (busy[one.id] ? { ...one, status: busy[one.id] } : one));
+  return { colleagues, codes: all?.codes ?? {}, parked };
+}
+
+/** A tone and a text. @param {DirectoryEntry} entry */
+export const presenceOf = ({ status }) =>
+  status
+    ? {
+        available: ["good", t`Available`],
+        ringing: ["warn", t`Ringing`],
+        talking: ["bad", t`On the phone`],
+        dnd: ["bad", t`Do not disturb`],
+        forwarded: ["warn", t`Calls are forwarded`],
+        offline: ["", t`Offline`],
+      }[status]
+    : ["", ""];

@@ -1,0 +1,101 @@
+// Finds whom to call or transfer to, and lists the parked callers.
+import { presenceOf } from "../directory.js";
+import { currentCall, dial, softphone, transfer } from "../softphone.js";
+import { html, useState } from "../ui.js";
+import { t } from "../words.js";
+import { filterFor } from "./listing.js";
+
+/** More would cover the page. */
+const SHOWN_MAX = 30;
+
+/** @typedef {Record<string, string | undefined>} Codes */
+
+/** @param {{ entry: DirectoryEntry, codes: Codes, done?: () => void }} properties */
+export function EntryButtons({ entry: { name, extension, status, has_voicemail }, codes, done }) {
+  const call = currentCall();
+  /** @param {string} text @param {string} label @param {() => unknown} action */
+  const button = (text, label, action) => html`
+    <button aria-label=${label} onClick=${() => (action(), done?.())}>${text}</button>`;
+  return html`
+    <div class="buttons">
+      ${
+        status === "ringing" && codes.pickup
+          ? button(t`Pick up`, t`Pick up the call for ${name}`, () =>
+              dial(codes.pickup + extension),
+            )
+          : button(t`Call`, t`Call ${name}`, () => dial(extension))
+      }
+      ${call && button(t`Transfer`, t`Transfer to ${name}`, () => transfer(call, extension))}
+      ${
+        call &&
+        has_voicemail &&
+        codes.voicemail &&
+        button(t`Voicemail`, t`Transfer to the voicemail of ${name}`, () =>
+          transfer(call, codes.voicemail + extension),
+        )
+      }
+    </div>`;
+}
+
+/** @param {{ entries: DirectoryEntry[], codes: Codes, showsAll: boolean }} properties */
+export function Dialer({ entries, codes, showsAll }) {
+  const [[text, setText], call] = [useState(""), currentCall()];
+  const [fits, clear] = [filterFor(text), () => setText("")];
+  const found =
+    text || showsAll ? entries.filter((one) => fits(`${one.name} ${one.extension}`)) : [];
+  // A name counts once it fits only one entry.
+  const number = /\p{L}/u.test(text)
+    ? found.length === 1 && found[0].extension
+    : /[\d*]/.test(text) && text;
+  const submitted = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    dial(number);
+    clear();
+  };
+  const row = (/** @type {DirectoryEntry} */ entry) => {
+    const [tone, state] = presenceOf(entry);
+    return html`
+      <li key=${entry.id} class="line tone-${tone}">
+        <span class="dot" />
+        <span class="who">${entry.name}<small>${[entry.extension, state].filter(Boolean).join(" · ")}</small></span>
+        <${EntryButtons} entry=${entry} codes=${codes} done=${clear} />
+      </li>`;
+  };
+  return html`
+    <form class="buttons" onSubmit=${submitted}>
+      <input value=${text} aria-label=${t`Name or number to call`} placeholder=${t`Name or number`}
+        autocomplete="off" onInput=${(/** @type {{ target: HTMLInputElement }} */ { target }) => setText(target.value)} />
+      <button class="main" disabled=${!softphone.isReady || !number}>${t`Dial`}</button>
+      ${
+        call &&
+        html`
+        <button type="button" disabled=${!number} onClick=${() => (transfer(call, number), clear())}>
+          ${t`Transfer`}
+        </button>`
+      }
+    </form>
+    ${
+      found.length > 0 &&
+      html`
+      <ul class="entries" aria-label=${t`Directory`}>${found.slice(0, SHOWN_MAX).map(row)}</ul>`
+    }`;
+}
+
+/** @param {{ parked: Doc[], codes: Codes }} properties */
+export const Parked = ({ parked, codes }) =>
+  parked.length > 0 &&
+  html`
+    <ul aria-label=${t`Parked calls`}>
+      ${parked.map(
+        ({ slot, name, number }) => html`
+        <li key=${slot} class="line">
+          <span class="who">${name || number}<small>${t`Parked in slot ${slot}`}</small></span>
+          ${
+            softphone.isReady &&
+            codes.retrieve &&
+            html`
+            <button onClick=${() => dial(codes.retrieve + slot)}>${t`Retrieve`}</button>`
+          }
+        </li>`,
+      )}
+    </ul>`;
