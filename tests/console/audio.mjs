@@ -24,7 +24,7 @@ function tapSpeaker() {
         const loudest = Math.max(...levels);
         return loudest > -60 ? (levels.indexOf(loudest) * context.sampleRate) / meter.fftSize : 0;
       };
-      (window.speakers ??= []).push(heard);
+      (window.speakers ??= new Map()).set(this, heard);
     },
   });
 }
@@ -50,7 +50,9 @@ export function speakingBrowsers(lab, open) {
 export async function talks(peers, page, call, party) {
   await peers("hears_now", call, SPEECH, 1.5);
   await eventually(`the browser hears ${party}`, async () => {
-    const all = await page.evaluate(() => window.speakers.map((heard) => heard()).filter(Boolean));
+    const all = await page.evaluate(() =>
+      [...window.speakers.values()].map((heard) => heard()).filter(Boolean),
+    );
     return all.length === 1 && Math.abs(all[0] - TONES[party]) < 15;
   });
 }

@@ -26,7 +26,7 @@ const TERMS = {
 browserTest("the layout", async ({ lab, open, step }) => {
   await lab.start(["alpha"]);
   const [[node], page] = [lab.nodes, await open({ viewport: { width: 1366, height: 660 } })];
-  const { id } = node.run("account", "create", "Office", "--timezone", "Europe/London");
+  const { id } = node.run("account", "create", "Office", "--realm", "office.example");
   const below = (rest) => `/v2/accounts/${id}/${rest}`;
   for (let number = 10; number < 65; number++) {
     const last_name = number % 10 ? `Smith ${number}` : `Müller ${number}`;

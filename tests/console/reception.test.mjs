@@ -36,8 +36,10 @@ browserTest("a receptionist's morning", async ({ lab, open, step, context }) => 
   const add = (...words) => node.run("person", "add", "Office", ...words);
   const rita = add("Rita Lenz", "--login", "rita", "--role", "receptionist", "--number", MAIN);
   const [bob, cleo] = [add("Bob Ray"), add("Cleo Fox")];
+  add("Dan Away", "--voicemail", "false");
   const login = ["--username", "telco", "--password", "carrier secret"];
   node.run("carrier", "add", "Office", "telco", "--server", real.carrier, ...login);
+  await node.ask("PUT", below("star_codes"), {});
   const queue = await node.ask("PUT", below("queues"), { name: "Support" });
   await lab.connectPhones([bob.phone, cleo.phone]);
 
@@ -102,9 +104,9 @@ browserTest("a receptionist's morning", async ({ lab, open, step, context }) => 
     await finish();
   });
 
-  await step("a transfer to a number that does not exist comes back", async () => {
+  await step("a transfer to somebody who cannot be reached comes back", async () => {
     const call = await takeCall();
-    await type("199");
+    await type("104");
     await press(phone, "Transfer");
     await press(phone, "Answer");
     await talks(peers, page, call, "customer");

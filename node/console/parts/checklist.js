@@ -36,7 +36,7 @@ function Steps({ people, states, hasEmergencyRoute }) {
       callflows.some(({ numbers }) => numbers?.some(isOutside)),
     ],
     [t`Set the outbound caller ID`, "/office", account?.caller_id?.external?.number],
-    [t`Set up emergency calls`, "/emergency", hasEmergencyRoute],
+    [t`Set up emergency calls`, "/emergency", states.length && hasEmergencyRoute],
     [t`Invite people to the console`, "/people", people.some(({ username }) => username)],
   ];
   if (isOperator()) {

@@ -162,7 +162,7 @@ export class Call {
   async #outlive() {
     if (this.state !== "talking") return this.hangUp(408);
     while (this.state === "talking") {
-      await this.#ask({ method: "INFO" });
+      await this.#ask({ method: "UPDATE" });
       await pause(POLL_MS);
     }
   }

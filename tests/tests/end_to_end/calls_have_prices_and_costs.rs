@@ -73,8 +73,10 @@ fn each_level_pays_its_own_price_and_has_a_statement() {
     let records = market.records(4);
     assert_eq!(records.iter().filter(|record| record["direction"] == "outbound").count(), 1);
     let charges = |account: &str| -> Value {
-        let all = done(&market.admin_of(account), "GET", &format!("{account}/charges"), &Value::Null);
-        let row = |one: &Value| json!(["account", "price", "currency", "cost"].map(|name| &one[name]));
+        let all =
+            done(&market.admin_of(account), "GET", &format!("{account}/charges"), &Value::Null);
+        let row =
+            |one: &Value| json!(["account", "price", "currency", "cost"].map(|name| &one[name]));
         let mut rows: Vec<_> = all.as_array().unwrap().iter().map(row).collect();
         rows.sort_by_key(Value::to_string);
         rows.into()
@@ -88,7 +90,8 @@ fn each_level_pays_its_own_price_and_has_a_statement() {
     let path = |account: &str| format!("{account}/statements/{}", month.as_str().unwrap());
     let lines = |account: &str| -> Value {
         let lines = &done(&admin, "GET", &path(account), &Value::Null)["lines"];
-        let row = |one: &Value| json!(["account", "billed_minutes", "price"].map(|name| &one[name]));
+        let row =
+            |one: &Value| json!(["account", "billed_minutes", "price"].map(|name| &one[name]));
         lines.as_array().unwrap().iter().map(row).collect()
     };
     assert_eq!(lines(reseller), json!([["branch", "1.00", "0.02"]]));

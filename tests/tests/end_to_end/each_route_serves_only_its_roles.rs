@@ -39,9 +39,11 @@ impl Office {
         let ada = json!({ "first_name": "A", "last_name": "L", "username": "ada", "password": "lovelace" });
         let ben = json!({ "first_name": "B", "last_name": "O", "email": "private-@example.com" });
         let (user, ben) = (put("users", ada), put("users", ben));
-        let phone = json!({ "name": "Desk", "owner_id": ben, "sip": { "username": "private-phone" } });
+        let phone =
+            json!({ "name": "Desk", "owner_id": ben, "sip": { "username": "private-phone" } });
         let mailbox = json!({ "name": "private-mailbox", "mailbox": "102", "owner_id": ben });
-        let mut targets = vec![("devices", put("devices", phone)), ("vmboxes", put("vmboxes", mailbox))];
+        let mut targets =
+            vec![("devices", put("devices", phone)), ("vmboxes", put("vmboxes", mailbox))];
         targets.extend(["users", "people", "agents"].map(|collection| (collection, ben.clone())));
         Self { operator: operator.clone(), account, user, targets }
     }
@@ -80,7 +82,9 @@ fn each_role_gets_its_routes_and_nothing_of_a_colleague() {
     let mut routes = Vec::new();
     for (route, operations) in api["paths"].as_object().unwrap() {
         for (method, operation) in operations.as_object().unwrap() {
-            routes.extend(operation["x-access"].as_array().map(|all| (method.to_uppercase(), route, all)));
+            routes.extend(
+                operation["x-access"].as_array().map(|all| (method.to_uppercase(), route, all)),
+            );
         }
     }
     assert!(routes.len() > 400 && before.iter().all(Value::is_string));

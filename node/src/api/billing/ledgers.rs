@@ -58,7 +58,7 @@ pub(crate) fn routes() -> Vec<Route> {
         .returns(List("LedgerService")),
         record(
             "ledgers/credit",
-            "Pay in",
+            "Top up",
             "For operators and parent accounts. A repeated source counts once.",
         ),
         record(

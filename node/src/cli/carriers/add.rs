@@ -222,7 +222,7 @@ pub(super) async fn create(
     if add.caller_id.is_none() && party.caller_id("external").number.is_empty() {
         print(
             "The account has no caller ID, and many carriers refuse calls without one. Set its \
-             main number on the console's page Office, or add the carrier with --caller-id.",
+             main number on the console's Settings page, or add the carrier with --caller-id.",
         )?;
     }
     Ok(())

@@ -85,10 +85,11 @@ impl Accounts {
         let written = company.write(&mut draft).await;
         let id = draft.finish(written).await?;
         if let Some(number) = company.number
-            && Account::new(account, &fields).settings().caller_id("external").number().is_none()
+            && Account::new(account, &fields).settings().caller_id("external").number.is_empty()
         {
             let change = json!({ "caller_id": { "external": { "number": number } } });
-            let (place, change) = (Place::of_account(account), fipple_model::Document::of(&change).0.clone());
+            let (place, change) =
+                (Place::of_account(account), fipple_model::Document::of(&change).0.clone());
             self.change(requester, &Rights::All, place, super::Edit::Patch, change, None).await?;
         }
         let place = Place { account, kind: kind("callflows")?, id: &id };

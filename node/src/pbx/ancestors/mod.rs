@@ -44,17 +44,18 @@ impl Chains {
     pub(crate) async fn of(&self, id: &str) -> Result<Vec<(String, Fields)>, Error> {
         let Some(own) = self.fields(id, id).await? else { return Ok(Vec::new()) };
         let mut chain = Vec::new();
-        let mut add = |id: &str, account: &Fields, level: &Level| {
+        let mut add = |id: &str, account: &Fields, limits: &Fields, alarm: &Fields| {
             chain.push((id.to_owned(), account.clone()));
-            chain.push((format!("{id}/{}", Limits::ID), level.limits.clone()));
-            chain.push((format!("{id}/{}", FraudAlarm::ID), level.alarm.clone()));
+            chain.push((format!("{id}/{}", Limits::ID), limits.clone()));
+            chain.push((format!("{id}/{}", FraudAlarm::ID), alarm.clone()));
         };
-        let level = self.original(id).await?.unwrap_or_default();
-        add(id, &own, &level);
+        // Its own limits also have the caller IDs, which no copy may hold.
+        let limits = self.fields(id, Limits::ID).await?.unwrap_or_default();
+        add(id, &own, &limits, &self.original(id).await?.unwrap_or_default().alarm);
         for ancestor in ancestors(id, &own) {
             let level = self.ancestor(&ancestor).await?;
             if !level.is_deleted {
-                add(&ancestor, &level.account, &level);
+                add(&ancestor, &level.account, &level.limits, &level.alarm);
             }
         }
         Ok(chain)

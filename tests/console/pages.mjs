@@ -1,0 +1,76 @@
+// Photographs every page at laptop and phone width, and measures when it is usable: from loading
+// its address with an empty cache until its heading is there and nothing is loading.
+//
+//   CONSOLE_FIPPLE=… CONSOLE_SIMULATOR=… node tests/console/pages.mjs FOLDER PEOPLE
+import { mkdirSync, writeFileSync } from "node:fs";
+import { loadavg } from "node:os";
+import { join } from "node:path";
+import { chromium } from "playwright-core";
+import { CHROMIUM, fill, press, sees } from "./browser.mjs";
+import { Lab } from "./lab.mjs";
+
+/** The most rows of one import. */
+const BATCH = 1000;
+const SIZES = { laptop: { width: 1366, height: 768 }, phone: { width: 390, height: 844 } };
+
+const [folder, count] = [process.argv[2], Number(process.argv[3])];
+const [lab, browser] = [new Lab(), await chromium.launch({ executablePath: CHROMIUM })];
+mkdirSync(folder, { recursive: true });
+
+function addPeople(node) {
+  const file = join(lab.folder, "people.csv");
+  for (let first = 0; first < count; first += BATCH) {
+    const row = (_, place) => `Ann,Smith ${first + place},${10_000 + first + place}`;
+    const rows = Array.from({ length: Math.min(BATCH, count - first) }, row);
+    writeFileSync(file, ["First name,Last name,Extension", ...rows].join("\n"));
+    node.run("person", "import", "Office", file, "--yes");
+  }
+}
+
+async function measure(page, url) {
+  // Lets the node finish what the page before has asked.
+  await page.waitForLoadState("networkidle", { timeout: 5000 }).catch(() => {});
+  await page.goto(url, { waitUntil: "commit" });
+  const isUsable = () =>
+    document.querySelector("h1") && !document.querySelector(".waiting") && performance.now();
+  const ms = await (await page.waitForFunction(isUsable)).jsonValue();
+  const slowest = await page.evaluate(() => {
+    const all = performance.getEntriesByType("resource");
+    const [{ name, duration }] = all.sort((one, other) => other.duration - one.duration);
+    return `${name.replace(/.*accounts\/\w+\//, "")} ${Math.round(duration)} ms`;
+  });
+  return `${Math.round(ms)} ms, slowest request: ${slowest}`;
+}
+
+try {
+  await lab.start(["alpha"]);
+  const [[node], page] = [lab.nodes, await browser.newPage({ locale: "en-GB" })];
+  page.setDefaultTimeout(60_000);
+  node.run(
+    "account",
+    "create",
+    "Office",
+    "--realm",
+    "office.example",
+    "--timezone",
+    "Europe/London",
+  );
+  addPeople(node);
+  await page.goto(node.run("console").link);
+  await fill(page, { Name: "root", Password: "a long password" });
+  await press(page, "Continue");
+  await sees(page, "Log out");
+  const links = await page.locator(".side a[href^='/']").all();
+  const paths = await Promise.all(links.map((link) => link.getAttribute("href")));
+  for (const path of [...paths, "/people/new", "/groups/new", "/queues/new", "/customers/new"]) {
+    console.log(path.padEnd(18), await measure(page, node.url + path));
+    for (const [name, size] of Object.entries(SIZES).toReversed()) {
+      await page.setViewportSize(size);
+      await page.screenshot({ path: join(folder, `${name}${path.replaceAll("/", "-")}.png`) });
+    }
+  }
+  console.log(`${count} people, load ${loadavg()[0].toFixed(1)}`);
+} finally {
+  await browser.close();
+  await lab.stop(true);
+}
