@@ -108,14 +108,14 @@ function ofPhones(people, states) {
 
 /**
  * The most urgent first.
- * @param {{ notices: Notice[], people: Person[], states: Map<string, PhoneState>,
+ * @param {{ notices: Notice[], people?: Person[], states?: Map<string, PhoneState>,
  *   numbers: Record<string, { used_by?: string }>, switches?: Switch[], greetings: Doc[],
  *   mailboxes: Doc[] }} known
  */
 export function findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes }) {
-  const found = [...notices.map(ofNotice), ...ofPhones(people, states)];
+  const found = [...notices.map(ofNotice), ...(people && states ? ofPhones(people, states) : [])];
   if (switches?.length === 0) found.unshift(noSwitch());
-  if (!people.length && !states.size) {
+  if (people?.length === 0 && states?.size === 0) {
     const button = { text: t`Add a person`, href: "/people/new" };
     const [title, effect] = [
       t`Nobody has a phone yet`,

@@ -87,7 +87,7 @@ browserTest("an employee", async ({ lab, open, step }) => {
   });
 
   await step("her player gets her message", async () => {
-    await press(page, "Nachrichten");
+    await press(page, "Sprachnachrichten");
     await sees(page, "→ Ute Müller");
     await audit(page);
     // The emulated switch records no sound, so the player gets a file that it cannot play.

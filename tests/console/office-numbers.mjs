@@ -52,7 +52,7 @@ export async function buildNumbers({ step, page, node, open }) {
 
   await step("a sentence says what happens to a call", async () => {
     const closed = "The caller hears “Closed” → leaves a message for Main number.";
-    const open = "The caller hears the menu and presses nothing → it rings at Sales.";
+    const open = "The caller hears the menu and presses nothing → it rings Sales.";
     await choose(page, { Day: "on Sunday" });
     await answer(closed);
     await choose(page, { Day: "on a date" });
@@ -86,7 +86,7 @@ export async function buildNumbers({ step, page, node, open }) {
     await page.getByLabel("Tell the caller").uncheck();
     await saveNumber(page);
     await choose(page, { Key: "and presses 3", Answer: "and somebody answers" });
-    await answer("presses 3 → the recording begins → it rings at Ute Lind.");
+    await answer("presses 3 → the recording begins → it rings Ute Lind.");
   });
 
   await step("a conference gets a number, and a colleague's change is not lost", async () => {
@@ -190,7 +190,7 @@ export async function buildNumbers({ step, page, node, open }) {
     await fill(page, { Date: "2031-04-16" });
     await answer("hears “Closed”");
     await fill(page, { Date: "2031-04-17" });
-    await answer("it rings at Sales");
+    await answer("it rings Sales");
     await visit(page, "Numbers");
     await audit(page);
   });
@@ -215,7 +215,7 @@ export async function buildNumbers({ step, page, node, open }) {
     await press(page, "Close");
     await stepCalled(page, "Wait in the queue").dragTo(page.locator("[data-joint='']"));
     await choose(page, { Answer: "and nobody answers" });
-    await answer("waits in the queue Results → it rings at Technicians → the caller leaves");
+    await answer("waits in the queue Results → it rings Technicians → the caller leaves");
     await stepCalled(page, "Wait in the queue").press("a");
     await page.keyboard.type("depending\n");
     await create("Opening hours", { Name: "Break", Monday: "10-10:15" });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import jsQR from "jsqr";
 import { selfSigned, startAuthority } from "./authority.mjs";
-import { CHROMIUM, audit, browserTest, fill, phoneOn, press, sees } from "./browser.mjs";
+import { CHROMIUM, audit, browserTest, fill, phoneOn, press, sees, visit } from "./browser.mjs";
 import { eventually, freePort, kill } from "./lab.mjs";
 
 const NAME = "phones.test";
@@ -80,7 +80,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
   });
 
   await step("two files give all nodes a certificate", async () => {
-    await press(page, "HTTPS");
+    await visit(page, "HTTPS");
     await press(page, "Upload a certificate");
     const { certificate, key } = selfSigned(lab, NAME);
     await page.getByLabel("Certificate", { exact: true }).setInputFiles(certificate);
@@ -120,7 +120,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
 
   let ben;
   await step("one form adds a person, whose app scans a code", async () => {
-    await press(page, "People");
+    await visit(page, "People");
     await press(page, "Add a person");
     const person = {
       "First name": "Ben",
@@ -208,7 +208,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
       (await other.ask("GET", "/v2/channels")).some(({ owner }) => owner && owner !== id),
     );
     await press(page, "Hang up");
-    await sees(page, /Node \w+ went on with the call/);
+    await sees(page, /Node \w+ took over the call/);
     await audit(page);
     await press(page, "Home");
     await eventually(
@@ -220,7 +220,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
   });
 
   await step("without any node, the page keeps what it has", async () => {
-    await press(page, "People");
+    await visit(page, "People");
     await sees(page, "Cleo Marsh");
     await Promise.all(lab.nodes.map((node) => kill(node.process)));
     await sees(page, "The node has not answered since");

@@ -79,7 +79,7 @@ browserTest("an office that probes its carrier", async ({ lab, open, step }) => 
   });
 
   await step("a probe is changed and deleted", async () => {
-    await page.getByText("Settings", { exact: true }).click();
+    await page.locator("main").getByText("Settings", { exact: true }).click();
     await fill(page, { "Longest delay in ms": "300" });
     await press(page, "Save");
     await sees(page, "Saved");

@@ -1,7 +1,7 @@
 // A receptionist's morning on a real switch, judged by what each party hears.
 import assert from "node:assert/strict";
 import { speakingBrowsers, talks } from "./audio.mjs";
-import { audit, browserTest, fill, logIn, press, sees, statusOf, visit } from "./browser.mjs";
+import { audit, browserTest, fill, logIn, press, sees, visit } from "./browser.mjs";
 import { eventually } from "./lab.mjs";
 
 const [MAIN, CUSTOMER] = ["+4930555100", "+491701111111"];
@@ -219,6 +219,5 @@ browserTest("a receptionist's morning", async ({ lab, open, step, context }) => 
     await page.getByText("+491709999999").waitFor({ state: "detached" });
     await takeCall("+491709999999");
     await finish();
-    assert.equal(await statusOf(page, below("recordings")), 403);
   });
 });

@@ -19,8 +19,7 @@ import { t } from "../words.js";
 export function Emergency() {
   /** @type {{ data?: EmergencyStatus, refusal?: Error }} */
   const { data: status, refusal } = useAnswer(below("emergency"), 10);
-  const people = usePeople();
-  if (!status || !people) return html`<${Waiting} refusal=${refusal} />`;
+  if (!status) return html`<${Waiting} refusal=${refusal} />`;
   const problems = status.problems.map(ofNotice).map((one) => {
     const isHere = one.button?.href === "/emergency";
     return html`<${FindingRow} ...${isHere ? { ...one, button: undefined, remedy: "" } : one} />`;
@@ -36,7 +35,7 @@ export function Emergency() {
       </header>
       ${problems.length > 0 && html`<ul class="notices">${problems}</ul>`}
       <${Sites} />
-      <${Recipients} people=${people} />
+      <${Recipients} />
       <${Recent} switches=${status.switches} />
       <${Phones} phones=${status.phones} />
     </div>`;
@@ -94,8 +93,9 @@ function Sites() {
     }`;
 }
 
-/** @param {{ people: Person[] }} properties */
-function Recipients({ people }) {
+function Recipients() {
+  const people = usePeople();
+  if (!people) return undefined;
   const { users = [], emails = [] } = account?.emergency_alerts ?? {};
   const submit = (/** @type {Record<string, any>} */ values) => {
     const chosen = people.map(({ id }) => id).filter((id) => values[id]);

@@ -26,23 +26,29 @@ export function Home() {
   const [greetings = [], mailboxes = []] = [useDocuments("media"), useDocuments("vmboxes")];
   const reserve = summaryOf(useFailover(60));
   const emergency = useAnswer(below("emergency"), 30);
-  if (!stored || !people || !states || !(emergency.data || emergency.refusal))
-    return html`<${Waiting} refusal=${refusal} />`;
+  if (!stored) return html`<${Waiting} refusal=${refusal} />`;
+  // In a large office, these take longest.
+  const isChecked = people && states && (emergency.data || emergency.refusal);
   const notices = emergency.data
     ? withEmergency(stored, emergency.data.problems, account.id)
     : stored;
   const found = findingsOf({ notices, people, states, numbers, switches, greetings, mailboxes });
-  if (!emergency.data) {
+  if (emergency.refusal && !emergency.data) {
     const [title, effect] = [t`Emergency calls could not be checked`, emergency.refusal.message];
     found.push({ key: "emergency", tone: "warn", title, effect });
   }
-  const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone)) ?? "good";
+  const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone));
+  const [tone, icon, verdict] = found.length
+    ? [worst, "warning", t`${found.length} things need attention`]
+    : isChecked
+      ? ["good", "check", t`All is well`]
+      : ["", "clock", t`Checking…`];
   return html`
     <div class="page">
-      <header class="head tone-${worst}">
-        <span class="mark"><${Icon} name=${found.length ? "warning" : "check"} size="22" /></span>
+      <header class="head tone-${tone}">
+        <span class="mark"><${Icon} name=${icon} size="22" /></span>
         <div>
-          <h1>${found.length ? t`${found.length} things need attention` : t`All is well`}</h1>
+          <h1>${verdict}</h1>
           <p>${reserve && html`<a href="/machines">${reserve}</a>`}</p>
         </div>
       </header>
@@ -53,9 +59,12 @@ export function Home() {
           ${found.map((one) => html`<${FindingRow} key=${one.key} ...${one} />`)}
         </ul>`
       }
-      <${Checklist} people=${people} states=${[...states.values()]}
-        hasEmergencyRoute=${emergency.data?.problems.length === 0} />
-      <div class="columns"><${Now} states=${[...states.values()]} /><${Missed} /></div>
+      ${
+        isChecked &&
+        html`<${Checklist} people=${people} states=${[...states.values()]}
+        hasEmergencyRoute=${emergency.data?.problems.length === 0} />`
+      }
+      <div class="columns"><${Now} states=${states && [...states.values()]} /><${Missed} /></div>
       <${Today} />
       ${members && switches && html`<${Machines} members=${members} switches=${switches} />`}
     </div>`;
@@ -70,10 +79,10 @@ const CallLink = ({ call, tone, time }) => html`
     </a>
   </li>`;
 
-/** @param {{ states: PhoneState[] }} properties */
+/** @param {{ states?: PhoneState[] }} properties */
 function Now({ states }) {
   const [now, { calls = [] }] = [useNow(), useLiveCalls()];
-  const connected = states.filter(({ registered }) => registered).length;
+  const connected = states?.filter(({ registered }) => registered).length;
   return html`
     <section class="card">
       <header><h2>${t`Now`}</h2><a href="/calls">${t`All calls`}</a></header>
@@ -81,7 +90,7 @@ function Now({ states }) {
         <div>
           <b>${calls.length}</b>${calls.length === 1 ? t`call in progress` : t`calls in progress`}
         </div>
-        <div><b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>
+        ${states && html`<div><b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>`}
       </div>
       <ul class="mini">
         ${calls.slice(0, ROWS).map((call) => {

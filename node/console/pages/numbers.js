@@ -1,6 +1,7 @@
 // Every number and extension, and what happens right now if somebody calls it.
 import { go } from "../address.js";
 import { ask } from "../api.js";
+import { useDocuments } from "../documents.js";
 import { courseOf } from "../flow/course.js";
 import { all } from "../flow/edit.js";
 import { Editor } from "../flow/editor.js";
@@ -19,9 +20,18 @@ import { language, t } from "../words.js";
 
 /** @param {{ id?: string }} properties */
 export function Numbers({ id }) {
+  const callflows = useDocuments("callflows");
+  return callflows ? html`<${Loaded} id=${id} callflows=${callflows} />` : html`<${Waiting} />`;
+}
+
+/**
+ * The list does not wait for what the steps name, which takes longer in a large office.
+ * @param {{ id?: string, callflows: Doc[] }} properties
+ */
+function Loaded({ id, callflows }) {
   const things = useThings();
+  if (!id) return html`<${List} callflows=${callflows} things=${things} />`;
   if (!things) return html`<${Waiting} />`;
-  if (!id) return html`<${List} things=${things} />`;
   const number = new URLSearchParams(location.search).get("number");
   const callflow = id === "new" ? { numbers: number ? [number] : [] } : things.get(id);
   if (callflow) return html`<${Editor} key=${id} callflow=${callflow} things=${things} />`;
@@ -31,24 +41,24 @@ export function Numbers({ id }) {
     </div>`;
 }
 
-/** @param {{ things: Things }} properties */
-function List({ things }) {
+/** @param {{ callflows: Doc[], things?: Things }} properties */
+function List({ callflows, things }) {
   const [now, [isAdding, setAdding]] = [useApplying(), useState(false)];
   const owned = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const idle = Object.keys(owned).filter((number) => !owned[number].used_by);
   const isInner = (/** @type {Doc} */ one) => one.featurecode || one.numbers?.includes("no_match");
-  const shown = things.lists.callflows.filter((one) => !isInner(one));
+  const shown = callflows.filter((one) => !isInner(one));
   const { shared = [], personal = [] } = Object.groupBy(shown, (one) =>
     one.owner_id ? "personal" : "shared",
   );
   const draw = (/** @type {Doc} */ callflow) => {
     const { name, numbers, flow } = draftOf(callflow);
-    const isBroken = all(flow).some(([step]) => faultOf(step, things));
+    const isBroken = things && all(flow).some(([step]) => faultOf(step, things));
     return html`
       <a href="/numbers/${callflow.id}">
         <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
         <span class="says">
-          ${now && courseOf(flow, things, now).sentence}
+          ${now && things && courseOf(flow, things, now).sentence}
           ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
         </span>
       </a>`;

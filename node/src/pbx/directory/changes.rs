@@ -1,11 +1,10 @@
 //! The updates that a switch needs when a document changes: which phones to look up again, and
 //! which to log out.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use fipple_model::Device;
-use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -145,6 +144,8 @@ impl Directory {
     async fn after(&self, switch: &str, places: Vec<(String, String)>) -> Result<Stale, Error> {
         let (mut logins, mut logouts, mut is_all) = (BTreeSet::new(), Vec::new(), false);
         let mut accounts = BTreeSet::new();
+        // An import changes many users at once, and each account's devices are read only once.
+        let mut owned = BTreeMap::new();
         for (database, document) in places.into_iter().collect::<BTreeSet<_>>() {
             let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { continue };
             // The commands would reveal the account's usernames.
@@ -156,7 +157,10 @@ impl Directory {
             let devices = if kinds.contains("device") {
                 vec![document]
             } else if kinds.contains("user") {
-                self.devices_of(account, Some(&document)).await?
+                if !owned.contains_key(account) {
+                    owned.insert(account.to_owned(), self.devices_by_user(account).await?);
+                }
+                owned.get_mut(account).and_then(|all| all.remove(&document)).unwrap_or_default()
             } else if kinds.contains("account") {
                 // A new realm can make the logins of another one ambiguous.
                 is_all = true;
@@ -206,18 +210,29 @@ impl Directory {
         account: &str,
         owner: Option<&str>,
     ) -> Result<Vec<String>, Error> {
+        let mut all = self.devices_by_user(account).await?;
+        let mut devices = match owner {
+            Some(owner) => all.remove(owner).unwrap_or_default(),
+            None => all.into_values().flatten().collect(),
+        };
+        devices.sort_unstable();
+        Ok(devices)
+    }
+
+    /// Devices without a user are under the empty ID.
+    async fn devices_by_user(&self, account: &str) -> Result<BTreeMap<String, Vec<String>>, Error> {
         let database = database_of(account);
-        let (mut devices, mut after) = (Vec::new(), None);
+        let (mut devices, mut after) = (BTreeMap::<_, Vec<_>>::new(), None);
         loop {
             let page =
                 self.documents.find_entries(&database, TYPE_INDEX, "device", after, 100).await?;
             let Some(last) = page.last() else { return Ok(devices) };
             after = Some(last.document.clone());
-            let is_owned = |fields: &serde_json::Map<String, Value>| {
-                owner.is_none_or(|owner| Device::new("", fields).user_id() == Some(owner))
-            };
-            let owned = page.iter().filter(|device| is_owned(&device.fields()));
-            devices.extend(owned.map(|device| device.document.clone()));
+            for device in page {
+                let user =
+                    Device::new("", &device.fields()).user_id().unwrap_or_default().to_owned();
+                devices.entry(user).or_default().push(device.document.clone());
+            }
         }
     }
 }
