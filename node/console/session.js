@@ -14,6 +14,10 @@ export let account;
 /** The accounts to choose from. @type {Account[]} */
 export let accounts = [];
 
+/** Whether the page has started again because somebody changed the reader's role. */
+export const hasNewRole = Boolean(sessionStorage.getItem("new role"));
+sessionStorage.removeItem("new role");
+
 export const isOperator = () => session?.role === "operator";
 export const isAdmin = () => isOperator() || session?.role === "admin";
 
@@ -45,7 +49,10 @@ async function adopt(next) {
     (field) => next[field] === session?.[field],
   );
   // A new page holds nothing of what somebody else was allowed to see.
-  if (session?.role && !isSame) return location.reload();
+  if (session?.role && !isSame) {
+    if (next.role && next.name === session.name) sessionStorage.setItem("new role", "yes");
+    return location.reload();
+  }
   if (next.role && !isSame) await openAccount(undefined, next);
   const hasChanged = JSON.stringify(next) !== JSON.stringify(session);
   session = next;

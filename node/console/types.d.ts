@@ -390,5 +390,10 @@ interface Kind {
   does?: AboutStep<string>;
 }
 
+/** An event of a field. */
+interface Changed {
+  target: HTMLInputElement & { selectedIndex: number };
+}
+
 /** What `html` returns, or anything else that a page can show. */
 type View = any;

@@ -1,9 +1,9 @@
-// A new employee is invited, protects her login, forgets her password, and logs in while her site is
-// cut off. On a real switch, she also takes her first call.
+// A new employee is invited, protects her login, forgets her password, and logs in while her site
+// is cut off. On a real switch, she also takes her first call.
 import assert from "node:assert/strict";
 import { createHash, createHmac } from "node:crypto";
 import { speakingBrowsers, talks } from "./audio.mjs";
-import { audit, browserTest, fill, logIn, press, sees, visit } from "./browser.mjs";
+import { audit, browserTest, choose, fill, logIn, press, sees, tick, visit } from "./browser.mjs";
 import { eventually, kill } from "./lab.mjs";
 import { mailServer } from "./mail.mjs";
 
@@ -85,6 +85,23 @@ browserTest("a first login", async ({ lab, open, step }) => {
     await fill(other, { "New password": SECOND });
     await press(other, "Continue");
     await sees(other, "This link was used");
+  });
+
+  await step("an admin does not remove himself in bulk, and she hears of a new role", async () => {
+    for (const name of ["A", "B", "C", "D"]) add(`${name} Temp`);
+    await admin.goto(`${node.url}/people`);
+    await press(admin, "Bulk edit");
+    await tick(admin, "Select Max Berg", "Select D Temp");
+    await choose(admin, { Change: "Remove" });
+    await press(admin, "Apply to 2");
+    await press(admin, "Apply");
+    await sees(admin, "Max Berg: That is you.");
+    await sees(admin, "1 of 2 done");
+    node.run("person", "change", "Harbor", "102", "--role", "supervisor");
+    await sees(page, "Your role has changed.");
+    await visit(page, "Queue reports");
+    await sees(page, "No queue had a call");
+    await press(page, "Me");
   });
 
   if (real) {

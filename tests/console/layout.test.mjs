@@ -57,11 +57,14 @@ browserTest("the layout", async ({ lab, open, step }) => {
         .locator("dialog li:nth-child(-n+2)", { hasText: new RegExp(`^${name}`) })
         .waitFor();
     }
+    await page.getByRole("dialog").getByRole("textbox").fill("mueller 20");
+    await sees(page, "Ann Müller 20");
     await page.keyboard.press("Escape");
   });
 
   await step("a list has pages, an order and a filter", async () => {
     await visit(page, "People");
+    assert.equal(await page.getByLabel("Sort by").inputValue(), "");
     await press(page, "Next");
     await sees(page, "51–55 of 55");
     await choose(page, { "Sort by": "Name, Z to A" });

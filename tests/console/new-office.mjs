@@ -1,7 +1,7 @@
 // For the network lab: opens the link that `fipple up` has printed, adds two people, and changes
 // the switch's codecs. Prints what the console says to enter on the two phones.
 import { chromium } from "playwright-core";
-import { audit, CHROMIUM, fill, phoneOn, press, sees, visit } from "./browser.mjs";
+import { audit, CHROMIUM, fill, phoneOn, press, sees } from "./browser.mjs";
 
 const browser = await chromium.launch({ executablePath: CHROMIUM });
 const page = await browser.newPage({ locale: "en-US", timezoneId: "America/Chicago" });
@@ -24,7 +24,8 @@ try {
   phones.push(await phoneOn(page));
   await press(page, "Done");
 
-  await visit(page, "Switch");
+  await page.getByText("System", { exact: true }).click();
+  await press(page, "Switch");
   await sees(page, /FreeSWITCH \S+ is running/);
   await submit({ Codecs: "opus" }, "Save");
   await sees(page, "emergency calls need G.711");

@@ -32,7 +32,8 @@ browserTest("a reseller's month", async ({ lab, open, step, context }) => {
   const login = ["--username", "telco", "--password", "carrier secret"];
   node.run("carrier", "add", "Provider", "telco", "--server", real.carrier, ...login);
   const kiosk = { name: "Kiosk", timezone: "Europe/Berlin" };
-  const reseller = `/v2/accounts/${(await node.ask("PUT", `/v2/accounts/${provider.id}`, kiosk)).id}`;
+  const { id } = await node.ask("PUT", `/v2/accounts/${provider.id}`, kiosk);
+  const reseller = `/v2/accounts/${id}`;
   const owner = ["--login", "kim", "--email", "kim@kiosk.example", "--admin", "true"];
   for (const number of [OWN, SPARE])
     await node.ask("PUT", `${reseller}/phone_numbers/${encodeURIComponent(number)}`, {});
@@ -64,8 +65,8 @@ browserTest("a reseller's month", async ({ lab, open, step, context }) => {
     ];
     await peers("talk", call, mobile);
     await sleep(seconds * 1000);
-    const names = ["From", "P-Asserted-Identity"];
-    const told = `${await peers("header", mobile, names[0])} ${await peers("header", mobile, names[1])}`;
+    const header = (name) => peers("header", mobile, name);
+    const told = `${await header("From")} ${await header("P-Asserted-Identity")}`;
     await peers("forget");
     return told;
   }
@@ -140,6 +141,16 @@ browserTest("a reseller's month", async ({ lab, open, step, context }) => {
     await press(page, "Save");
     await sees(page, "Saved");
     assert.ok((await callOut()).includes(OWN));
+  });
+
+  await step("its admin is told when a main number cannot be presented", async () => {
+    await press(page, "Open this account");
+    await visit(page, "Settings");
+    await fill(page, { "Main number": FOREIGN });
+    await press(page, "Save");
+    await sees(page, "is not one of your numbers");
+    await choose(page, { Office: "Kiosk" });
+    await eventually("it is open", async () => (await page.title()).endsWith("Kiosk"));
   });
 
   await step("both statements equal their ledgers", async () => {

@@ -132,7 +132,8 @@ local function note(event)
   office.stale[lamp] = true
   -- What an application shows on a phone's lamp reaches each switch from a node.
   if call and not is_probe and (channel or not lamp:find("^sip%+")) then
-    local lamps = LINK_PROFILES[(channel or ""):match("^sofia/(.-)/") or ""] and office.links or office.calls
+    local profile = (channel or ""):match("^sofia/(.-)/") or ""
+    local lamps = LINK_PROFILES[profile] and office.links or office.calls
     lamps[lamp] = lamps[lamp] or {}
     lamps[lamp][call] = state_of(event)
   end

@@ -152,7 +152,8 @@ function Ring({ step, things, change }) {
       ${devices.filter((one) => !one.owner_id || isMember(one)).map(row("device"))}
     </fieldset>
     <div class="buttons">
-      <${Opening} Form=${GroupForm} text=${t`Add a ring group`} saved=${({ id }) => add(id, "group")} />
+      <${Opening} Form=${GroupForm} text=${t`Add a ring group`}
+        saved=${({ id }) => add(id, "group")} />
     </div>
     <${Check} label=${t`One after the other`} isOn=${step.data.strategy === "single"}
       toggle=${(isOn) => ring(members, { strategy: isOn ? "single" : "simultaneous" })} />

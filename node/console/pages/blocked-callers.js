@@ -19,7 +19,10 @@ const send = (method, number) =>
 /** @type {typeof send} */
 const change = (method, number) => send(method, number).then(() => refresh(/blocked_callers/));
 
-/** Blocks the caller of one call, or lets them call again. @param {{ number: string }} properties */
+/**
+ * Blocks the caller of one call, or lets them call again.
+ * @param {{ number: string }} properties
+ */
 export function Block({ number }) {
   /** @type {string[] | undefined} */
   const all = useData(below("blocked_callers"));
@@ -43,7 +46,8 @@ export function BlockedCallers() {
   const draw = (/** @type {{ id: string }} */ { id }) => html`
     <div class="line">
       <strong class="who">${id}</strong>
-      <button aria-label=${t`Unblock ${id}`} onClick=${() => action.run(() => change("DELETE", id))}>
+      <button aria-label=${t`Unblock ${id}`}
+        onClick=${() => action.run(() => change("DELETE", id))}>
         ${t`Unblock`}
       </button>
     </div>`;
@@ -52,7 +56,8 @@ export function BlockedCallers() {
   return html`
     <div class="page narrow">
       <header class="head">
-        <div><h1>${t`Blocked callers`}</h1><p>${t`Their calls are refused, and no phone rings.`}</p></div>
+        <div><h1>${t`Blocked callers`}</h1>
+          <p>${t`Their calls are refused, and no phone rings.`}</p></div>
       </header>
       <section class="card">
         <${Form} submit=${block} button=${t`Block`} done="">
@@ -69,7 +74,9 @@ export function BlockedCallers() {
         html`
         <${Listing} items=${numbers.map((id) => ({ id }))} kind="documents" draw=${draw}
           rowOf=${(/** @type {Doc} */ { id }) => ({ name: id })}
-          actions=${[{ name: t`Unblock`, run: (/** @type {string} */ id) => send("DELETE", id) }]} />`
+          actions=${[
+            { name: t`Unblock`, run: (/** @type {string} */ id) => send("DELETE", id) },
+          ]} />`
       }
     </div>`;
 }

@@ -50,7 +50,8 @@ export function Carriers({ id }) {
   };
   return html`
     <${Collection} path="/carriers" id=${id} title=${t`SIP trunks`} rowOf=${rowOf}
-      documents=${useDocuments("resources")} adding=${{ new: t`Add a SIP trunk` }} Details=${Details}
+      documents=${useDocuments("resources")} adding=${{ new: t`Add a SIP trunk` }}
+        Details=${Details}
       empty=${t`Without a SIP trunk, the phones can only call each other.`} />`;
 }
 
@@ -226,7 +227,12 @@ function OutboundFields({ carrier, gateway }) {
         <${Field} name="caller_id_number" type="tel" label=${t`Fixed caller ID`}
           initial=${carrier.caller_id_number} hint=${t`If the carrier accepts only one.`} />
         <div class="pair">
-          ${number("weight_cost", t`Priority`, t`Lower ones are tried first, and then cheaper ones.`)}
+          ${number(
+            "weight_cost",
+            t`Priority`,
+            t`Lower ones are tried first,
+            and then cheaper ones.`,
+          )}
           ${number("margin_percent", t`Minimum margin in percent`)}
         </div>
         <div class="pair">

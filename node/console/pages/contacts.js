@@ -33,7 +33,8 @@ function ContactForm({ document: contact, saved, beside }) {
   /** @param {string} name @param {string} label */
   const number = (name, label) => html`
     <${Field} name=${name} type="tel" label=${label} initial=${contact?.[name]}
-      pattern=${"[+*#\\d \\(\\)\\/.\\-]*\\d[*#\\d \\(\\)\\/.\\-]*"} required=${name === "number"} />`;
+      pattern=${"[+*#\\d \\(\\)\\/.\\-]*\\d[*#\\d \\(\\)\\/.\\-]*"}
+        required=${name === "number"} />`;
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${contact?.name} required first=${!contact} />

@@ -17,7 +17,10 @@ import { PersonLogin } from "./person-login.js";
 /** Adding one writes some forty documents. In seconds. */
 const ADDING_S = 60;
 
-/** The customer that was added last. Only that answer has its phone's password. @type {Doc | undefined} */
+/**
+ * The customer that was added last. Only that answer has its phone's password.
+ * @type {Doc | undefined}
+ */
 let added;
 
 /** @param {{ id?: string }} properties */
@@ -84,7 +87,8 @@ function Customer({ id }) {
   const [{ data: limits, refusal }, opening] = [useAnswer(`${path}/limits`), useAction()];
   const [admin] = useState(added?.id === id ? added.admin : undefined);
   useEffect(() => void (added = undefined), []);
-  if (!limits) return html`<${Waiting} refusal=${refusal} />`;
+  const customer = useData(path);
+  if (!limits || !customer) return html`<${Waiting} refusal=${refusal} />`;
   const open = (/** @type {string} */ page) =>
     opening.run(() => openAccount(id).then(() => go(page)));
   const submit = async (/** @type {Doc} */ values) => {
@@ -93,7 +97,8 @@ function Customer({ id }) {
       own_caller_ids: values.own_caller_ids,
       approved_caller_ids: entriesIn(values.approved_caller_ids).map(dialled),
     });
-    await refresh(/limits|route/);
+    await ask("PATCH", path, { enabled: values.enabled });
+    await refresh(new RegExp(`${id}|children`));
   };
   return html`
     <${Calling} path=${path} />
@@ -116,13 +121,20 @@ function Customer({ id }) {
       <${Field} name="own_caller_ids" type="checkbox" initial=${limits.own_caller_ids}
         label=${t`May present only its own and approved numbers`} />
       <${Field} name="approved_caller_ids" label=${t`Approved caller IDs`}
-        initial=${limits.approved_caller_ids?.join(", ")} hint=${t`Separate them with commas.`} />
+        initial=${limits.approved_caller_ids?.join(", ")}
+          hint=${t`In international form, separated by commas.`} />
+      <${Field} name="enabled" type="checkbox" label=${t`Active`}
+        initial=${customer.enabled !== false}
+        hint=${t`Clear this to suspend the customer. Its Retention page erases it.`} />
     </${Form}>`;
 }
 
 /** Tests the routes to and from a customer's main number. @param {{ path: string }} properties */
 function Calling({ path }) {
-  const number = useData(path)?.caller_id?.external?.number;
+  const [shown, { numbers = {} } = {}] = [useData(path), useData(`${path}/phone_numbers`)];
+  // Its caller ID may be a number that is only approved.
+  const main = shown?.caller_id?.external?.number;
+  const number = main in numbers ? main : Object.keys(numbers)[0];
   const phone = useData(`${path}/devices?page_size=1`)?.[0];
   // A number in the same town.
   const outside = number?.replace(/\d$/, (/** @type {string} */ last) => (Number(last) + 5) % 10);

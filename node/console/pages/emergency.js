@@ -161,7 +161,7 @@ function Phones({ phones }) {
     <h2>${t`Phones`}</h2>
     <div class="controls">
       <input type="search" placeholder=${t`Filter`} aria-label=${t`Filter`}
-        onInput=${(/** @type {{ target: HTMLInputElement }} */ { target }) => setText(target.value)} />
+        onInput=${(/** @type {Changed} */ { target }) => setText(target.value)} />
     </div>
     <${Table} label=${t`Phones`} rows=${rows}
       headings=${[t`Phone`, t`Address`, t`Callback number`, t`Actions`]} />`;

@@ -17,7 +17,8 @@ export function Groups({ id }) {
     tone: "warn",
   });
   return html`
-    <${Collection} path="/groups" id=${id} title=${t`Ring groups`} documents=${useDocuments("groups")}
+    <${Collection} path="/groups" id=${id} title=${t`Ring groups`}
+      documents=${useDocuments("groups")}
       about=${t`To use a ring group, add it to a number’s call flow.`} rowOf=${rowOf}
       adding=${{ new: t`Add a ring group` }} empty=${t`No ring groups.`} Details=${Details}
       actions=${[bulkDeletion("groups")]} />`;

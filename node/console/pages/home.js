@@ -90,7 +90,11 @@ function Now({ states }) {
         <div>
           <b>${calls.length}</b>${calls.length === 1 ? t`call in progress` : t`calls in progress`}
         </div>
-        ${states && html`<div><b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>`}
+        ${
+          states &&
+          html`<div>
+          <b>${connected}<i>/${states.length}</i></b>${t`phones connected`}</div>`
+        }
       </div>
       <ul class="mini">
         ${calls.slice(0, ROWS).map((call) => {
@@ -121,7 +125,11 @@ function Today() {
     <section class="card">
       <header><h2>${t`Calls today`}</h2><small>${label}</small></header>
       ${!today.is_complete && html`<p class="hint">${t`Some calls are not counted.`}</p>`}
-      ${answered + unanswered > 0 && html`<${Chart} label=${label} series=${series} columns=${columns} />`}
+      ${
+        answered + unanswered > 0 &&
+        html`<${Chart} label=${label} series=${series}
+        columns=${columns} />`
+      }
     </section>`;
 }
 

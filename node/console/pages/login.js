@@ -80,7 +80,8 @@ function Forgotten({ toggle }) {
   return html`
     <${Alone} title=${t`Reset your password`}>
       <${Form} submit=${(values) => ask("PUT", "/v2/session/recovery", values)} beside=${back}
-        button=${t`Email me a link`} done=${t`If this login has an email address, the link is on its way.`}>
+        button=${t`Email me a link`}
+          done=${t`If this login has an email address, the link is on its way.`}>
         <${NameField} /><${OfficeField} />
       </${Form}>
     </${Alone}>`;
@@ -144,7 +145,8 @@ function Unencrypted() {
       about=${t`Others on the network could read your password.`}>
       ${
         url
-          ? html`<a class="button main" href=${url + location.pathname + location.search + location.hash}>${url}</a>`
+          ? html`<a class="button main"
+            href=${url + location.pathname + location.search + location.hash}>${url}</a>`
           : html`<p><${WithCommands} text=${tunnel} /></p>`
       }
     </${Alone}>`;

@@ -17,7 +17,8 @@ const Details = withDeletion(MailboxForm, "vmboxes", "/messages");
 
 /** @param {{ id?: string }} properties */
 export const Messages = ({ id }) => html`
-  <${Collection} path="/messages" id=${id} title=${t`Voicemail`} documents=${useDocuments("vmboxes")}
+  <${Collection} path="/messages" id=${id} title=${t`Voicemail`}
+    documents=${useDocuments("vmboxes")}
     rowOf=${rowOf} adding=${{ new: t`Add a mailbox` }} empty=${t`No mailboxes.`} Details=${Details}
       actions=${[bulkDeletion("vmboxes")]}>
     <${MessageList} /><h2>${t`Mailboxes`}</h2>

@@ -88,7 +88,12 @@ function List({ callflows, things }) {
       </header>
       ${idle.length > 0 && html`<ul class="rows numbers">${idle.map(idleRow)}</ul>`}
       ${listing(shared)}
-      ${!idle.length && !shared.length && html`<p class="empty">${t`The office has no main number yet.`}</p>`}
+      ${
+        !idle.length &&
+        !shared.length &&
+        html`<p
+        class="empty">${t`The office has no main number yet.`}</p>`
+      }
       ${personal.length > 0 && html`<h2>${t`People`}</h2>`}${listing(personal)}
       ${isAdding && html`<${Example} close=${() => setAdding(false)} />`}
     </div>`;

@@ -3,6 +3,7 @@ import { ask } from "../api.js";
 import { MediaField } from "../parts/choices.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
+import { dialled } from "../parts/sender.js";
 import { account, below, isOperator, openAccount } from "../session.js";
 import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
@@ -11,17 +12,29 @@ import { locale, t } from "../words.js";
 /** Those that desk phones have. The switch speaks those whose sounds it has. */
 const LANGUAGES = ["de-de", "en-us", "es-es", "fr-fr", "it-it", "nl-nl", "pl-pl", "pt-pt"];
 
+/** A restricted account's calls would be anonymous with another's number. @param {string} number */
+async function checkCallerId(number) {
+  if (!number || number === account.caller_id?.external?.number) return;
+  const { own_caller_ids, approved_caller_ids = [] } = await ask("GET", below("limits"));
+  if (!own_caller_ids || approved_caller_ids.includes(number)) return;
+  const { numbers } = await ask("GET", below("phone_numbers?paginate=false"));
+  const trunks = await ask("GET", below("resources?page_size=1"));
+  if (number in numbers || trunks.length > 0) return;
+  throw new Error(t`${number} is not one of your numbers. Ask your provider to approve it first.`);
+}
+
 export function Office() {
   const { data: limits, refusal } = useAnswer(isOperator() && below("limits"));
   if (isOperator() && !limits) return html`<${Waiting} refusal=${refusal} />`;
   const save = async (/** @type {Record<string, string>} */ values) => {
     const { name, timezone, number, registrar, resource_consuming_calls: calls } = values;
+    await checkCallerId(dialled(number));
     await ask("PATCH", `/v2/accounts/${account.id}`, {
       name,
       timezone,
       language: values.language || null,
       music_on_hold: { media_id: values.music || null },
-      caller_id: { external: { number: number.replace(/\(0\)|[^+\d]/g, "") || null } },
+      caller_id: { external: { number: dialled(number) || null } },
       provision: { registrar: registrar.trim() || null, backup_registrar: values.backup || null },
     });
     if (limits)

@@ -6,6 +6,7 @@ import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
+import { session } from "../session.js";
 import { softphoneOf } from "../softphone.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -49,7 +50,11 @@ function actions() {
     {
       name: t`Remove`,
       warning: t`Their phones, mailboxes and extensions go with them. You cannot undo this.`,
-      run: (id) => ask("DELETE", pathOf("people", id)),
+      run: async (id) => {
+        // That would end the session, and with it the change.
+        if (id === session?.owner_id) throw new Error(t`That is you.`);
+        await ask("DELETE", pathOf("people", id));
+      },
     },
   ];
 }

@@ -3,6 +3,7 @@ import { go } from "../address.js";
 import { ask } from "../api.js";
 import { nameOf } from "../lists.js";
 import { Confirm } from "../parts/layers.js";
+import { session } from "../session.js";
 import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -40,7 +41,7 @@ export function Removal({ person, path, done }) {
     go("/people", { replace: true });
     await refresh(/people/);
   };
-  // What names him may have changed since the panel opened.
+  // What names them may have changed since the panel opened.
   const askFirst = () => refresh(/people\//).then(() => setAsking(true));
   return html`
     <button type="button" class="danger" onClick=${askFirst}>
@@ -54,6 +55,13 @@ export function Removal({ person, path, done }) {
         <p>${t`The phones stop working at once. The extension, the mailbox and its messages are
           deleted. You cannot undo this.`}</p>
         <${Consequences} person=${person} />
+        ${
+          person.is_admin &&
+          person.id === session.owner_id &&
+          html`
+          <p class="refused">${t`This is your own login. Make sure that another admin remains.`}
+            </p>`
+        }
       </${Confirm}>`
     }`;
 }

@@ -120,7 +120,8 @@ function PersonForm({ person, save, beside }) {
       ${person?.limited_to && html`<p>${t`The account allows fewer calls than this.`}</p>`}
       <div class="pair">
         <${Field} name="username" label=${t`Login name`} initial=${person?.username}
-          autocomplete="off" autocapitalize="none" hint=${t`Optional. An invitation uses the email address.`} />
+          autocomplete="off" autocapitalize="none"
+            hint=${t`Optional. An invitation uses the email address.`} />
         <${Field} name="password" type="password" label=${t`Login password`}
           autocomplete="new-password"
           hint=${person?.can_log_in ? unchanged : t`At least 10 characters.`} />

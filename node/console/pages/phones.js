@@ -118,7 +118,8 @@ function DeskPhones() {
       <summary>${t`Desk phone provisioning`}</summary>
       <${Form} submit=${submit} button=${url ? t`Replace the address` : t`Create the address`}>
         <p>${t`Phones from Yealink, Snom, Grandstream and Polycom fetch their login,
-        keys, clock, language and phone book from one address. New phones then wait on this page.`}</p>
+        keys, clock, language and phone book from one address. New phones then wait on this page.`}
+          </p>
         <div class="pair">
           <${Field} name="url" type="url" pattern="https://.+"
             label=${t`HTTPS address of the nodes`}

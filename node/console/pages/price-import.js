@@ -122,7 +122,11 @@ function Preview(found) {
       <strong>${t`Prefixes: ${all}, in ${found.currency}`}. </strong>
       ${t`New: ${added}, increased: ${dearer}, decreased: ${cheaper}, removed: ${gone}.`}
     </p>
-    ${found.isReplacing && html`<p class="refused">${t`It replaces the rate deck with this name.`}</p>`}
+    ${
+      found.isReplacing &&
+      html`<p
+      class="refused">${t`It replaces the rate deck with this name.`}</p>`
+    }
     ${found.announced > 0 && html`<p>${t`Changes that apply later: ${found.announced}.`}</p>`}
     ${found.notes.map((/** @type {string} */ note) => html`<p>${told(note)}</p>`)}
     ${

@@ -35,7 +35,8 @@ function Details({ document: queue, saved }) {
       queue &&
       html`
       <${Board} queue=${queue.id} actionFor=${actionFor} />
-      <div class="buttons"><a class="button" href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>`
+      <div class="buttons"><a class="button"
+        href="/wallboard/${queue.id}">${t`Wallboard`}</a></div>`
     }
     ${
       isAdmin() &&

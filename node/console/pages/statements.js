@@ -15,8 +15,6 @@ import { locale, t } from "../words.js";
 /** How many months are offered. REST has the earlier ones. */
 const MONTHS = 24;
 
-/** @typedef {{ target: HTMLSelectElement }} Choice */
-
 /** The latest first, such as 2026-12. */
 function months() {
   const [year, month] = localTime(Date.now()).split("-").map(Number);
@@ -48,7 +46,8 @@ export function Statements({ id = account?.id }) {
           html`
           <label class="field">
             ${t`Account`}
-            <select onChange=${(/** @type {Choice} */ { target }) => go(`/statements/${target.value}`)}>
+            <select onChange=${(/** @type {Changed} */ { target }) =>
+              go(`/statements/${target.value}`)}>
               ${[/** @type {Doc} */ (account), ...customers].map(
                 (one) => html`
                 <option value=${one.id} selected=${one.id === id}>${one.name}</option>`,
@@ -58,7 +57,7 @@ export function Statements({ id = account?.id }) {
         }
         <label class="field">
           ${t`Month`}
-          <select onChange=${(/** @type {Choice} */ { target }) => setMonth(target.value)}>
+          <select onChange=${(/** @type {Changed} */ { target }) => setMonth(target.value)}>
             ${months().map((one) => html`<option value=${one}>${monthName(one)}</option>`)}
           </select>
         </label>
@@ -103,7 +102,14 @@ function Statement({ account: name, from, month, is_final, lines, totals, paymen
       ${
         lines.length > 0
           ? html`<${Table} label=${t`Charges`} rows=${lines.map(row)} figuresFrom=${2} isWhole
-            headings=${[t`Item`, t`Account`, t`Quantity`, t`Billed minutes`, t`Price`, t`Taxes`]} />`
+            headings=${[
+              t`Item`,
+              t`Account`,
+              t`Quantity`,
+              t`Billed minutes`,
+              t`Price`,
+              t`Taxes`,
+            ]} />`
           : html`<p class="empty">${t`Nothing was charged in this month.`}</p>`
       }
       ${totals.map(total)}

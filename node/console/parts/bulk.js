@@ -4,7 +4,7 @@ import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Confirm } from "./layers.js";
 
-/** How many failures are named. All stay selected. */
+/** How many of the selected rows are named, and how many failures. */
 const NAMED_MAX = 10;
 
 /** @typedef {{ name: string, warning?: string, run: (id: string) => Promise<unknown> }} Action */
@@ -46,7 +46,7 @@ export function BulkChange({ actions, found, selected, select }) {
         ${isAll ? t`Select none` : t`Select all ${found.length}`}
       </button>
       <select aria-label=${t`Change`}
-        onChange=${(/** @type {{ target: HTMLSelectElement }} */ { target }) => setPlace(target.selectedIndex)}>
+        onChange=${(/** @type {Changed} */ { target }) => setPlace(target.selectedIndex)}>
         ${actions.map(({ name }) => html`<option>${name}</option>`)}
       </select>
       ${
@@ -72,7 +72,12 @@ export function BulkChange({ actions, found, selected, select }) {
       html`
       <${Confirm} title=${action.name} button=${t`Apply`} close=${() => setAsking(false)}
         action=${async () => void apply()}>
-        <p>${t`Selected: ${chosen.length}.`} ${action.warning}</p>
+        <p>${chosen
+          .slice(0, NAMED_MAX)
+          .map(({ name }) => name)
+          .join(", ")}
+          ${chosen.length > NAMED_MAX && ` ${t`and ${chosen.length - NAMED_MAX} more`}`}</p>
+        <p>${action.warning}</p>
       </${Confirm}>`
     }`;
 }

@@ -29,8 +29,9 @@ export function PeopleFields({ legend, people, chosen }) {
         people.length > OFFERED_MAX &&
         html`
         <input type="search" placeholder=${t`Find a person`} aria-label=${t`Find a person`}
-          onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.key === "Enter" && event.preventDefault()}
-          onInput=${(/** @type {{ target: HTMLInputElement }} */ { target }) => setText(target.value)} />`
+          onKeyDown=${(/** @type {KeyboardEvent} */ event) =>
+            event.key === "Enter" && event.preventDefault()}
+          onInput=${(/** @type {Changed} */ { target }) => setText(target.value)} />`
       }
       ${people.filter((one) => kept.has(one.id) || offered.has(one)).map(field)}
       ${found.length > OFFERED_MAX && html`<small>${t`Type a name to find the others.`}</small>`}

@@ -2,7 +2,15 @@
 import { go } from "../address.js";
 import { silentSince } from "../api.js";
 import { useLiveCalls, useMachines } from "../lists.js";
-import { account, accounts, isAdmin, logOut, openAccount, session } from "../session.js";
+import {
+  account,
+  accounts,
+  hasNewRole,
+  isAdmin,
+  logOut,
+  openAccount,
+  session,
+} from "../session.js";
 import { clock } from "../times.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { LANGUAGES, language, list, t } from "../words.js";
@@ -18,7 +26,7 @@ export function Frame({ pages }) {
   const [, first, id] = location.pathname.split("/");
   const page = pages.find(({ path }) => path === `/${first}`) ?? pages[0];
   const [[isSearching, setSearching], [isOpen, setOpen]] = [useState(false), useState(false)];
-  const main = useRef();
+  const [main, firstPath] = [useRef(), useRef(location.pathname).current];
   useEffect(() => setOpen(false), [location.pathname]);
   useEffect(() => {
     document.title = `${page.name} · ${account.name}`;
@@ -41,6 +49,12 @@ export function Frame({ pages }) {
       <main id="main" tabindex="-1" ref=${main}>
         <${EmergencyBanner} />
         <${Silence} />
+        ${
+          hasNewRole &&
+          location.pathname === firstPath &&
+          html`<p class="silence"
+          role="alert">${t`Your role has changed. What you had not saved is lost.`}</p>`
+        }
         <${page.Content} key=${account.id + page.path} id=${id && decodeURIComponent(id)} />
       </main>
       <nav class="tabs" aria-label=${t`Main pages`}>

@@ -15,11 +15,26 @@ const PLAIN_ROWS = 5;
  * @property {string} [tone]
  */
 
-/** Whether a text has all typed words, whatever their case and accents. @param {string} typed */
+/** In lower case, without accents. Müller, Mueller and Muller are the same. @param {string} text */
+export const plain = (text) =>
+  text
+    .normalize("NFD")
+    .replace(/\p{M}/gu, "")
+    .toLowerCase()
+    .replace(/([aou])e/g, "$1");
+
+/**
+ * What is looked for. A national number is the end of an international one.
+ * @param {string} typed
+ */
+export const wordsIn = (typed) =>
+  /^0[\d /-]{5,}$/.test(typed)
+    ? [typed.replace(/^0+|\D/g, "")]
+    : plain(typed).split(" ").filter(Boolean);
+
+/** Whether a text has all typed words. @param {string} typed */
 export function filterFor(typed) {
-  const plain = (/** @type {string} */ text) =>
-    text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
-  const words = plain(typed).split(" ").filter(Boolean);
+  const words = wordsIn(typed);
   return (/** @type {string} */ text) => words.every((word) => plain(text).includes(word));
 }
 
@@ -46,7 +61,7 @@ export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
     found.sort((one, other) => Number(sign) * compare(key(one.row), key(other.row)));
   }
   const { rows, pager, rewind } = usePaging(found);
-  const changed = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+  const changed = (/** @type {Changed} */ { target }) => {
     setView({ ...view, [target.name]: target.value });
     rewind();
   };
@@ -79,7 +94,7 @@ export function Listing({ items, kind, order, rowOf, draw, actions = [] }) {
             ${states.map((state) => html`<option key=${state} value=${state}>${state}</option>`)}
           </select>`
         }
-        <select name="sort" aria-label=${t`Sort by`} onChange=${changed}>
+        <select name="sort" aria-label=${t`Sort by`} value=${view.sort} onChange=${changed}>
           ${order && html`<option value="">${order}</option>`}
           <option value=${order ? "1" : ""}>${t`Name, A to Z`}</option>
           <option value="-1">${t`Name, Z to A`}</option>

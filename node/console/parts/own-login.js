@@ -40,7 +40,11 @@ export function OwnLogin() {
         <button onClick=${enroll}>
           ${left === null ? t`Turn on two-factor authentication` : t`Replace the app and codes`}
         </button>
-        ${left !== null && html`<button class="danger" onClick=${() => setOpen("off")}>${t`Turn off`}</button>`}
+        ${
+          left !== null &&
+          html`<button class="danger"
+          onClick=${() => setOpen("off")}>${t`Turn off`}</button>`
+        }
       </div>
       <${Refused} refusal=${refusal} />
     </section>
@@ -56,7 +60,15 @@ export function OwnLogin() {
       </${Form}>`,
       )
     }
-    ${open === "on" && key && dialog(t`Two-factor authentication`, html`<${Enrollment} ...${key} closing=${closing} />`)}
+    ${
+      open === "on" &&
+      key &&
+      dialog(
+        t`Two-factor authentication`,
+        html`<${Enrollment} ...${key}
+      closing=${closing} />`,
+      )
+    }
     ${
       open === "off" &&
       dialog(

@@ -6,11 +6,12 @@ import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Dialog } from "./layers.js";
+import { plain, wordsIn } from "./listing.js";
 
 const SHOWN_MAX = 12;
 
 /** @param {string} text */
-const plain = (text) => text.toLowerCase().replace(/[ -]/g, "");
+const joined = (text) => plain(text).replace(/[ -]/g, "");
 
 /** @param {{ pages: import("../navigation.js").Page[], close: () => void }} properties */
 export function Search({ pages, close }) {
@@ -29,7 +30,8 @@ export function Search({ pages, close }) {
       hint: own.join(", "),
     }));
   const all = [...pages.map((page) => ({ ...page, hint: page.topics })), ...people, ...numbers];
-  return html`<${Finder} label=${t`A person, a number, a page or a setting`} all=${all} close=${close}
+  return html`<${Finder} label=${t`A person, a number, a page or a setting`} all=${all}
+    close=${close}
     pick=${({ path }) => go(path)} />`;
 }
 
@@ -39,14 +41,14 @@ export function Search({ pages, close }) {
  */
 export function Finder({ label, all, pick, close }) {
   const [[text, chosen], setState] = useState(["", 0]);
-  const wanted = plain(text);
-  const found = all.filter((one) => plain(`${one.name},${one.hint}`).includes(wanted));
+  const wanted = joined(wordsIn(text).join(""));
+  const found = all.filter((one) => joined(`${one.name},${one.hint}`).includes(wanted));
   const { true: named = [], false: others = [] } = Object.groupBy(found, (one) =>
-    String(plain(one.name).includes(wanted)),
+    String(joined(one.name).includes(wanted)),
   );
   const shown = [...named, ...others].slice(0, SHOWN_MAX);
   const hintOf = (/** @type {T} */ { hint }) =>
-    (text && hint.split(", ").find((part) => plain(part).includes(wanted))) || hint;
+    (text && hint.split(", ").find((part) => joined(part).includes(wanted))) || hint;
   const open = (/** @type {T} */ one) => {
     close();
     pick(one);

@@ -57,19 +57,22 @@ export function Dialer({ entries, codes, showsAll }) {
     return html`
       <li key=${entry.id} class="line tone-${tone}">
         <span class="dot" />
-        <span class="who">${entry.name}<small>${[entry.extension, state].filter(Boolean).join(" · ")}</small></span>
+        <span class="who">${entry.name}<small>
+          ${[entry.extension, state].filter(Boolean).join(" · ")}</small></span>
         <${EntryButtons} entry=${entry} codes=${codes} done=${clear} />
       </li>`;
   };
   return html`
     <form class="buttons" onSubmit=${submitted}>
       <input value=${text} aria-label=${t`Name or number to call`} placeholder=${t`Name or number`}
-        autocomplete="off" onInput=${(/** @type {{ target: HTMLInputElement }} */ { target }) => setText(target.value)} />
+        autocomplete="off"
+          onInput=${(/** @type {Changed} */ { target }) => setText(target.value)} />
       <button class="main" disabled=${!softphone.isReady || !number}>${t`Dial`}</button>
       ${
         call &&
         html`
-        <button type="button" disabled=${!number} onClick=${() => (transfer(call, number), clear())}>
+        <button type="button" disabled=${!number}
+          onClick=${() => (transfer(call, number), clear())}>
           ${t`Transfer`}
         </button>`
       }

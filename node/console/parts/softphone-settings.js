@@ -25,7 +25,7 @@ export function PhoneSettings() {
   const choice = (name, kind, label) => html`
     <label class="field">
       ${label}
-      <select onChange=${(/** @type {{ target: HTMLSelectElement }} */ { target }) => chooseDevice(name, target.value)}>
+      <select onChange=${(/** @type {Changed} */ { target }) => chooseDevice(name, target.value)}>
         <option value="">${t`Default`}</option>
         ${
           /** @type {MediaDeviceInfo[]} */ (all)
@@ -45,6 +45,7 @@ export function PhoneSettings() {
     denied: html`<small>${t`The browser does not allow desktop notifications.`}</small>`,
   };
   return html`
-    ${choice("microphone", "audioinput", t`Microphone`)}${choice("speaker", "audiooutput", t`Speaker`)}
+    ${choice("microphone", "audioinput", t`Microphone`)}
+      ${choice("speaker", "audiooutput", t`Speaker`)}
     ${notifications[permission]}`;
 }

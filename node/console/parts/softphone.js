@@ -41,7 +41,8 @@ function Phone() {
   /** @param {string} name @param {string} icon @param {string} label */
   const toggle = (name, icon, label) => html`
     <button class="quiet" aria-label=${label} title=${label} aria-expanded=${open === name}
-      onClick=${() => setOpen(open === name ? "" : name)}><${Icon} name=${icon} size="16" /></button>`;
+      onClick=${() => setOpen(open === name ? "" : name)}><${Icon} name=${icon}
+        size="16" /></button>`;
   const partyOf = (/** @type {Call} */ { name, number }) => {
     const known = entries.find(({ extension }) => lastDigits(extension) === lastDigits(number));
     // A queue's name, or a prefix, stays.
@@ -56,7 +57,8 @@ function Phone() {
         <p class="connection who tone-${isReady && !trouble ? "good" : "warn"}" role="status">
           <span class="dot" />${isReady ? ready : problem || t`Connecting…`}
         </p>
-        ${toggle("directory", "book", t`Directory`)}${toggle("settings", "sound", t`Audio and notifications`)}
+        ${toggle("directory", "book", t`Directory`)}
+          ${toggle("settings", "sound", t`Audio and notifications`)}
         ${toggle("small", open === "small" ? "up" : "down", t`Minimize`)}
       </div>
       ${calls.map(
@@ -111,7 +113,10 @@ function Line({ call, partyOf, parkCode }) {
     <section class="fields" aria-label=${party}>
       <p>
         <strong role=${isRinging ? "alert" : "status"}>${title}</strong>
-        ${state === "talking" && html` <small>${span(now - answeredAt)}${isHeld && ` · ${t`On hold`}`}</small>`}
+        ${
+          state === "talking" &&
+          html` <small>${span(now - answeredAt)}${isHeld && ` · ${t`On hold`}`}</small>`
+        }
       </p>
       <div class="buttons">
         ${isRinging && button(t`Answer`, () => answer(call), "main")}
@@ -119,12 +124,17 @@ function Line({ call, partyOf, parkCode }) {
           !isRinging &&
           !isHeld &&
           html`
-          <button aria-pressed=${audio.isMuted} onClick=${() => call.mute(!audio.isMuted)}>${t`Mute`}</button>
-          <button aria-expanded=${hasKeypad} onClick=${() => setKeypad(!hasKeypad)}>${t`Keypad`}</button>`
+          <button aria-pressed=${audio.isMuted}
+            onClick=${() => call.mute(!audio.isMuted)}>${t`Mute`}</button>
+          <button aria-expanded=${hasKeypad}
+            onClick=${() => setKeypad(!hasKeypad)}>${t`Keypad`}</button>`
         }
         ${state === "talking" && button(isHeld ? t`Resume` : t`Hold`, () => toggleHold(call))}
         ${state === "talking" && parkCode && button(t`Park`, () => transfer(call, parkCode))}
-        ${consulted && button(t`Transfer to ${partyOf(consulted)}`, () => transfer(call, consulted), "main")}
+        ${
+          consulted &&
+          button(t`Transfer to ${partyOf(consulted)}`, () => transfer(call, consulted), "main")
+        }
         ${button(isRinging ? t`Decline` : t`Hang up`, () => call.hangUp(), "danger")}
       </div>
       ${

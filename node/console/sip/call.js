@@ -144,7 +144,10 @@ export class Call {
     (await this.#connection.live())?.post(this.dialog, { method: "CANCEL", ...this.#sent });
   }
 
-  /** Sends a request of the dialog, over a new connection if need be. @param {SipRequest} request */
+  /**
+   * Sends a request of the dialog, over a new connection if need be.
+   * @param {SipRequest} request
+   */
   async #ask(request) {
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       const line = await this.#connection.live();
@@ -238,7 +241,10 @@ export class Call {
     this.#changed();
   }
 
-  /** @param {number | string} [failure] @param {unknown} [leaving] The switch has yet to be told. */
+  /**
+   * @param {number | string} [failure]
+   * @param {unknown} [leaving] The switch has yet to be told.
+   */
   #end(failure, leaving) {
     if (this.state === "ended") return;
     [this.state, this.failure] = ["ended", failure];

@@ -32,6 +32,8 @@ view! {
         expires_s: Option<u64> = "expires_s";
         /// Whether it welcomes a new user.
         is_welcome: bool = "is_new";
+        /// Present while its email is still to be sent.
+        pending_email: Option<&'a str> = "notify";
         /// Whether it invites somebody to the console.
         is_invitation: bool = "is_invitation";
         /// A digest of the login that it was made for. Links of earlier releases have none.

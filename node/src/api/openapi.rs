@@ -198,14 +198,14 @@ fn operation(route: &Route) -> Value {
 
 /// Who may call a route. An `owner` is any user, for what belongs to them.
 fn access(route: &Route) -> Value {
-    let all: &[&str] = match route.access {
-        Access::Open => &["anybody"],
-        Access::LoggedIn => &["any_login"],
-        Access::Operator => &["operator"],
-        Access::AccountAdmin => &["operator", "admin"],
-        Access::AccountUser => &["operator", "admin", "owner"],
+    let all = match route.access {
+        Access::Open => "anybody",
+        Access::LoggedIn => "any_login",
+        Access::Operator => "operator",
+        Access::AccountAdmin => "operator admin",
+        Access::AccountUser => "operator admin owner",
     };
-    all.iter().copied().chain(route.roles.iter().map(|role| role.name())).collect()
+    all.split(' ').chain(route.roles.iter().map(|role| role.name())).collect()
 }
 
 fn responses(route: &Route) -> Value {

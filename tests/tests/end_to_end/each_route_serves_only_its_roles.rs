@@ -36,7 +36,9 @@ impl Office {
         let put = |collection: &str, data: Value| {
             id(&done(operator, "PUT", &format!("/v2/accounts/{account}/{collection}"), &data))
         };
-        let ada = json!({ "first_name": "A", "last_name": "L", "username": "ada", "password": "lovelace" });
+        let ada = json!({
+            "first_name": "A", "last_name": "L", "username": "ada", "password": "lovelace",
+        });
         let ben = json!({ "first_name": "B", "last_name": "O", "email": "private-@example.com" });
         let (user, ben) = (put("users", ada), put("users", ben));
         let phone =

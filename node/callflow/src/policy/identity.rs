@@ -53,8 +53,8 @@ impl<'a> Identity<'a> {
         }
     }
 
-    /// Replaces the numbers that the account neither owns nor has had approved with its main number.
-    /// An outside caller who is sent on keeps theirs.
+    /// Replaces the numbers that the account neither owns nor has had approved with its main
+    /// number. An outside caller who is sent on keeps theirs.
     pub(super) fn keep_to_own(&mut self, turn: &Turn<'_>, limits: Limits<'_>) {
         let account = &turn.program.account;
         let is_own = |number: &str| {

@@ -174,7 +174,8 @@ impl AccountRequest {
         self.caller.as_ref().map_or_else(|| Who::Account(self.account().to_owned()), Caller::who)
     }
 
-    /// Finds out which rights the caller has in the account. These roles have all, for this request.
+    /// Finds out which rights the caller has in the account. These roles have all, for this
+    /// request.
     pub(crate) async fn authorize(&mut self, roles: &[fipple_model::Role]) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
         let rights = accounts.rights(self.caller()?, self.account()).await?;

@@ -67,7 +67,8 @@ impl Line {
         let (mut shown, hundredths) = (json!(self), (self.billed_seconds * 100 + 30) / 60);
         shown["billed_minutes"] = format!("{}.{:02}", hundredths / 100, hundredths % 100).into();
         shown["account_id"] = account_id.as_str().into();
-        (shown["item"], shown["currency"]) = ((*item).into(), currency.as_str().into());
+        shown["item"] = (*item).into();
+        shown["currency"] = currency.as_str().into();
         shown
     }
 }

@@ -147,7 +147,8 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
         rows.sort_by_cached_key(|(id, _)| name(id).to_lowercase());
         let row = |(id, figures): (&String, &Figures)| {
             let mut row = json!(figures);
-            (row["id"], row["name"]) = (id.as_str().into(), name(id).into());
+            row["id"] = id.as_str().into();
+            row["name"] = name(id).into();
             row
         };
         rows.into_iter().map(row).collect::<Vec<_>>()

@@ -155,7 +155,8 @@ mod tests {
         let data =
             json!([{ "text": "Ann calls the menu Sales.", "name": "Good Friday", "why": "?" }]);
         let expected = json!({
-            "Ann calls the menu Sales.": { "code": "calls", "arguments": ["Ann", "the menu Sales"] },
+            "Ann calls the menu Sales.":
+                { "code": "calls", "arguments": ["Ann", "the menu Sales"] },
             "the menu Sales": { "code": "the_menu", "arguments": ["Sales"] },
         });
         assert_eq!(of(&Outcome::Success(Success::ok(&data).unwrap())), expected);

@@ -6,6 +6,7 @@ use fipple_callflow::number::normalized;
 use fipple_model::{Account, Blacklist, Document, Fields};
 use serde_json::{Value, json};
 
+use super::people::draft::fields;
 use super::types::type_of_collection;
 use super::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights};
 use crate::Error;
@@ -16,10 +17,6 @@ const ANONYMOUS: &str = "anonymous";
 
 /// Shorter numbers are extensions, which no blacklist stops.
 const DIGITS: std::ops::RangeInclusive<usize> = 5..=20;
-
-fn fields(value: Value) -> Fields {
-    if let Value::Object(fields) = value { fields } else { Fields::new() }
-}
 
 impl Accounts {
     /// The account's blacklists that are in use, by their IDs.

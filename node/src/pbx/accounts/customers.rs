@@ -2,9 +2,10 @@
 
 use fipple_model::{Account, Document, Fields};
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::numbers::is_number;
+use super::people::draft::fields;
 use super::people::{PersonChange, Saved, split_name};
 use super::types::type_of_collection;
 use super::{Accounts, Place, Problems, Rejection, Requester, Rights};
@@ -25,10 +26,6 @@ pub(crate) struct NewCustomer {
     admin_email: Option<String>,
     #[serde(default)]
     limits: Fields,
-}
-
-fn fields(value: Value) -> Fields {
-    if let Value::Object(fields) = value { fields } else { Fields::new() }
 }
 
 fn invalid(why: String) -> Error {

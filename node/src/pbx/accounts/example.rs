@@ -89,7 +89,7 @@ impl Accounts {
         {
             let change = json!({ "caller_id": { "external": { "number": number } } });
             let (place, change) =
-                (Place::of_account(account), fipple_model::Document::of(&change).0.clone());
+                (Place::of_account(account), super::people::draft::fields(change));
             self.change(requester, &Rights::All, place, super::Edit::Patch, change, None).await?;
         }
         let place = Place { account, kind: kind("callflows")?, id: &id };

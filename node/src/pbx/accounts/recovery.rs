@@ -154,7 +154,7 @@ impl Accounts {
             "timestamp": now_s + GREGORIAN_S,
             "expires_s": now_s + valid_s,
             // Encrypted, as everything with this name is, and deleted when it was sent.
-            "secret": about.get(NOTIFY_INDEX).map(|_| &link),
+            "secret": PasswordReset::of(&about).pending_email().map(|_| &link),
         });
         let fields = [fields, about].into_iter().filter_map(|part| part.as_object().cloned());
         let create = Edit::Create(fields.flatten().filter(|(_, value)| !value.is_null()).collect());

@@ -91,7 +91,8 @@ impl Accounts {
         judge(attempt, token.await)
     }
 
-    /// The accounts and usernames that a name can stand for. `accounts` are those that `office` can.
+    /// The accounts and usernames that a name can stand for. `accounts` are those that `office`
+    /// can.
     pub(super) async fn logins_meant(
         &self,
         name: &str,

@@ -1,8 +1,8 @@
 //! Finds the price and the cost of a call.
 //!
 //! The account that has the carriers is the seller. Its rate decks, and those of resellers, are
-//! documents (`stored`). Nodes keep those in memory that calls need (`cache`). `exceptions` are single prices that
-//! apply instead. [`fipple_rates`] does the arithmetic.
+//! documents (`stored`). Nodes keep those in memory that calls need (`cache`). `exceptions` are
+//! single prices that apply instead. [`fipple_rates`] does the arithmetic.
 
 mod cache;
 mod exceptions;
@@ -107,8 +107,8 @@ impl Rates {
         Ok(Found::Tariff(Tariff { rate, currency, account: (*seller).to_owned(), source, name }))
     }
 
-    /// What the resellers of such a line pay, as in [`fipple_callflow::RESALE`]. None if one of them
-    /// cannot buy the call.
+    /// What the resellers of such a line pay, as in [`fipple_callflow::RESALE`]. None if one of
+    /// them cannot buy the call.
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.

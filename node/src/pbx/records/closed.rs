@@ -80,8 +80,8 @@ pub(crate) struct Item {
 }
 
 impl Item {
-    /// Whose total it is stored as. Each caller's days are closed by themselves, so the sales of its
-    /// calls are kept apart, under `SELLER/CALLER`.
+    /// Whose total it is stored as. Each caller's days are closed by themselves, so the sales of
+    /// its calls are kept apart, under `SELLER/CALLER`.
     pub(crate) fn stored_under(&self, (account, seller): Parties) -> Parties {
         (account, if self.caller.is_empty() { seller } else { format!("{seller}/{}", self.caller) })
     }

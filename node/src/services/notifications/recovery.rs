@@ -23,8 +23,8 @@ const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose 
                             this link within an hour:\n\n{link}\n\nAfter that, ask for a new link \
                             on the login page.\n";
 
-const INVITATION_TEXT: &str = "You have a login for the phone system of {account}. Your username is \
-                               {username}. To choose a password, open this link within three \
+const INVITATION_TEXT: &str = "You have a login for the phone system of {account}. Your username \
+                               is {username}. To choose a password, open this link within three \
                                days:\n\n{link}\n\nAfter that, choose \"Forgot your password?\" on \
                                the login page.\n";
 

@@ -19,7 +19,7 @@ pub(in crate::pbx::accounts) struct Draft<'a> {
     written: Vec<(&'static Type, String, Option<Fields>)>,
 }
 
-fn fields(value: Value) -> Fields {
+pub(in crate::pbx::accounts) fn fields(value: Value) -> Fields {
     if let Value::Object(fields) = value { fields } else { Fields::new() }
 }
 

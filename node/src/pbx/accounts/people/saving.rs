@@ -24,7 +24,8 @@ const EXTENSIONS: std::ops::Range<u32> = 101..1_000_000;
 /// How long a person's phones ring before the mailbox answers, in seconds.
 const RING_SECONDS: u32 = 20;
 
-/// Private, because nodes of earlier releases let users write any public field that they do not know.
+/// Private, because nodes of earlier releases let users write any public field that they do not
+/// know.
 const ROLE: &str = "pvt_role";
 
 const PIN_DIGITS: usize = 6;
