@@ -1,5 +1,5 @@
-// Photographs every page at laptop and phone width, and measures when it is usable: from loading
-// its address with an empty cache until its heading is there and nothing is loading.
+// Photographs every page at laptop and phone width, and measures when it is usable: from following
+// its link, with none of its data read yet, until its heading is there and nothing is loading.
 //
 //   CONSOLE_FIPPLE=… CONSOLE_SIMULATOR=… node tests/console/pages.mjs FOLDER PEOPLE
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -27,19 +27,17 @@ function addPeople(node) {
   }
 }
 
-async function measure(page, url) {
-  // Lets the node finish what the page before has asked.
-  await page.waitForLoadState("networkidle", { timeout: 5000 }).catch(() => {});
-  await page.goto(url, { waitUntil: "commit" });
-  const isUsable = () =>
-    document.querySelector("h1") && !document.querySelector(".waiting") && performance.now();
-  const ms = await (await page.waitForFunction(isUsable)).jsonValue();
-  const slowest = await page.evaluate(() => {
-    const all = performance.getEntriesByType("resource");
-    const [{ name, duration }] = all.sort((one, other) => other.duration - one.duration);
-    return `${name.replace(/.*accounts\/\w+\//, "")} ${Math.round(duration)} ms`;
-  });
-  return `${Math.round(ms)} ms, slowest request: ${slowest}`;
+async function measure(page, url, path) {
+  await page.goto(`${url}/contacts`);
+  await sees(page, "No contacts.");
+  return page.evaluate(async (path) => {
+    const [{ go }, start] = [await import("/console/address.js"), performance.now()];
+    const frame = () => new Promise(requestAnimationFrame);
+    go(path);
+    do await frame().then(frame);
+    while (!document.querySelector("h1") || document.querySelector(".waiting"));
+    return `${Math.round(performance.now() - start)} ms`;
+  }, path);
 }
 
 try {
@@ -63,7 +61,9 @@ try {
   const links = await page.locator(".side a[href^='/']").all();
   const paths = await Promise.all(links.map((link) => link.getAttribute("href")));
   for (const path of [...paths, "/people/new", "/groups/new", "/queues/new", "/customers/new"]) {
-    console.log(path.padEnd(18), await measure(page, node.url + path));
+    console.log(path.padEnd(18), await measure(page, node.url, path));
+    // Statuses and charts come later.
+    await page.waitForTimeout(count && 1000);
     for (const [name, size] of Object.entries(SIZES).toReversed()) {
       await page.setViewportSize(size);
       await page.screenshot({ path: join(folder, `${name}${path.replaceAll("/", "-")}.png`) });

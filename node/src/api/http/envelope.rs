@@ -212,11 +212,12 @@ mod tests {
         let unanswered = vec![fipple_rest::UnansweredNode { id: "1".into(), name: None }];
         let success = Success::ok(&()).unwrap().revision("r".into()).next(Some("n".into()));
         let page =
-            read(render_success(&success.gaps(Gaps { unanswered, truncated: true }), "")).await;
+            read(render_success(&success.gaps(Gaps { unanswered, truncated: true }), "", None))
+                .await;
         assert_eq!((page.revision.as_deref(), page.next.as_deref()), (Some("r"), Some("n")));
         assert_eq!((page.unanswered.len(), page.truncated), (1, true));
         let failure = Failure::new(axum::http::StatusCode::CONFLICT, "conflict", "No.");
-        assert_eq!(read(render_failure(&failure, "")).await.message.as_deref(), Some("No."));
+        assert_eq!(read(render_failure(&failure, "", None)).await.message.as_deref(), Some("No."));
     }
 
     #[test]
