@@ -108,6 +108,7 @@ async fn the_router_has_every_route_and_protects_it() {
         ("PUT", "/v2/user_auth", 400),
         ("PUT", "/v2/api_auth", 400),
         ("PUT", "/v2/session", 400),
+        ("PUT", "/v2/session/recovery", 400),
         // They say that nobody has logged in.
         ("GET", "/v2/session", 200),
         ("DELETE", "/v2/session", 200),

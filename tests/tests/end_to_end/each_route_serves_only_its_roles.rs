@@ -20,7 +20,10 @@ const RECEPTIONIST: &str = "GET blocked_callers, PUT blocked_callers/{number}, \
                             DELETE blocked_callers/{number}, GET contacts, PUT contacts, \
                             GET contacts/{id}, POST contacts/{id}, PATCH contacts/{id}, \
                             DELETE contacts/{id}";
-const SUPERVISOR: &str = "GET queues/report, POST agents/{id}/status";
+const SUPERVISOR: &str = "GET queues/report, GET queues/stats, GET agents/status, \
+                          GET agents/status/{id}, POST agents/status/{id}, \
+                          GET agents/{id}/status, POST agents/{id}/status, \
+                          GET agents/{id}/queue_status, POST agents/{id}/queue_status";
 
 struct Office {
     operator: Client,

@@ -146,7 +146,9 @@ mod tests {
                 pieces.join("{}").trim_end_matches('.'),
                 "{code}"
             );
-            assert_eq!(message.arguments, vec!["\u{e4}1"; pieces.len() - 1], "{code}");
+            // Where two arguments touch, only their sum is known.
+            let arguments = (message.arguments.len(), message.arguments.concat());
+            assert_eq!(arguments, (pieces.len() - 1, "\u{e4}1".repeat(pieces.len() - 1)), "{code}");
         }
     }
 

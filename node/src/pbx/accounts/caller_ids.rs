@@ -14,6 +14,25 @@ pub(super) const OWN_CALLER_IDS: &str = "own_caller_ids";
 const APPROVED: &str = "approved_caller_ids";
 
 impl Accounts {
+    /// Restricts a new account if its parent or its creator is restricted, and checks its limits.
+    pub(super) async fn restrict_like(
+        &self,
+        caller: &Caller,
+        parent: Option<&str>,
+        limits: &mut Fields,
+    ) -> Result<(), Error> {
+        let creator =
+            if let Caller::Member(session) = caller { Some(&*session.account) } else { None };
+        for account in parent.into_iter().chain(creator) {
+            let above = self.documents().get(&database_of(account), Limits::ID).await?;
+            if above.is_some_and(|above| Limits(&above.fields()).has_own_caller_ids()) {
+                limits.entry(OWN_CALLER_IDS).or_insert(true.into());
+            }
+        }
+        let restricted = Fields::from_iter([(OWN_CALLER_IDS.to_owned(), true.into())]);
+        self.check_caller_ids(caller, &restricted, limits).await
+    }
+
     /// Checks a change of an account's limits.
     pub(super) async fn check_caller_ids(
         &self,

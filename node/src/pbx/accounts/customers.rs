@@ -4,6 +4,7 @@ use fipple_model::{Account, Document, Fields};
 use serde::Deserialize;
 use serde_json::json;
 
+use super::caller_ids::OWN_CALLER_IDS;
 use super::numbers::is_number;
 use super::people::draft::fields;
 use super::people::{PersonChange, Saved, split_name};
@@ -41,8 +42,9 @@ impl Accounts {
         &self,
         requester: &Requester,
         reseller: &str,
-        wanted: NewCustomer,
+        mut wanted: NewCustomer,
     ) -> Result<(String, Saved), Error> {
+        wanted.limits.entry(OWN_CALLER_IDS).or_insert(true.into());
         let above = self.stored(&Rights::All, Place::of_account(reseller)).await?;
         let above = Account::new(reseller, &above);
         let line: Vec<_> = above.ancestors().chain([reseller]).collect();

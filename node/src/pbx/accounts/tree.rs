@@ -3,7 +3,6 @@
 use fipple_crdt::{Edit, Entry, Revision, Write};
 use serde_json::{Map, Value, json};
 
-use super::caller_ids::OWN_CALLER_IDS;
 use super::collections::{LIST_BATCH_ROWS, Page, Place, Shown};
 use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
@@ -160,11 +159,7 @@ impl Accounts {
             return Err(Rejection::Forbidden.into());
         }
         let mut limits = limits_of_new(data.remove(LIMITS))?;
-        if parent.is_some() {
-            let usual = Map::from_iter([(OWN_CALLER_IDS.to_owned(), true.into())]);
-            limits.entry(OWN_CALLER_IDS).or_insert(true.into());
-            self.check_caller_ids(&requester.caller, &usual, &limits).await?;
-        }
+        self.restrict_like(&requester.caller, parent, &mut limits).await?;
         self.check_ratedeck_of_new(&requester.caller, parent, &limits).await?;
         let id = self.new_id()?;
         // Monster UI sends an empty one.

@@ -277,7 +277,7 @@ async fn a_tenant_cannot_assign_itself_a_number_by_adding_a_person() {
     let saved = lab.save_person(&tenant, &shop, None, wanted()).await.unwrap();
     assert_eq!(saved.unassigned, numbers);
     let saved = lab.save_person(&operator, &shop, Some(&saved.id), wanted()).await.unwrap();
-    assert_eq!(saved.unassigned, [spare], "the parent keeps its own number");
+    assert!(saved.unassigned.is_empty(), "an account above hands its spare number down");
 }
 
 #[tokio::test]

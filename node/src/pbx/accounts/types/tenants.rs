@@ -125,8 +125,7 @@ static LIMITS_FIELDS: [Field; 18] = [
     ),
     flag(
         "own_caller_ids",
-        "Whether it presents only its own and approved numbers on a parent's trunks. New \
-         sub-accounts get true",
+        "Whether it presents only its own and approved numbers on a parent's trunks",
     ),
     list("approved_caller_ids", "The other numbers that it may present, in E.164 format", &ID),
     object(
