@@ -247,10 +247,13 @@ class Studio(threading.Thread):
             # After a pause of the machine, the lost packets stay lost.
             due = max(due + PACKET_S, time.monotonic() - 10 * PACKET_S)
             while (rest := due - time.monotonic()) > 0:
-                sounds = {sound.socket: sound for sound in self.all}
+                # select() fails once a test has over 1,024 sockets.
+                sounds, ready = {one.socket.fileno(): one for one in self.all}, select.poll()
+                for number in sounds:
+                    ready.register(number, select.POLLIN)
                 now = time.monotonic()
-                for one in select.select(list(sounds), [], [], rest)[0]:
-                    sounds[one].receive(now)
+                for number, _ in ready.poll(rest * 1000):
+                    sounds[number].receive(now)
 
 
 STUDIO = Studio()
