@@ -29,9 +29,10 @@ const SENTENCES_MAX: usize = 2_000;
 /// fits many sentences.
 static TEMPLATES: LazyLock<Vec<(String, Vec<String>)>> = LazyLock::new(|| {
     let all = serde_json::from_str::<BTreeMap<String, String>>(&packed!("messages.json").text());
-    let mut all = Vec::from_iter(all.unwrap_or_default());
-    all.sort_by_key(|(_, template)| Reverse(template.len()));
-    all.into_iter().map(|(code, template)| (code, pieces_of(&template))).collect()
+    let split = |(code, template): (String, String)| (code, pieces_of(&template));
+    let mut all: Vec<_> = all.unwrap_or_default().into_iter().map(split).collect();
+    all.sort_by_cached_key(|(_, pieces)| Reverse(pieces.concat().len()));
+    all
 });
 
 #[derive(Debug, PartialEq, Eq, Serialize)]
