@@ -210,14 +210,14 @@ export async function buildNumbers({ step, page, node, open }) {
     await create("Add a ring group", { Name: "Technicians" }, "Lea Koch", "Max Berg");
     await addStep(page, "wait in a queue");
     await create("Add a queue", { Name: "Results" }, "Ida Lang");
-    await addStep(page, "take a message");
+    await addStep(page, "send to voicemail");
     await create("Add a mailbox", { Name: "Lab", "Mailbox number": "300" });
     await press(page, "Close");
     await stepCalled(page, "Wait in the queue").dragTo(page.locator("[data-joint='']"));
     await choose(page, { Answer: "and nobody answers" });
     await answer("waits in the queue Results → it rings Technicians → the caller leaves");
     await stepCalled(page, "Wait in the queue").press("a");
-    await page.keyboard.type("depending\n");
+    await page.keyboard.type("time condition\n");
     await create("Opening hours", { Name: "Break", Monday: "10-10:15" });
     await create("Holidays", { Name: "Lab holidays" });
     await create("Night service", { Name: "Lab closed", "Dial this to switch it on": "*82" });

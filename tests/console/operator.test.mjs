@@ -170,7 +170,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
 
   await step("the keyboard finds the other pages", async () => {
     for (const [typed, heading] of [
-      ["offi", "Main number"],
+      ["settings", "Main number"],
       ["oper", "That is you."],
     ]) {
       await page.keyboard.press("Control+k");
