@@ -69,7 +69,7 @@ install_packages() {
 check_package() {
     local package
     command -v dpkg-deb >/dev/null || { echo "skipped: $1: this is not Debian" && return; }
-    # At the usual level, xz takes a minute for a debug build.
+    # The checks do not depend on the compression, which is slow at the usual level.
     package=$(DPKG_DEB_COMPRESSOR_LEVEL=0 bash deploy/debian/build "$2")
     bash "$1" "$package"
 }
