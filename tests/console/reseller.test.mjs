@@ -31,7 +31,7 @@ browserTest("a reseller's month", async ({ lab, open, step, context }) => {
   const provider = node.run("account", "create", "Provider", ...place);
   const login = ["--username", "telco", "--password", "carrier secret"];
   node.run("carrier", "add", "Provider", "telco", "--server", real.carrier, ...login);
-  const kiosk = { name: "Kiosk", timezone: "Europe/Berlin" };
+  const kiosk = { name: "Kiosk", timezone: "Europe/Berlin", limits: { own_caller_ids: true } };
   const { id } = await node.ask("PUT", `/v2/accounts/${provider.id}`, kiosk);
   const reseller = `/v2/accounts/${id}`;
   const owner = ["--login", "kim", "--email", "kim@kiosk.example", "--admin", "true"];
