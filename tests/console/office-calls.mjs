@@ -44,7 +44,7 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     await audit(page);
     await peers("forget");
     await sees(page, /^1answered today/);
-    await sees(page, /^1lost today/);
+    await sees(page, /^1abandoned today/);
     await page.goBack();
     await press(page, "Pause Jan Weber");
     await sees(page, "paused");

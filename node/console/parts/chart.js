@@ -26,12 +26,12 @@ export function Chart({ label, series, columns }) {
       <b>${sum(values) || ""}</b><small>${name}</small>
     </div>`;
   return html`
-    <figure class="chart" role="img" aria-label=${label} tabindex="0">
+    <div class="chart" role="img" aria-label=${label} tabindex="0">
       <div class="stacks">${columns.map(stack)}</div>
       <figcaption>
         ${series.map(
           ([text, tone]) => html`<span class="tone-${tone}"><span class="dot" />${text}</span>`,
         )}
       </figcaption>
-    </figure>`;
+    </div>`;
 }
