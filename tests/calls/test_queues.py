@@ -18,7 +18,7 @@ from waiting import wait_for
 
 SWITCHES = 2
 
-AGENTS = ["101", "102", "103", "104", "105"]
+AGENTS = ["101", "102", "103", "104", "107"]
 
 # Longer than a change takes to reach the switches, and than a queue takes to ring a free agent.
 SETTLES_S = 2.5
@@ -307,18 +307,18 @@ class Shift:
 
     def work(self, name):
         phone = self.office.phones[name]
-        phone.script, phone.plays = answers(after=1), "101"
+        phone.script = answers(after=1)
         while not self.is_over:
             if not phone.received:
                 time.sleep(0.05)
                 continue
-            rang, leg = time.monotonic(), phone.received.pop(0)
+            leg = phone.received.pop(0)
             wait_for("it is answered", lambda leg=leg: leg.status)
             number = leg.request.header("From").split("sip:")[1].split("@")[0]
             time.sleep(self.dice.uniform(1, 2))
             heard = leg.sound.story()
             leg.hang_up()
-            self.talks.append((rang, number, name, leg.sound.ended - leg.answered, heard))
+            self.talks.append((leg.began, number, name, leg.sound.ended - leg.answered, heard))
 
 
 def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(

@@ -2,6 +2,7 @@
 
 import re
 import secrets
+import time
 from urllib.parse import quote
 
 from media import Sound
@@ -24,6 +25,7 @@ class Dialog:
         self.progress, self.status, self.answers = [], 0, {}
         # When this side has answered the call, and the text if it is a message.
         self.answered, self.text = None, ""
+        self.began = time.monotonic()
         self.sound = Sound(peer.host, peer.name)
 
     # What a test asks

@@ -29,8 +29,19 @@ class Audit:
                 break
         return found
 
+    def records(self):
+        """The newest ones. A page also ends at a size in bytes."""
+        found, after = [], ""
+        while len(found) < RECORDS_MAX:
+            page = self.get(f"records?limit={RECORDS_MAX - len(found)}{after}")
+            found += page["data"]
+            if not page.get("next"):
+                break
+            after = f"&after={quote(page['next'])}"
+        return found
+
     def faults(self):
-        records = self.get(f"records?limit={RECORDS_MAX}")["data"]
+        records = self.records()
         # Of the oldest calls, some legs may be beyond the limit.
         since_ms = records[RECORDS_MAX // 2]["ended_at_ms"] if len(records) == RECORDS_MAX else 0
         for account in {record["account"] for record in records} - {""}:
