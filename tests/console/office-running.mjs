@@ -90,9 +90,16 @@ export async function runOffice({ step, page, open, node }) {
       (await node.ask("GET", below("calls/live"))).find(({ legs }) => legs[1]?.answered_at_ms),
     );
     await node.ask("POST", below(`channels/${call.id}`), { action: "hangup" });
-    await fill(his, { "New password": "his second password" });
-    await press(his, "Save");
-    await his.getByRole("button", { name: "Log in" }).waitFor();
+    await press(his, "Change password");
+    const dialog = his.getByRole("dialog");
+    await fill(dialog, {
+      "Current password": "his long password",
+      "New password": "his second password",
+    });
+    await press(dialog, "Save");
+    await sees(dialog, "Saved");
+    await press(dialog, "Close");
+    await press(his, "Log out");
     await fill(his, { "Email or username": "joerg", Password: "his second password" });
     await press(his, "Log in");
     await sees(his, "Missed calls");
