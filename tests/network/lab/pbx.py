@@ -107,6 +107,10 @@ class Managed(Pbx):
         self.name = json.loads((self.data / "switch/machine.json").read_text())["name"]
         super().wait_until_attached(re.escape(self.name))
 
+    def event_socket_port(self):
+        machine = json.loads((self.data / "switch/machine.json").read_text())
+        return int(machine["event_socket"].rpartition(":")[2])
+
     def power_on(self):
         self.fipple("up")
         self.wait_until_attached()

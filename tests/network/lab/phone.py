@@ -36,12 +36,14 @@ module_app ctrl_tcp.so
 
 
 class Phone:
-    def __init__(self, host, login):
+    def __init__(self, host, login, seconds=300):
+        """Its tone lasts for `seconds` in each call."""
         self.host, self.login, self.name, self.folder = host, login, host.name, host.folder
         # Above all call progress tones.
         self.tone = 700 + 70 * host.lab.hosts.index(host)
         self.process, self.line_count = None, 1
-        host.sh(f"sox -r {RATE} -n -b 16 tone.wav synth 1 sine {self.tone} vol 0.3 repeat 300")
+        tone = f"synth 1 sine {self.tone} vol 0.3 repeat {seconds}"
+        host.sh(f"sox -r {RATE} -n -b 16 tone.wav {tone}")
 
     def start(self, server, **options):
         """Like `register`, but insists on success, and returns the phone."""

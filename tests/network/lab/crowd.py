@@ -1,0 +1,60 @@
+"""Many calls from a trunk to one phone, with long packets, so that the rig needs little CPU."""
+
+import contextlib
+import threading
+import time
+from unittest.mock import patch
+
+from dialog import Dialog
+from media import RATE, STUDIO
+from peer import Answer
+
+from . import ears
+from .firm import answered
+
+PACKET_MS = 100
+PACKET = RATE * PACKET_MS // 1000
+
+# So many calls are set up at a time.
+BATCH = 10
+
+
+def place(firm, phone, count):
+    """Returns both sides of each call."""
+    calls, phone.script = [], [Answer(0.05, 200)]
+    for first in range(0, count, BATCH):
+        numbers = [f"+4917011{number:05}" for number in range(first, min(first + BATCH, count))]
+        callers = {one: time.sleep(0.05) or firm.customer_calls(phone, one) for one in numbers}
+        for number, caller in callers.items():
+            answered(caller, 40)
+            calls.append((caller, next(one for one in phone.received if number[1:] in one.remote)))
+        phone.received = []
+    return calls
+
+
+def play(sounds, stop):
+    """Takes the place of the studio, which wakes for each packet."""
+    due = time.monotonic()
+    while not stop.wait(max(0, due - time.monotonic())):
+        due = max(due + PACKET_MS / 1000, time.monotonic() - 0.2)
+        for sound in [one for one in sounds if one.there and not one.ended]:
+            sound.post(0, sound.sent * PACKET, STUDIO.tone(sound.plays)[:PACKET])
+            sound.receive(time.monotonic())
+
+
+@contextlib.contextmanager
+def crowd(firm, count):
+    """Yields the ears of each call, by its number."""
+    phone, sounds, stop, plain = firm.phone("101"), [], threading.Event(), Dialog.sdp
+    threading.Thread(target=play, args=[sounds, stop], daemon=True).start()
+    with (
+        patch.object(STUDIO, "add", sounds.append),
+        patch.object(Dialog, "sdp", lambda call: f"{plain(call)}a=ptime:{PACKET_MS}\r\n"),
+    ):
+        try:
+            calls = place(firm, phone, count)
+            yield {number: ears.both(*sides) for number, sides in enumerate(calls)}
+        finally:
+            ears.EARS.clear()
+            firm.hang_up()
+            stop.set()
