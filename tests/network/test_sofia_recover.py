@@ -59,8 +59,12 @@ def recovered(firm):
     wait_for("all are back", lambda: all(reinvited(one, began) for both in calls for one in both))
     for both in calls:
         ears.talk(*both)
-    assert not ears.deaf(softphones.ears, 15)
     return SimpleNamespace(calls=calls, softphones=softphones, books=books, c=c, d=d)
+
+
+def test_baresip_hears_again(recovered):
+    """With the old SSRC, it drops all packets if their new sequence numbers seem to be old."""
+    assert not ears.deaf(recovered.softphones.ears, 15)
 
 
 def test_dtmf_still_works(recovered):

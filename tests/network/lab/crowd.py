@@ -19,6 +19,17 @@ PACKET = RATE * PACKET_MS // 1000
 BATCH = 10
 
 
+class ExactEar(ears.CallEar):
+    """A bridge passes G.711 unchanged, and comparing bytes is cheaper than analyzing them."""
+
+    def __init__(self, call, other):
+        self.tone = STUDIO.tone(other.sound.plays)[: 2 * PACKET]
+        super().__init__(call, other.sound.plays)
+
+    def listen(self):
+        self.times += [at for at, data in self.frames() if data and data[:40] in self.tone]
+
+
 def place(firm, phone, count):
     """Returns both sides of each call."""
     calls, phone.script = [], [Answer(0.05, 200)]
@@ -53,7 +64,7 @@ def crowd(firm, count):
     ):
         try:
             calls = place(firm, phone, count)
-            yield {number: ears.both(*sides) for number, sides in enumerate(calls)}
+            yield {at: [ExactEar(a, b), ExactEar(b, a)] for at, (a, b) in enumerate(calls)}
         finally:
             ears.EARS.clear()
             firm.hang_up()

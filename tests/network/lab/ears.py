@@ -69,12 +69,15 @@ class CallEar(Ear):
         self.call, call.sound.frames = call, []
         super().__init__(SOUNDS[sound][0])
 
-    def news(self):
+    def frames(self):
         sound = self.call.sound
         frames, sound.frames = sound.frames, []
         # A long call would fill the memory.
         sound.pieces.clear()
-        return [(0, [SAMPLES[byte] for byte in data[:LENGTH]]) for _, data in frames[-1:]]
+        return frames
+
+    def news(self):
+        return [(0, [SAMPLES[byte] for byte in data[:LENGTH]]) for _, data in self.frames()[-1:]]
 
 
 class PhoneEar(Ear):
