@@ -9,6 +9,7 @@ pub mod esl;
 pub mod gate;
 pub mod limits;
 pub mod ownership;
+pub mod pair;
 pub mod peer;
 pub mod probe;
 

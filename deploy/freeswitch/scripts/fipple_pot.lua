@@ -13,6 +13,17 @@
 -- All totals only grow, so commands can come twice, late and out of order. Each change raises the
 -- serial, and each reopening the life. `stored` is the last serial of which nodes have a copy.
 -- `held` and `need` follow from the rest, and are there for nodes.
+--
+-- In a pair, the life also carries the term. Two terms can spend at once, and either pot can be the
+-- one that survives. So totals whose names begin with # tally what it has to learn from the other.
+-- Each is both taken and given, so it moves no money, and nodes of an earlier release can read it.
+--
+--   #leg.<term>.<time>.<leg>   a booking that another term may make too. The highest term's counts,
+--                              so this is the one case in which `spent` can fall
+--   #spent.<term>              all other spending of a term
+--   #withdrawn.<term>
+--   #taken-<leg>               this leg was running when the term began
+--   #agreed                    both machines have had the bookings before this time
 
 -- How many seconds a leg reserves at a time.
 local SLICE = 60
@@ -36,6 +47,14 @@ local BOOKED_MAX = 2000
 
 -- A node that takes over repeats its predecessor's last charge within seconds.
 local CHARGES_KEPT, CHARGES_KEPT_SECONDS = 50, 600
+
+-- The lives of one term.
+local TERM_LIVES = 1000000
+
+-- For how many terms a pot waits for what the other machine has spent in an earlier one.
+local TERMS_KEPT = 10
+
+local AGREED, TAKEN = "#agreed", "#taken-"
 
 local TOTALS = { "life", "serial", "stored", "paid", "spent", "withdrawn" }
 local HOLD = {
@@ -75,6 +94,10 @@ local function numbers_of(record, names)
     words[index] = string.format("%.0f", record[name] + 0)
   end
   return table.concat(words, " ")
+end
+
+local function tally(pot, name, total)
+  pot.taken[name], pot.given[name] = total, total
 end
 
 local Pot = { GUARD = GUARD, LEAD = LEAD }
@@ -157,9 +180,9 @@ function Pot:hold_of(leg)
 end
 
 function Pot:booking(id)
-  for _, booking in ipairs(self.booked) do
+  for index, booking in ipairs(self.booked) do
     if booking.id == id then
-      return booking
+      return booking, index
     end
   end
 end
@@ -183,10 +206,17 @@ function Pot:owe(switch, total)
   self.given[switch] = math.max(self.given[switch] or 0, total)
 end
 
-function Pot:book(booking, now)
+function Pot:book(booking, now, is_shared)
   booking.serial, booking.time = self.serial + 1, now
-  local total = booking.kind == "debit" and "withdrawn" or "spent"
+  local total, term = booking.kind == "debit" and "withdrawn" or "spent", self:term()
   self[total] = self[total] + booking.amount
+  -- Nobody remembers whether a lost leg was shared.
+  if term > 0 and (is_shared or booking.kind == "lost") then
+    tally(self, ("#leg.%.0f.%.0f.%s"):format(term, now, booking.id), booking.amount)
+  elseif term > 0 then
+    local name = ("#%s.%.0f"):format(total, term)
+    tally(self, name, (self.taken[name] or 0) + booking.amount)
+  end
   table.insert(self.booked, booking)
   if #self.booked > BOOKED_MAX then
     table.remove(self.booked, 1)
@@ -204,18 +234,25 @@ end
 
 -- A leg has ended after so many seconds. It never pays more than it has held: a switch that hangs
 -- up late is not the customer's fault.
-function Pot:settle(leg, seconds, kind, now)
+function Pot:settle(leg, seconds, kind, now, is_shared)
   local hold, index = self:hold_of(leg)
   if not hold then
     return
   end
   table.remove(self.holds, index)
+  -- A restored leg can end before the keeper has marked it.
+  is_shared = is_shared or self.taken[TAKEN .. leg]
+  tally(self, TAKEN .. leg, nil)
   seconds = math.min(seconds, hold.seconds)
   if seconds > 0 or hold.answered > 0 then
     local amount = seconds > hold.free_seconds and price(hold, seconds) or 0
     local booking = { id = leg, kind = kind, number = hold.number, seconds = seconds }
     booking.amount = amount
-    self:book(booking, now)
+    self:book(booking, now, is_shared)
+    if is_shared and hold.answered > 0 then
+      -- If both machines book the same end, the ledger gets the same entry.
+      booking.time = hold.answered + seconds
+    end
   end
 end
 
@@ -302,14 +339,152 @@ function Pot:forget(serial, now)
   self.booked = kept
 end
 
+function Pot:term()
+  return math.floor(self.life / TERM_LIVES)
+end
+
+-- The tallies of single legs, by leg.
+local function tallied_legs(pot)
+  local legs = {}
+  for name, amount in pairs(pot.taken) do
+    local term, time, leg = name:match("^#leg%.(%d+)%.(%d+)%.(.+)$")
+    if leg then
+      legs[leg] = { name = name, term = tonumber(term), time = tonumber(time), amount = amount }
+    end
+  end
+  return legs
+end
+
+-- Those of `other` that a pot has not forgotten.
+local function unsettled_legs(pot, other)
+  local legs = tallied_legs(other)
+  for leg, booked in pairs(legs) do
+    if booked.term < pot:term() - TERMS_KEPT or booked.time < (pot.taken[AGREED] or 0) then
+      legs[leg] = nil
+    end
+  end
+  return legs
+end
+
+local function is_running(pot, leg)
+  local hold = pot:hold_of(leg)
+  return hold and hold.answered > 0
+end
+
+-- Begins a later term.
+function Pot:enter(term)
+  if term <= self:term() then
+    return
+  elseif self:term() == 0 then
+    tally(self, "#spent.0", self.spent)
+    tally(self, "#withdrawn.0", self.withdrawn)
+  end
+  for name in pairs(self.taken) do
+    if (tonumber(name:match("^#%l+%.(%d+)") or "") or term) < term - TERMS_KEPT then
+      tally(self, name, nil)
+    end
+  end
+  for _, hold in ipairs(self.holds) do
+    tally(self, TAKEN .. hold.leg, 0)
+  end
+  self.life = term * TERM_LIVES
+end
+
+-- The other machine has this pot as it was at that time, and no pot of its own to wind up.
+function Pot:agree(time)
+  for _, booked in pairs(tallied_legs(self)) do
+    if booked.time < time then
+      tally(self, booked.name, nil)
+      tally(self, AGREED, math.max(self.taken[AGREED] or 0, booked.time + 1))
+    end
+  end
+end
+
+-- Adds what the pot of another term has spent and this one lacks. Repeating it changes nothing.
+function Pot:inherit(old)
+  local oldest, own = self:term() - TERMS_KEPT, tallied_legs(self)
+  -- A pot from before the pair has no tallies yet.
+  old:enter(1)
+  for name, amount in pairs(old.taken) do
+    local total, term = name:match("^#(%l+)%.(%d+)$")
+    local known = self.taken[name] or 0
+    if (total == "spent" or total == "withdrawn") and tonumber(term) >= oldest and amount > known
+    then
+      self[total] = self[total] + amount - known
+      tally(self, name, amount)
+    end
+  end
+  for leg, booked in pairs(unsettled_legs(self, old)) do
+    if not own[leg] and not is_running(self, leg) then
+      self.spent = self.spent + booked.amount
+      tally(self, booked.name, booked.amount)
+    end
+  end
+end
+
+-- Drops this pot's bookings that a later term has made too. Returns the term whose booking counts,
+-- for each leg that both pots book.
+local function yield_to(pot, old)
+  local own, counts = tallied_legs(pot), {}
+  for leg, booked in pairs(unsettled_legs(pot, old)) do
+    local rival = own[leg]
+    if is_running(pot, leg) then
+      counts[leg] = pot:term()
+    elseif rival and rival.term > booked.term then
+      counts[leg] = rival.term
+    elseif rival and rival.term < booked.term then
+      counts[leg], pot.spent = booked.term, pot.spent - rival.amount
+      tally(pot, rival.name, nil)
+      local _, index = pot:booking(leg)
+      if index then
+        table.remove(pot.booked, index)
+      end
+    end
+  end
+  return counts
+end
+
+-- The same for the last state of that pot, whose switch has been killed. Its running legs have used
+-- what they held, and nodes may lack its last bookings. Returns legs and terms: the ledger has to
+-- hide their bookings of lower terms.
+function Pot:wind_up(old)
+  local has_booking = tallied_legs(old)
+  for index = #old.holds, 1, -1 do
+    local hold = old.holds[index]
+    if hold.answered > 0 then
+      old:settle(hold.leg, hold.seconds, "lost", hold.answered + hold.seconds)
+    end
+  end
+  local counts = yield_to(self, old)
+  self:inherit(old)
+  local own, others = tallied_legs(self), tallied_legs(old)
+  for _, booking in ipairs(old.booked) do
+    local id = booking.id
+    local is_valid = not others[id] or own[id] and own[id].name == others[id].name
+    if is_valid and booking.serial > old.stored and not self:booking(id) then
+      booking.serial = self.serial + 1
+      table.insert(self.booked, booking)
+    elseif not is_valid and not has_booking[id] then
+      -- No node has seen it, so the usual takeover needs no correction.
+      counts[id] = nil
+    end
+  end
+  -- The pot may be closed, and its serial then stays as it is.
+  self.serial = self.serial + 1
+  return counts
+end
+
 -- Returns the later one of this pot and a node's copy, in a new life. Legs may have ended while the
--- pot was closed, and only the file knows that.
+-- pot was closed, and only the file knows that. The copy of another term has other legs.
 function Pot:reopened(copy, now)
   local pot = self
-  if copy.life > self.life or copy.life == self.life and copy.serial > self.serial then
+  if self:term() > 0 and self:term() ~= copy:term() then
+    pot:inherit(copy)
+  elseif copy.life > self.life or copy.life == self.life and copy.serial > self.serial then
     pot = copy
+    local shared = tallied_legs(self)
     for _, booking in ipairs(self.booked) do
-      pot:settle(booking.id, booking.seconds, booking.kind, now)
+      pot:settle(booking.id, booking.seconds, booking.kind, now, shared[booking.id])
     end
   end
   pot.life = pot.life + 1
