@@ -25,6 +25,7 @@ mod neighbours;
 mod network;
 mod office;
 mod outsiders;
+mod pair;
 mod panics;
 mod planted;
 mod prepaid;
@@ -55,6 +56,7 @@ pub use liveness::{
 };
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
+pub use pair::{Overspend, PairBug, PairPlan, PairReport, PairViolation, play_pair};
 pub use rules::Rule;
 pub use run::{Report, explain, run};
 pub use scenario::{

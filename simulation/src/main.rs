@@ -27,6 +27,7 @@ enum Command {
     CheckDeterminism(commands::check_determinism::CheckArguments),
     Shrink(commands::shrink::ShrinkArguments),
     Liveness(commands::liveness::LivenessArguments),
+    Pair(commands::pair::PairArguments),
     Bench(commands::bench::BenchArguments),
     Switch(commands::switch::SwitchArguments),
 }
@@ -39,6 +40,7 @@ fn main() -> ExitCode {
         Command::CheckDeterminism(arguments) => commands::check_determinism::run(&arguments),
         Command::Shrink(arguments) => commands::shrink::run(&arguments),
         Command::Liveness(arguments) => commands::liveness::run(&arguments),
+        Command::Pair(arguments) => commands::pair::run(&arguments),
         Command::Bench(arguments) => commands::bench::run(&arguments),
         Command::Switch(arguments) => commands::switch::run(arguments),
     }

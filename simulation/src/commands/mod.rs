@@ -5,6 +5,7 @@ pub(crate) mod check_determinism;
 mod child;
 pub(crate) mod explain;
 pub(crate) mod liveness;
+pub(crate) mod pair;
 mod play;
 pub(crate) mod run;
 pub(crate) mod shrink;

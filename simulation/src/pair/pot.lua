@@ -1,0 +1,57 @@
+-- What fipple_credit.lua does with a pot, without its files, locks and timers.
+
+local Pot = ...
+local CHANGES = {}
+
+function CHANGES.renew() end
+
+-- One unit a second, so that amounts are easy to follow.
+function CHANGES.admit(pot, now, leg)
+  pot:admit({
+    leg = leg, number = "1", seconds = 0, created = now, answered = 0,
+    per_minute = 60, fee = 0, minimum = 1, increment = 1, free_seconds = 0,
+  }, now)
+end
+
+function CHANGES.answer(pot, now, leg)
+  (pot:hold_of(leg) or {}).answered = now
+end
+
+function CHANGES.settle(pot, now, leg, seconds, kind, is_shared)
+  pot:settle(leg, seconds, kind, now, is_shared)
+end
+
+function CHANGES.pay(pot, _, total)
+  pot:pay(total)
+end
+
+function CHANGES.stored(pot, now)
+  pot:forget(pot.serial, now)
+end
+
+function CHANGES.agree(pot, _, time)
+  pot:agree(time)
+end
+
+function CHANGES.inherit(pot, _, old)
+  return nil, pot:wind_up(Pot.read(old))
+end
+
+function CHANGES.confirm(pot, now, copy)
+  return pot:reopened(Pot.read(copy), now)
+end
+
+-- Returns the new text, and the bookings that it replaces.
+return function(text, term, now, is_open, legs, command, ...)
+  local pot = Pot.read(text)
+  pot:enter(term)
+  local reopened, corrections = CHANGES[command](pot, now, ...)
+  pot = reopened or pot
+  pot:enter(term)
+  if is_open or reopened then
+    local copied = command == "stored" and pot:text() or text
+    pot:serve(now, function(leg) return legs[leg] end)
+    pot.serial = pot.serial + (pot:text() ~= copied and 1 or 0)
+  end
+  return pot:text(), corrections or {}
+end
