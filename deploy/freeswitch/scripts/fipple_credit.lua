@@ -19,6 +19,13 @@
 --   API: lua fipple_credit.lua renew|warn <account> <leg>
 --   API: lua fipple_credit.lua start|sweep|version
 --
+-- For the keeper of a pair:
+--
+--   API: lua fipple_credit.lua release <leg> <time>
+--          The other machine will not book this leg, and has had the pots of that time.
+--   API: lua fipple_credit.lua inherit <account> <file with the last pot of another term>
+--          Answers +OK, then "<leg> <term>" for each leg whose bookings of lower terms are void.
+--
 -- Each pot is a file in STORAGE_DIR/fipple_credit. After a start of the switch the file may be old
 -- or gone, so a pot is closed until a node confirms it with its copy. A closed pot still ends and
 -- books its legs.
@@ -29,6 +36,11 @@
 --   fipple_busy       it has holds
 --   fipple_reads      how often nodes have read the open pot
 --   fipple_attention  it needs a node: `closed`, `need` or `copy`. An event fipple::credit says so
+--
+-- And by leg:
+--
+--   fipple_shared     the other machine of the pair may have it too, so its booking waits
+--   fipple_ended      it has ended meanwhile: its payers and seconds
 
 local VERSION = "fipple_credit 1"
 
@@ -150,8 +162,13 @@ local function change_locked(account, action)
   for _, hold in ipairs(pot.holds) do
     paid_seconds[hold.leg] = hold.answered > 0 and hold.seconds or nil
   end
+  local term = tonumber(api:execute("global_getvar", "fipple_term")) or 0
+  if on_disk then
+    pot:enter(term)
+  end
   local reopened = action(pot, is_open)
   pot, is_open = reopened or pot, is_open or reopened ~= nil
+  pot:enter(term)
   if is_open then
     -- That nodes have a copy is no change of which they need one.
     local copied = not reopened and pot.stored ~= stored and pot:text() or before
@@ -206,6 +223,24 @@ end
 local function settle(accounts, leg, seconds)
   for account in accounts:gmatch("[%w_-]+") do
     change(account, function(pot) pot:settle(leg, seconds, "call", now()) end)
+  end
+end
+
+local function is_shared(leg)
+  return hash("select/fipple_shared/" .. leg) ~= ""
+end
+
+-- Books a leg that has ended while it was shared.
+local function settle_released(leg, agreed)
+  local accounts, seconds = hash("select/fipple_ended/" .. leg):match("^(%S+) (%d+)")
+  if accounts and not is_shared(leg) then
+    for account in accounts:gmatch("[%w_-]+") do
+      change(account, function(pot)
+        pot:agree(tonumber(agreed or "") or 0)
+        pot:settle(leg, tonumber(seconds), "call", now(), true)
+      end)
+    end
+    hash("delete/fipple_ended/" .. leg)
   end
 end
 
@@ -308,7 +343,14 @@ local function ended(leg, accounts, place)
   end
   local from = tonumber(env:getHeader("variable_answer_uepoch")) or 0
   local to = tonumber(env:getHeader("variable_end_uepoch")) or from
-  settle(accounts, leg, from > 0 and math.ceil(math.floor((to - from) / 1000) / 1000) or 0)
+  local seconds = from > 0 and math.ceil(math.floor((to - from) / 1000) / 1000) or 0
+  if is_shared(leg) then
+    hash(("insert/fipple_ended/%s/%s %d"):format(leg, accounts, seconds))
+    -- The keeper may have released it just now.
+    settle_released(leg)
+  else
+    settle(accounts, leg, seconds)
+  end
 end
 
 local function warn(account, leg)
@@ -337,7 +379,7 @@ local function sweep_pot(account)
       local hold = pot.holds[index]
       local was_answered = hold.answered > 0
       local ends = was_answered and hold.answered + hold.seconds or hold.created + BEGINS_SECONDS
-      if time > ends and not exists(hold.leg) then
+      if time > ends and not exists(hold.leg) and not is_shared(hold.leg) then
         pot:settle(hold.leg, was_answered and hold.seconds or 0, "lost", time)
       end
     end
@@ -359,6 +401,9 @@ local function sweep_recovered()
 end
 
 local function sweep()
+  for leg in api:execute("hash_dump", "db fipple_ended"):gmatch("D/fipple_ended_([^/]+)/") do
+    settle_released(leg)
+  end
   if now() - (tonumber(hash("select/fipple_sweeps/since")) or 0) < RECOVERY_SECONDS then
     sweep_recovered()
   end
@@ -436,15 +481,31 @@ local function for_node(command, account)
   end
 end
 
+local function inherit(account, path)
+  local old, lines = Pot.read(Files.read(path) or ""), { "+OK\n" }
+  local _, _, problem = change(account, function(pot)
+    for leg, term in pairs(old and pot:wind_up(old) or {}) do
+      lines[#lines + 1] = ("%s %.0f\n"):format(leg, term)
+    end
+  end)
+  return problem and "-ERR " .. problem .. "\n" or table.concat(lines)
+end
+
 local OWN = {
   answered = answered, ended = ended, warn = warn, sweep = sweep, start = start,
   renew = function(account) change(account, function() end) end,
+  release = function(leg, agreed)
+    hash("delete/fipple_shared/" .. leg)
+    settle_released(leg, agreed)
+  end,
 }
 
 local function answer()
   local command, account = argv[1], (argv[2] or ""):match("^[%w_-]+$")
   if command == "version" then
     return "+OK " .. VERSION .. "\n"
+  elseif command == "inherit" and account and argv[3] then
+    return inherit(account, argv[3])
   elseif OWN[command] then
     OWN[command](argv[2], argv[3], argv[4])
     return "+OK\n"

@@ -109,6 +109,13 @@ end
 
 local function keep(lot, place, ...)
   Common.follow_party(session:get_uuid())
+  -- Colleagues have been told the slot in which a recovered call was.
+  local former = session:getVariable("fipple_recovered_slot")
+  session:setVariable("fipple_recovered_slot", "")
+  if former and not places(lot)[former] then
+    park(lot, former, ...)
+    return session:setVariable("fipple_digits", "1")
+  end
   local first, last = place:match("^auto%.out%.(%d+)%.(%d+)$")
   local slot = first and longest_wait(lot, tonumber(first), tonumber(last))
   -- A caller who was parked here during an outage is retrieved here.
