@@ -18,6 +18,8 @@ use tokio::sync::oneshot;
 
 #[cfg(windows)]
 mod access_list;
+#[cfg(unix)]
+pub mod activity;
 mod capacity;
 pub(crate) mod disk;
 #[cfg(unix)]
@@ -30,6 +32,8 @@ pub(crate) mod priority;
 pub mod process;
 mod service_manager;
 pub(crate) mod system;
+#[cfg(unix)]
+pub mod takeover;
 mod udp;
 
 pub use capacity::Room;

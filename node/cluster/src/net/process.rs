@@ -72,7 +72,8 @@ pub fn holder(path: &Path) -> io::Result<Option<i32>> {
     Ok(lock.map(|lock| Pid::as_raw(lock.pid)))
 }
 
-/// Ends the holder of a lock: with SIGTERM, and after `grace` with SIGKILL. False if there is none.
+/// Ends the holder of a lock: with SIGTERM, and after `grace` with SIGKILL. Without grace, it gets
+/// no chance to act on SIGTERM. False if there is none.
 ///
 /// # Errors
 /// If it cannot be signaled, or does not exit.
@@ -80,7 +81,8 @@ pub async fn stop(path: &Path, grace: Duration) -> io::Result<bool> {
     let Some(id) = holder(path)? else { return Ok(false) };
     let elsewhere = || io::Error::other("it runs in another container");
     let pid = Pid::from_raw(id.max(0)).ok_or_else(elsewhere)?;
-    for (signal, wait) in [(Signal::TERM, grace), (Signal::KILL, KILL_TIMEOUT)] {
+    let signals = [(Signal::TERM, grace), (Signal::KILL, KILL_TIMEOUT)];
+    for (signal, wait) in signals.into_iter().filter(|(_, wait)| !wait.is_zero()) {
         match kill_process(pid, signal) {
             Ok(()) | Err(Errno::SRCH) => {}
             Err(error) => return Err(error.into()),
@@ -96,6 +98,18 @@ pub async fn stop(path: &Path, grace: Duration) -> io::Result<bool> {
         }
     }
     Err(io::Error::other(format!("process {id} does not exit")))
+}
+
+/// Whether Linux has a process with this ID and name that has not exited.
+pub fn is_named(pid: u32, name: &str) -> bool {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
+    stat.strip_prefix(&format!("{pid} ({name}) ")).is_some_and(|state| !state.starts_with('Z'))
+}
+
+/// Sends SIGTERM to a process that holds no lock, if it [`is_named`] so. Returns whether it is.
+pub fn terminate(pid: u32, name: &str) -> bool {
+    let found = Pid::from_raw(pid.cast_signed().max(0)).filter(|_| is_named(pid, name));
+    found.is_some_and(|pid| kill_process(pid, Signal::TERM).is_ok())
 }
 
 /// Leaves the terminal's session, so that a logout does not end this process. A shell's own job

@@ -1,0 +1,58 @@
+//! What root does on Linux for a machine that takes over another's address.
+
+#![expect(clippy::disallowed_methods, reason = "this is the seam")]
+
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::{fs, io};
+
+use socket2::{Domain, Protocol, Socket, Type};
+
+const TCP_HEADER_BYTES: u8 = 20;
+
+/// Lets a standby listen on an address that it does not have yet. Its ARP requests then name only
+/// its own address: with the shared one, they would draw the traffic away from its holder.
+///
+/// # Errors
+/// Without root, or in a container whose `/proc/sys` is read-only.
+pub fn allow_foreign_addresses() -> io::Result<()> {
+    for (name, value) in [("ip_nonlocal_bind", "1"), ("conf/all/arp_announce", "2")] {
+        let path = format!("/proc/sys/net/ipv4/{name}");
+        if fs::read_to_string(&path)?.trim() != value {
+            fs::write(path, value)?;
+        }
+    }
+    Ok(())
+}
+
+/// Sends an empty ACK on each TCP connection that the address had on another machine, given by its
+/// own port and the peer. The peer answers, this kernel resets the connection, and so a phone
+/// learns at once that it needs a new one.
+///
+/// # Errors
+/// Without root.
+pub fn provoke_resets(own: Ipv4Addr, connections: &[(u16, SocketAddr)]) -> io::Result<()> {
+    let socket = Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::TCP))?;
+    socket.bind(&SocketAddrV4::new(own, 0).into())?;
+    for (port, peer) in connections {
+        let SocketAddr::V4(peer) = *peer else { continue };
+        // A NAT passes only numbers that look old, and one of these pairs does.
+        for numbers in [[0, 0], [0, 1 << 31], [1 << 31, 0], [1 << 31, 1 << 31]] {
+            let segment = empty_ack(SocketAddrV4::new(own, *port), peer, numbers);
+            let _unreachable = socket.send_to(&segment, &SocketAddrV4::new(*peer.ip(), 0).into());
+        }
+    }
+    Ok(())
+}
+
+fn empty_ack(from: SocketAddrV4, to: SocketAddrV4, numbers: [u32; 2]) -> Vec<u8> {
+    const ACK: u8 = 0x10;
+    let ports = [from.port(), to.port()].map(u16::to_be_bytes);
+    let rest = [(TCP_HEADER_BYTES / 4) << 4, ACK, 4, 0, 0, 0, 0, 0];
+    let mut segment =
+        [ports.as_flattened(), numbers.map(u32::to_be_bytes).as_flattened(), &rest].concat();
+    let pseudo = [from.ip().octets(), to.ip().octets(), [0, 6, 0, TCP_HEADER_BYTES]];
+    let words = pseudo.as_flattened().chunks(2).chain(segment.chunks(2));
+    let sum: u32 = words.map(|word| u32::from(u16::from_be_bytes([word[0], word[1]]))).sum();
+    segment[16..18].copy_from_slice(&(!((sum % 0xffff) as u16)).to_be_bytes());
+    segment
+}
