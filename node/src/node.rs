@@ -21,8 +21,8 @@ use crate::config::shown::{secrets, shown};
 use crate::control::calls::{Calls, CallsConfig};
 use crate::net::Host;
 use crate::pbx::Pbx;
-use crate::pbx::catalog::Sip;
 use crate::pbx::catalog::stored::Announced;
+use crate::pbx::catalog::{PairClaim, Sip};
 use crate::pbx::records::words;
 use crate::planted::Inspector;
 #[cfg(feature = "server")]
@@ -93,12 +93,16 @@ impl Node {
 
     pub(crate) async fn start_with(
         mut host: Host,
-        config: Config,
+        mut config: Config,
         surroundings: Surroundings,
     ) -> Result<Self, Error> {
         host.bugs().admit();
         let storage = StorageWatch::install(&mut host);
-        let own_switches = own_switches(&config, surroundings.managed_switch.as_deref());
+        #[cfg(managed)]
+        let pair = surroundings.local_switch.as_ref().and_then(|local| local.pair_claim());
+        #[cfg(not(managed))]
+        let pair = None;
+        let own_switches = own_switches(&config, surroundings.managed_switch.as_deref(), pair);
         let log = surroundings.log;
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
         let identity = Identity::load(&host)?.ok_or_else(missing)?;
@@ -107,6 +111,9 @@ impl Node {
         let admin_key = AdminKey::load_or_create(&host)?;
         let support = Support::new(shown(&config), secrets(&config, read_admin_key(&host)?), log);
         let name = config.name.unwrap_or_else(|| format!("node-{}", &id.to_string()[..8]));
+        let is_paired =
+            |name: &str| own_switches.iter().any(|it| it.name == name && it.pair.is_some());
+        let paired = config.switches.extract_if(.., |switch| is_paired(&switch.name)).last();
         let calls = Calls::new(
             host.clone(),
             CallsConfig { switches: config.switches, flows: config.flows },
@@ -174,6 +181,7 @@ impl Node {
         let lookups = pbx.start(&tasks, &mut metrics);
         let settings = services::Settings {
             only_zone,
+            paired,
             #[cfg(feature = "streams")]
             stream_port: port,
             #[cfg(managed)]
@@ -264,11 +272,12 @@ impl Node {
 }
 
 /// The switches in a node's settings, as it announces them.
-fn own_switches(config: &Config, managed: Option<&str>) -> Vec<Announced> {
+fn own_switches(config: &Config, managed: Option<&str>, pair: Option<PairClaim>) -> Vec<Announced> {
     let announced = config.switches.iter().map(|switch| Announced {
         name: switch.name.clone(),
         zone: switch.zone.clone(),
         is_managed: managed == Some(&switch.name),
+        pair: pair.clone().filter(|_| managed == Some(&switch.name)),
         since_ms: 0,
         fallback: (managed == Some(&switch.name)).then(|| switch.fallback.clone()),
         sip: Sip {

@@ -78,6 +78,8 @@ view! {
         has_discarded_recording: bool = "RECORD_DISCARDED";
         /// The length of its last recording.
         recorded_ms: u64 = "record_ms";
+        /// The term in which a pair has restored it.
+        term: u64 = "fipple_leg_term";
         /// How many fax pages were transferred.
         fax_pages: u64 = "fax_document_transferred_pages";
         /// How spandsp describes the fax's result.

@@ -47,6 +47,8 @@ view! {
 
     /// An event with Kazoo's field names, as webhooks get it.
     pub struct HookEvent {
+        /// The term in which a pair has restored its leg; 0 if none has.
+        term: u64 = "term";
         /// The hook that it belongs to.
         hook: &'a str = "hook_event";
         /// The type of the document that changed.

@@ -1,10 +1,12 @@
-//! A request and its response over UDP.
+//! Datagrams, and a request with its response over them.
 
 use std::future::poll_fn;
 use std::io::{self, IoSliceMut};
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
+use quinn::AsyncUdpSocket;
 use quinn::udp::{RecvMeta, Transmit};
 use tokio::time::timeout;
 
@@ -12,6 +14,40 @@ use crate::net::Host;
 
 /// STUN's initial RTO, and SIP's T1.
 const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Holds an INVITE with SRTP keys.
+const DATAGRAM_MAX_BYTES: usize = 8_192;
+
+pub(crate) struct Socket(Arc<dyn AsyncUdpSocket>);
+
+impl Socket {
+    pub(crate) fn bind(host: &Host, address: SocketAddr) -> io::Result<Self> {
+        host.network.bind_udp(address).map(Self)
+    }
+
+    #[cfg(managed)]
+    pub(crate) fn address(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+
+    pub(crate) async fn send(&self, destination: SocketAddr, contents: &[u8]) -> io::Result<()> {
+        let mut poller = self.0.clone().create_io_poller();
+        poll_fn(|context| poller.as_mut().poll_writable(context)).await?;
+        let datagram =
+            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
+        self.0.try_send(&datagram)
+    }
+
+    /// The next datagram, and its sender.
+    pub(crate) async fn receive(&self) -> io::Result<(SocketAddr, Vec<u8>)> {
+        let (mut bytes, mut metas) = (vec![0; DATAGRAM_MAX_BYTES], [RecvMeta::default()]);
+        let mut buffers = [IoSliceMut::new(&mut bytes)];
+        poll_fn(|context| self.0.poll_recv(context, &mut buffers, &mut metas)).await?;
+        // The kernel can join datagrams of one size.
+        bytes.truncate(metas[0].len.min(metas[0].stride));
+        Ok((metas[0].addr, bytes))
+    }
+}
 
 /// Sends a request to each IPv4 address in turn, until `parse` accepts a response. The caller sets
 /// the timeout.
@@ -21,19 +57,12 @@ pub(crate) async fn ask<T>(
     contents: &[u8],
     parse: impl Fn(&[u8]) -> Option<T>,
 ) -> io::Result<T> {
-    let socket = host.network.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into())?;
-    let mut poller = socket.clone().create_io_poller();
+    let socket = Socket::bind(host, (Ipv4Addr::UNSPECIFIED, 0).into())?;
     for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
-        poll_fn(|context| poller.as_mut().poll_writable(context)).await?;
-        let request =
-            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
-        socket.try_send(&request)?;
+        socket.send(destination, contents).await?;
         let response = async {
-            let (mut buffer, mut metas) = ([0; 1_500], [RecvMeta::default()]);
             loop {
-                let mut buffers = [IoSliceMut::new(&mut buffer)];
-                poll_fn(|context| socket.poll_recv(context, &mut buffers, &mut metas)).await?;
-                if let Some(parsed) = parse(&buffer[..metas[0].len]) {
+                if let Some(parsed) = parse(&socket.receive().await?.1) {
                     return io::Result::Ok(parsed);
                 }
             }

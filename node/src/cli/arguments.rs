@@ -512,6 +512,13 @@ pub(super) enum Switch {
     /// Run its keeper, which supervises FreeSWITCH. `fipple up` or a service manager starts this
     #[cfg(managed)]
     Run(super::up::Run),
+    /// Move a pair's switch and its calls to the standby machine
+    #[cfg(managed)]
+    #[command(after_help = super::pair::MOVE_HELP)]
+    Move(super::pair::Move),
+    /// Run a pair's keepalived, as root. `fipple up --pair` or a service manager starts this
+    #[cfg(managed)]
+    Vrrp(super::vrrp::Run),
     /// Add a FreeSWITCH that you manage yourself. All full members can then control it
     #[command(after_help = super::added_switches::ADD_HELP)]
     Add(super::added_switches::Add),

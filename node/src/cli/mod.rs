@@ -60,6 +60,8 @@ mod lookup;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
+#[cfg(managed)]
+mod pair;
 #[cfg(feature = "console")]
 mod people;
 #[cfg(feature = "console")]
@@ -97,6 +99,8 @@ mod totals;
 mod trace;
 #[cfg(managed)]
 mod up;
+#[cfg(managed)]
+mod vrrp;
 mod zones;
 
 use std::process::ExitCode;
@@ -192,6 +196,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Down => up::down(&data_dir, json).await,
         #[cfg(managed)]
         Command::Switch(Switch::Run(wanted)) => up::run_keeper(&data_dir, wanted).await,
+        #[cfg(managed)]
+        Command::Switch(Switch::Vrrp(wanted)) => vrrp::run(&data_dir, wanted).await,
+        #[cfg(managed)]
+        Command::Switch(Switch::Move(wanted)) => pair::move_switch(client()?, wanted, json).await,
         #[cfg(managed)]
         Command::Switch(Switch::Show(wanted)) => {
             switch_settings::show(&client()?, wanted, json).await

@@ -32,7 +32,7 @@ Every leg of a call has one record: a call between two phones has two. The last 
 first. Without --since or --follow, you see the last 50. `fipple calls story UUID` tells what
 happened in one of them.
 
-TIME is such as 2026-12-20 or 2026-12-20T10:54, or how long ago it was: 30min, 12h, 7d. Times are in
+TIME is a date like 2026-12-20 or 2026-12-20T10:54, or how long ago: 30min, 12h, 7d. Times are in
 UTC unless you name a zone.
 
 Examples:

@@ -188,7 +188,7 @@ pub(super) fn verdict(switch: &ManagedSwitch) -> Result<(), Error> {
 }
 
 /// Where the switch listens, and what is wrong with it.
-pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> String {
+pub(super) fn describe(ManagedSwitch { name, status, is_local, .. }: &ManagedSwitch) -> String {
     let Some(status) = status else {
         return format!(
             "There is no status from switch {name}: its node is down or cut off, or this one is an \
@@ -217,6 +217,8 @@ pub(super) fn describe(ManagedSwitch { name, status, .. }: &ManagedSwitch) -> St
         lines.push(format!("  RTP             {first}-{last} (UDP)"));
     }
     lines.extend(status.public_address.map(|address| format!("  public address  {address}")));
+    let pair = status.pair.as_ref().map(|pair| super::pair::describe(pair, *is_local));
+    lines.extend(pair.map(|pair| format!("  pair            {pair}")));
     for problem in &status.problems {
         let severity = if problem.is_critical { "critical" } else { "warning" };
         lines.push(format!("\n{severity}: {problem}"));

@@ -1,5 +1,6 @@
 //! The switches that a node serves without having them in its settings: those from
-//! `fipple switch add`, and the managed switches whose keepers ask it to stand by.
+//! `fipple switch add`, the managed switches whose keepers ask it to stand by, and that of its own
+//! pair.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use crate::cluster::{Cluster, SwitchFact};
 use crate::control::attached::switch::Route;
 use crate::control::calls::Calls;
 use crate::control::switch::SwitchConfig;
-use crate::pbx::catalog::{Catalog, Listed, Origin, stored};
+use crate::pbx::catalog::{Catalog, Listed, Origin, Switches, stored};
 use crate::pbx::directory::FETCH_MAX_BYTES;
 use crate::pbx::directory_lookups::Lookups;
 use crate::store::documents::{CLUSTER_DATABASE, Documents};
@@ -32,6 +33,8 @@ pub(crate) struct Standby {
     /// The node's zone, if it does not keep all accounts. It then serves no other zone, because it
     /// would take the trunks and phones that it does not know off the switch.
     pub(crate) only_zone: Option<String>,
+    /// This machine's half of a pair. The node uses it only while it has the latest term.
+    pub(crate) paired: Option<SwitchConfig>,
 }
 
 /// By the member on whose machine they run.
@@ -42,8 +45,16 @@ impl Standby {
     pub(crate) async fn run(self) {
         let (mut catalog, mut changes) = (self.catalog.watch(), self.documents.changed());
         let (mut keepers, mut tasks, mut count) = (Keepers::new(), JoinSet::new(), None);
+        let mut before = self.catalog.now();
         loop {
             if self.documents.has_changed(CLUSTER_DATABASE, &mut count) {
+                let (all, had) =
+                    (self.catalog.now(), |all: &Switches, home| all.managed_by(home).is_some());
+                // After a takeover, the old machine may be dead, and nobody should wait for it.
+                let moved =
+                    keepers.iter().filter(|(home, _)| had(&before, **home) && !had(&all, **home));
+                moved.for_each(|(_, keeper)| keeper.close());
+                before = all;
                 keepers.retain(|_, keeper| keeper.is_open());
                 match self.routes(&keepers).await {
                     Ok(routes) => self.calls.serve_also(routes).await,
@@ -79,12 +90,18 @@ impl Standby {
     /// The name of a keeper's switch, if this node can serve it.
     fn switch_of(&self, keeper: &KeeperLink) -> Option<String> {
         let all = self.catalog.now();
-        all.managed_by(keeper.home()).filter(|it| self.can_serve(it)).map(|it| it.name.clone())
+        let switch = all.iter().find(|switch| switch.machines().any(|it| it == keeper.home()));
+        switch.filter(|it| self.can_serve(it)).map(|it| it.name.clone())
     }
 
     async fn routes(&self, keepers: &Keepers) -> Result<Vec<Route>, Error> {
         let (all, mut routes) = (self.catalog.now(), Vec::new());
         for switch in all.iter() {
+            let own = self.paired.as_ref().filter(|own| own.name == switch.name);
+            if let Some(config) = own.filter(|_| switch.home() == Some(self.cluster.local())) {
+                routes.push(Route { config: config.clone(), keeper: None });
+                continue;
+            }
             let keeper = switch.home().and_then(|home| keepers.get(&home)).cloned();
             let (login, fallback) = match switch.origin {
                 _ if !self.can_serve(switch) => continue,

@@ -42,6 +42,7 @@ use super::webhooks::WebClient;
 #[cfg(feature = "console")]
 use super::what_if::CopyReporter;
 use crate::base::tasks::Tasks;
+use crate::control::switch::SwitchConfig;
 use crate::pbx::Pbx;
 use crate::pbx::directory_lookups::Lookups;
 use crate::store::Store;
@@ -91,6 +92,8 @@ impl Inboxes {
 pub(crate) struct Settings {
     /// The only zone whose switches this node stands by for, if it keeps only some accounts.
     pub(crate) only_zone: Option<String>,
+    /// See [`Standby::paired`].
+    pub(crate) paired: Option<SwitchConfig>,
     #[cfg(feature = "streams")]
     pub(crate) stream_port: Option<Port>,
     #[cfg(managed)]
@@ -164,6 +167,7 @@ impl Services {
             catalog: catalog.clone(),
             lookups: lookups.clone(),
             only_zone: settings.only_zone,
+            paired: settings.paired,
         };
         tasks.start("standby", standby, Standby::run);
         let notices = Notices {
@@ -243,7 +247,9 @@ fn start_managed_switch(
     tasks: &Tasks,
 ) {
     let Some(local) = &settings.local_switch else { return };
-    let Pbx { store: Store { documents, .. }, calls, catalog, .. } = pbx;
+    let Pbx { store: Store { documents, retention, .. }, calls, catalog, .. } = pbx;
+    let parts = (local.clone(), catalog.clone(), retention.clone());
+    tasks.start("terms", parts, |(local, catalog, rules)| local.announce_terms(catalog, rules));
     tasks.start_with_cluster("keeper's pass", local.clone(), LocalSwitch::brief_keeper);
     let parts = (local.name.clone(), documents.clone(), catalog.clone(), calls.clone());
     tasks.start("emergency settings", parts, |(switch, documents, catalog, calls)| {

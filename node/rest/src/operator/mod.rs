@@ -28,8 +28,8 @@ pub use members::{
 pub use notices::{Notice, Severity, Warning};
 pub use storage::{AudioFormat, AudioMigration, Copies, CopyCounts, DocumentFormat, Handover};
 pub use switches::{
-    AddedSwitch, ManagedSwitch, RemovedSwitch, SipProfile, Switch, SwitchApiResult, SwitchProblem,
-    SwitchStatus,
+    AddedSwitch, ManagedSwitch, PairStatus, Readiness, RemovedSwitch, SipProfile, Switch,
+    SwitchApiResult, SwitchPair, SwitchProblem, SwitchStatus,
 };
 
 /// Adds the schemas that routes refer to. Those of their fields follow.

@@ -22,6 +22,9 @@ pub struct Switch {
     pub origin: String,
     /// The ID of the node on whose machine a managed switch runs.
     pub home: Option<String>,
+    /// Null unless two machines share it. `home` is then the active one.
+    #[serde(default)]
+    pub pair: Option<SwitchPair>,
     /// Whether the responding node is an edge of another zone, and has no access to it.
     pub is_foreign: bool,
     /// `attached`; `detached` if nodes can reach it but none is attached yet. If no node can reach
@@ -48,6 +51,18 @@ impl Switch {
     pub fn is_attached(&self) -> bool {
         self.state == "attached"
     }
+}
+
+/// The machines that share a switch.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct SwitchPair {
+    /// The address that phones and carriers use.
+    pub address: Ipv4Addr,
+    /// The ID of the node on the standby machine; null if there is none.
+    pub standby: Option<String>,
+    /// Whether the standby could take over, as the active machine last reported.
+    pub is_ready: bool,
 }
 
 /// The outcome of an API command.
@@ -131,6 +146,37 @@ pub struct SwitchStatus {
     pub profiles: Vec<SipProfile>,
     /// What is wrong with it.
     pub problems: Vec<SwitchProblem>,
+    /// Null unless two machines share it.
+    #[serde(default)]
+    pub pair: Option<PairStatus>,
+}
+
+/// A pair, as one of its machines sees it.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct PairStatus {
+    /// The address that phones and carriers use.
+    pub address: Ipv4Addr,
+    /// The role of the machine that reports.
+    #[cfg_attr(test, schemars(extend("enum" = ["active", "standby"])))]
+    pub role: String,
+    /// It rises with each takeover.
+    pub term: u64,
+    /// Whether the standby could take over.
+    pub standby: Readiness,
+}
+
+/// The state of a pair's standby.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
+#[serde(rename_all = "lowercase")]
+pub enum Readiness {
+    /// It has the calls, phones and trunks.
+    Ready,
+    /// It is connected, but its copy is old or its FreeSWITCH is not running.
+    Lagging,
+    /// The machines are not connected.
+    Missing,
 }
 
 /// The sockets of a SIP profile.

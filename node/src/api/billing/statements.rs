@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::GET, path, AccountAdmin, statement, "Get a month's statement")
             .describe(
-                "A month is such as 2026-12. With `accept=csv`, the response is a spreadsheet.",
+                "Write the month as 2026-12. With `accept=csv`, the response is a spreadsheet.",
             )
             .parameters(&["Partial"])
             .returns(Data("Statement"))

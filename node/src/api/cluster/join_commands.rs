@@ -40,7 +40,12 @@ pub(crate) fn all(state: &ApiState, token: &str, terms: &Terms) -> Vec<JoinComma
     let (members, switches) = (state.cluster.members().borrow().clone(), state.catalog.now());
     let (id, listen) = (state.cluster.local(), state.cluster.address());
     let address_of = |id| members.all.get(&id)?.address.as_ref()?.parse::<SocketAddr>().ok();
-    let sip = switches.managed_by(id).map(|switch| switch.sip.clone()).unwrap_or_default();
+    let own = switches.iter().find(|switch| switch.machines().any(|it| it == id));
+    let mut sip = own.map(|switch| switch.sip.clone()).unwrap_or_default();
+    // A pair's address moves between its machines, and a node has to keep its own.
+    if let Some(pair) = own.and_then(|switch| switch.pair.as_ref()) {
+        (sip.phones, sip.public) = (None, sip.public.filter(|it| *it != pair.active.address));
+    }
     let at = |ip: IpAddr| SocketAddr::new(ip, listen.port());
     // A node learns its address from a peer: a lone one has none, and an edge sees the NAT's.
     let known = address_of(id).filter(|known| Some(known.ip()) != sip.public);

@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::Method;
 use fipple_protocol::NodeId;
 use fipple_rest::operator::{
-    Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, UnheardMember,
+    Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, SwitchPair, UnheardMember,
 };
 use serde::Serialize;
 
@@ -172,6 +172,11 @@ fn switch_entry(control: &Control<'_>) -> Switch {
             .into(),
         origin: origin.into(),
         home: switch.home().map(|home| home.to_string()),
+        pair: switch.pair.as_ref().map(|pair| SwitchPair {
+            address: pair.active.address,
+            standby: switch.standby().map(|standby| standby.to_string()),
+            is_ready: switch.ready_standby().is_some(),
+        }),
         is_foreign: control.is_foreign,
         state: state.into(),
         attached_to: attached.map(|(member, _)| member.id.to_string()),

@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(Data("Colleagues")),
         account_route(Method::GET, &format!("{path}/presence"), AccountUser, presence, summary)
-            .describe("Like BLF, it does not say with whom somebody talks.")
+            .describe("Like BLF, it does not show who is on the other end of a call.")
             .returns(Data("Presence")),
     ]
 }

@@ -165,7 +165,10 @@ async fn remove(
 ) -> Result<Success, Failure> {
     #[cfg(managed)]
     if let Some(local) = state.notices.local_switch.as_ref().filter(|local| local.name == name) {
-        check_idle(&state, &name).await?;
+        if state.catalog.now().get(&name).and_then(|it| it.standby()) != Some(state.cluster.local())
+        {
+            check_idle(&state, &name).await?;
+        }
         local.remove()?;
         return Success::ok(&RemovedSwitch { name, was_managed: true });
     }

@@ -24,15 +24,20 @@ use crate::services::managed::settings::{Invalid, Settings};
 
 pub(crate) fn routes() -> Vec<Route> {
     let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
+    let moves = "/v2/managed_switches/{name}/move";
     vec![
         account_route(Method::GET, all, Operator, list, "List the switches that fipple runs")
             .returns(List("ManagedSwitch")),
         account_route(Method::GET, one, Operator, get, "Get a switch's settings and status")
             .returns(Data("ManagedSwitch"))
-            .errors(&[404]),
+            .errors(&[404, 503]),
         account_route(Method::PATCH, one, Operator, change, "Change a switch's settings")
             .describe("Null resets a setting. Changes that restart SIP wait until no call is up.")
             .takes("SwitchSettings")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404, 409, 503]),
+        account_route(Method::POST, moves, Operator, move_calls, "Move a switch to its standby")
+            .describe("Waits up to 15 s until nothing rings. Answered calls continue.")
             .returns(Data("ManagedSwitch"))
             .errors(&[404, 409, 503]),
     ]
@@ -84,17 +89,17 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 fn name(request: &AccountRequest) -> &str {
-    request.path.last().map_or("", String::as_str)
+    let mut after = request.path.iter().skip_while(|segment| *segment != "managed_switches");
+    after.nth(1).map_or("", String::as_str)
 }
 
-async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    Ok(Success::ok(&read(&request.state, name(&request)).await?)?.into_response())
-}
-
-async fn change(request: AccountRequest) -> Result<Response, Failure> {
-    let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
-    let first_start = local(state, switch).filter(|local| local.is_new());
-    if first_start.is_some() && state.cluster.registry().borrow().members().count() > 1 {
+/// The local switch with this name, if it has no settings yet. They depend on the other switches.
+async fn first_start<'a>(
+    state: &'a ApiState,
+    name: &str,
+) -> Result<Option<&'a LocalSwitch>, Failure> {
+    let new = local(state, name).filter(|local| local.is_new());
+    if new.is_some() && state.cluster.registry().borrow().members().count() > 1 {
         let is_behind = state.documents.is_catching_up(&state.cluster);
         sleep(CATCH_UP_PAUSE).await;
         if is_behind {
@@ -102,6 +107,23 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
             return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "catching_up", message));
         }
     }
+    Ok(new)
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    first_start(&request.state, name(&request)).await?;
+    Ok(Success::ok(&read(&request.state, name(&request)).await?)?.into_response())
+}
+
+async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
+    place(&request.state, &request.state.catalog.now(), name(&request))?;
+    super::moving::to_standby(&request.state, name(&request)).await?;
+    get(request).await
+}
+
+async fn change(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
+    let first_start = first_start(state, switch).await?;
     let all = state.catalog.now();
     let place = place(state, &all, switch)?;
     let old = settings(state, place).await?;

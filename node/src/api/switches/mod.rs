@@ -5,3 +5,5 @@ pub(super) mod broadcast;
 pub(super) mod dispatcher;
 #[cfg(managed)]
 pub(super) mod managed;
+#[cfg(managed)]
+mod moving;

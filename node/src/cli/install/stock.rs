@@ -42,7 +42,7 @@ pub(super) const CHANGES: [Change; 9] = [
     ("autoload_configs/sofia.conf.xml", sofia),
     ("autoload_configs/modules.conf.xml", modules),
     ("autoload_configs/lua.conf.xml", lua),
-    ("autoload_configs/switch.conf.xml", session_rate),
+    ("autoload_configs/switch.conf.xml", core),
 ];
 
 /// Lets the dialplan choose the flow of a call, in the file that an earlier release has written and
@@ -112,18 +112,24 @@ fn sofia(text: &str) -> String {
     insert_missing(&undo(text), "</global_settings>", settings.map(line))
 }
 
-/// The stock limit refuses calls, emergency calls too, when a group is paged. The operator's stays.
-fn session_rate(text: &str) -> String {
-    let line = |value| format!("{} value=\"{value}\"/>", parameter("sessions-per-second"));
-    let text = undo(text);
-    let is_stock = without_comments(&text).contains(&line(30));
-    if is_stock { insert(&text, "</settings>", &[line(1_000)]) } else { text }
+fn core(text: &str) -> String {
+    let line = |name, value| format!("{} value=\"{value}\"/>", parameter(name));
+    let mut text = undo(text);
+    // The stock limit refuses calls, emergency calls too, when a group is paged. The operator's
+    // stays.
+    if without_comments(&text).contains(&line("sessions-per-second", "30")) {
+        text = insert(&text, "</settings>", &[line("sessions-per-second", "1000")]);
+    }
+    // Otherwise a new call can get the RTP port of a recovered one.
+    let ports = "rtp-port-usage-robustness";
+    insert_missing(&text, "</settings>", [(parameter(ports), line(ports, "true"))])
 }
 
-/// Ends prepaid calls on time after a crash, even if no node is running.
+/// After a crash, these end prepaid calls on time, even if no node is running, and correct the
+/// calls that `sofia recover` is about to bring back.
 fn lua(text: &str) -> String {
-    let line = format!("{} value=\"fipple_credit.lua start\"/>", parameter("startup-script"));
-    insert(&undo(text), "</settings>", &[line])
+    let line = |script| format!("{} value=\"{script} start\"/>", parameter("startup-script"));
+    insert(&undo(text), "</settings>", &["fipple_recovery.lua", "fipple_credit.lua"].map(line))
 }
 
 /// What an earlier release has added stays: flows may play `http_cache://` URLs.

@@ -17,6 +17,8 @@ pub(crate) struct Interfaces {
     addresses: Vec<InterfaceAddress>,
     /// The source addresses of the default routes.
     routed: Vec<IpAddr>,
+    /// The address of its pair, which counts as present whichever machine has it.
+    shared: Option<Ipv4Addr>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,11 +30,29 @@ pub(crate) struct Addresses {
 impl Interfaces {
     pub(crate) fn now() -> Self {
         let routed = ELSEWHERE.into_iter().flat_map(address_towards).collect();
-        Self { addresses: interface_addresses().unwrap_or_default(), routed }
+        Self { addresses: interface_addresses().unwrap_or_default(), routed, shared: None }
+    }
+
+    /// The same for a switch that may be part of a pair. A takeover changes nothing in it.
+    pub(crate) fn of_switch(shared: Option<Ipv4Addr>) -> Self {
+        let mut all = Self { shared, ..Self::now() };
+        all.addresses.retain(|own| shared.is_none_or(|shared| own.ip != shared));
+        all
+    }
+
+    /// The machine's own address in the subnet of a pair's, and that subnet.
+    pub(crate) fn beside(&self, shared: Ipv4Addr) -> Option<(Ipv4Addr, IpNet)> {
+        self.addresses.iter().find_map(|own| {
+            let subnet = self.subnet(own.ip).filter(|it| it.contains(&IpAddr::from(shared)))?;
+            match own.ip {
+                IpAddr::V4(ip) if ip != shared && !ip.is_loopback() => Some((ip, subnet)),
+                _ => None,
+            }
+        })
     }
 
     pub(crate) fn has(&self, ip: IpAddr) -> bool {
-        ip.is_loopback() || self.subnet(ip).is_some()
+        ip.is_loopback() || self.subnet(ip).is_some() || self.shared.is_some_and(|it| ip == it)
     }
 
     /// The IPv4 networks that the machine is attached to.
@@ -56,6 +76,10 @@ impl Interfaces {
         current: &[Listener],
         problems: &mut Vec<Problem>,
     ) -> Addresses {
+        // An IPv6 address would stay behind on its machine.
+        if let Some(shared) = self.shared {
+            return Addresses { ipv4: shared.into(), ipv6: None };
+        }
         let in_use =
             |is_ipv4| current.iter().map(|it| it.address).find(|ip| ip.is_ipv4() == is_ipv4);
         let mut present = |ip: IpAddr| {
@@ -123,7 +147,8 @@ mod tests {
             is_stable: !word.contains('~'),
         };
         let routed = words.clone().filter(|word| word.contains('*')).map(ip).collect();
-        let interfaces = Interfaces { addresses: words.map(address).collect(), routed };
+        let interfaces =
+            Interfaces { addresses: words.map(address).collect(), routed, shared: None };
         let current = in_use.split_whitespace().map(|word| Listener {
             profile: Profile::Phones,
             address: ip(word),

@@ -124,6 +124,12 @@ impl<'a> Changes<'a> {
         let hour = wanted.settings.restart_hour;
         if core.as_ref() != Some(&wanted.core) {
             let is_cut_off = core.is_some_and(|core| has_moved(core.address, wanted.core.address));
+            // The other machine would take the address meanwhile.
+            let hour = hour.filter(|_| {
+                self.applied
+                    .as_ref()
+                    .is_none_or(|it| self.keeper.is_paired(it) == self.keeper.is_paired(wanted))
+            });
             let would_work = wanted.listener(Profile::Phones).is_some() || !is_known;
             if is_cut_off || would_work && self.may_restart(control, hour).await {
                 return self.restart_switch(control, "a change needs it").await.map(|()| false);

@@ -7,6 +7,7 @@ use std::fmt::Display;
 
 use super::installation::PROMPTS;
 use super::plan::Plan;
+use super::recovery::farewell::{HELD_RECORDS, RECORDS};
 use crate::Error;
 use crate::base::embedded::packed;
 use crate::control::switch::files::{FRAGMENTS, SCRIPTS, SITE, VISITS};
@@ -97,6 +98,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
         ("listen-port", &machine.event_socket.port()),
         ("password", &machine.password),
     ]);
+    let records = if machine.pair.is_some() { HELD_RECORDS } else { RECORDS };
     fill(
         include_str!("freeswitch.xml"),
         &[
@@ -108,6 +110,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
                 &lines(networks, |it| format!(r#"<node type="allow" cidr="{it}"/>"#)),
             ),
             ("event_socket", &event_socket),
+            ("records", &records.replace("log/", "$${log_dir}/")),
             ("password", &machine.password),
             ("directory_address", &machine.directory.ip()),
             ("directory_port", &machine.directory.port()),

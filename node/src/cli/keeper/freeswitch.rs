@@ -10,7 +10,7 @@ use super::installation::Installation;
 use super::{databases, overrides};
 use crate::Error;
 use crate::cli::terminal::pinned;
-use crate::control::switch::connection::{Connection, Traffic};
+use crate::control::switch::connection::{Connection, EventSink, Traffic};
 use crate::control::switch::files::SCRIPTS;
 use crate::control::switch::{Fallback, SwitchConfig};
 use crate::net::Host;
@@ -93,8 +93,31 @@ pub(super) fn login(machine: &Machine) -> SwitchConfig {
 
 impl Control {
     pub(crate) async fn open(host: &Host, machine: &Machine) -> Option<Self> {
-        let config = login(machine);
-        Connection::open(host, &config, Traffic::default(), Box::new(|_| {})).await.ok().map(Self)
+        Self::listen(host, machine, Box::new(|_| {})).await
+    }
+
+    /// A connection whose events go to `sink`.
+    pub(super) async fn listen(host: &Host, machine: &Machine, sink: EventSink) -> Option<Self> {
+        Connection::open(host, &login(machine), Traffic::default(), sink).await.ok().map(Self)
+    }
+
+    pub(super) async fn listen_to(&self, events: &[&str], subclasses: &[&str]) -> Option<()> {
+        self.0.subscribe(events, subclasses).await.ok()
+    }
+
+    pub(super) async fn lost(&self) {
+        self.0.lost().await;
+    }
+
+    /// The answer to a short command; none if the switch gives none.
+    pub(super) async fn api(&self, command: &str) -> Option<String> {
+        self.0.api(command).await.ok()
+    }
+
+    /// A global variable; empty if it is not set.
+    pub(super) async fn variable(&self, name: &str) -> Option<String> {
+        let value = self.api(&format!("global_getvar {name}")).await?;
+        Some(if value.starts_with("-ERR") { "" } else { value.trim() }.to_owned())
     }
 
     /// A connection for the methods that change something. It gets the results of the nodes' jobs

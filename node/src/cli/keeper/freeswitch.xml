@@ -2,6 +2,8 @@
      see docs/switch.md. -->
 <document type="freeswitch/xml">
 {{variables}}
+  <!-- Nodes wait for fipple_restored, which the keeper sets once the calls are back. -->
+  <X-PRE-PROCESS cmd="set" data="fipple_has_terms=true"/>
   <section name="configuration">
     <configuration name="modules.conf">
       <modules>
@@ -15,6 +17,8 @@
         <param name="sessions-per-second" value="100000"/>
         <!-- One for each registration thread, and FreeSWITCH's usual 50. -->
         <param name="max-db-handles" value="250"/>
+        <!-- Otherwise a new call can get the RTP port of a restored one. -->
+        <param name="rtp-port-usage-robustness" value="true"/>
       </settings>
     </configuration>
     <configuration name="logfile.conf">
@@ -55,7 +59,7 @@
     </configuration>
     <configuration name="xml_cdr.conf">
       <settings>
-        <param name="log-dir" value="$${log_dir}/fipple_records"/>
+        <param name="log-dir" value="{{records}}"/>
         <param name="log-b-leg" value="true"/>
         <param name="prefix-a-leg" value="false"/>
       </settings>

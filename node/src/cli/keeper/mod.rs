@@ -1,11 +1,14 @@
 //! The keeper: the process that runs a managed switch, `fipple switch run`.
 //!
-//! It has no documents and no calls. Once a second it makes a `plan` from the settings, the
+//! It has no documents, and controls no calls. Once a second it makes a `plan` from the settings, the
 //! `installation`, the machine's `addresses` and the `public` one. The `supervisor` brings
 //! `freeswitch` in line with it, through the generated `configuration`. The keeper also relays
 //! `directory` lookups, connects the nodes of other machines to the switch, and without a service
 //! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts
 //! them.
+//!
+//! When FreeSWITCH dies or is killed for a `hang`, `recovery` brings its calls back: on this
+//! machine, or on the other one of a `pair`.
 
 pub(crate) mod addresses;
 mod changes;
@@ -14,14 +17,18 @@ mod configuration;
 mod databases;
 mod directory;
 pub(crate) mod freeswitch;
+mod hang;
 pub(crate) mod installation;
 mod node;
 mod node_api;
 mod overrides;
 mod packages;
+mod pair;
 pub(crate) mod plan;
 pub(crate) mod ports;
 mod public;
+mod recordings;
+mod recovery;
 mod removal;
 mod shared_logins;
 mod supervisor;
@@ -33,15 +40,19 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::timeout;
 
 use crate::Error;
 use crate::cluster::keeper::Uplink;
 use crate::control::switch::tunnel;
 use crate::net::Host;
+use crate::pbx::catalog::PairMachine;
 use crate::services::managed::folder::{Desired, Folder, Machine, Process};
 use crate::services::managed::problem::Problem;
 use crate::services::managed::report::Report;
+use pair::Half;
+use plan::Plan;
+use recovery::Recovery;
 use supervisor::Supervisor;
 
 pub(crate) use node::LOG_FILE;
@@ -66,20 +77,23 @@ pub(crate) async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infa
     let host = Host { disk: Arc::new(folder.create("")?), ..host };
     let (network, switch) = (host.clone(), freeswitch::login(&machine));
     let connect = move |_, node| tunnel::serve(network.clone(), switch.clone(), node).boxed();
-    let (desired, uplink) = Default::default();
-    let keeper = Keeper { host, folder, machine, desired, uplink };
-    let (lookup, node_problem, directory_problem) = Default::default();
+    let (desired, uplink, recovery, half) = Default::default();
+    let keeper = Keeper { host, folder, machine, desired, uplink, recovery, half };
+    let (lookup, node_problem, directory_problem, sip_problem) = Default::default();
     let node = async {
         match data_dir {
             Some(data_dir) => node::supervise(&keeper, &binary, data_dir, &node_problem).await,
             None => std::future::pending().await,
         }
     };
-    let problems = [&node_problem, &directory_problem];
+    let problems = [&node_problem, &directory_problem, &sip_problem];
     Ok(tokio::select! {
         biased;
         never = directory::serve(&keeper, &directory_problem) => never,
         never = keeper.uplink.run(&keeper.host, connect) => never,
+        never = Box::pin(pair::run(&keeper)) => never,
+        never = Box::pin(recovery::run(&keeper)) => never,
+        never = hang::watch(&keeper, &sip_problem) => never,
         never = node => never,
         never = overrides::share(folder) => never,
         ended = removal::follow(&keeper, data_dir.is_some()) => return Err(ended),
@@ -101,17 +115,34 @@ struct Keeper<'a> {
     /// None until the node has written it for the first time.
     desired: watch::Sender<Option<Desired>>,
     uplink: Uplink,
+    recovery: Recovery,
+    half: Half,
 }
 
 /// Where a task reports what is wrong with its part.
 type ProblemSlot = watch::Sender<Option<Problem>>;
 
 impl Keeper<'_> {
+    /// The pair's other machine, if the cluster knows one.
+    fn partner(&self) -> Option<PairMachine> {
+        self.desired.borrow().as_ref()?.partner.clone()
+    }
+
+    /// Whether a switch with this plan is on the pair's address. It may predate the pair.
+    fn is_paired(&self, plan: &Plan) -> bool {
+        self.machine.pair.is_some_and(|address| plan.core.address == address)
+    }
+
+    fn recovers_calls(&self) -> bool {
+        self.machine.pair.is_some()
+            || self.desired.borrow().as_ref().is_none_or(|desired| desired.settings.call_recovery)
+    }
+
     async fn keep(
         &self,
         binary: &Path,
         lookup: &watch::Sender<Option<public::Lookup>>,
-        problems: [&ProblemSlot; 2],
+        problems: [&ProblemSlot; 3],
     ) -> Infallible {
         let (keeper_pid, release) = (std::process::id(), installation::stamp(binary));
         let (mut supervisor, mut previous) = (Supervisor::new(self), Vec::new());
@@ -127,6 +158,11 @@ impl Keeper<'_> {
                 supervisor.round(desired, lookup, &mut report).await;
             }
             report.status.problems.extend(problems.iter().filter_map(|it| it.borrow().clone()));
+            if let Some(address) = self.machine.pair {
+                let (pair, problems) = self.half.report(address);
+                report.status.pair = Some(pair);
+                report.status.problems.extend(problems);
+            }
             if let Err(error) = self.folder.write(&report) {
                 report.status.problems.push(Problem::not_applied(error));
             }
@@ -134,7 +170,7 @@ impl Keeper<'_> {
                 tracing::warn!("{}. {}", new.title, new.remedy);
             }
             previous = report.status.problems;
-            sleep(ROUND).await;
+            let _elapsed = timeout(ROUND, self.recovery.died.notified()).await;
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Keeps FreeSWITCH running, and decides which plan it should have.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -11,15 +12,17 @@ use super::freeswitch::{self, CONSOLE_LOG, Control};
 use super::installation::Installation;
 use super::plan::{self, Core, Plan};
 use super::public::{Lookup, Public};
-use super::{Keeper, configuration, databases, overrides, ports};
+use super::recovery::farewell::RECORDS;
+use super::{Keeper, configuration, databases, hang, overrides, ports, recordings};
 use crate::Error;
 use crate::net::Disk;
 use crate::services::managed::folder::{Desired, Process};
 use crate::services::managed::problem::Problem;
 use crate::services::managed::report::{Listener, Report, Status};
 
-/// How long the switch may stay silent before it is killed. Its first start generates an RSA key,
-/// which has taken 68 s under load. A frozen node can stall it too, and is restarted well before.
+/// How long the Event Socket may stay silent before a switch without calls is killed. Its first
+/// start generates an RSA key, which has taken 68 s under load. A frozen node can stall it too, and
+/// is restarted well before.
 const SILENCE_MAX: Duration = Duration::from_secs(180);
 
 /// How often the installation is examined. A change counts once it is seen twice, so that the
@@ -70,7 +73,10 @@ impl<'a> Supervisor<'a> {
         let logs = folder.path().join("log");
         let remembered = self.changes.applied.as_ref().and_then(|plan| plan.public);
         let public = Public::of(&desired.settings, lookup, remembered);
-        status.public_address = public.address;
+        let pair = self.keeper.machine.pair;
+        // Without a NAT, STUN finds this machine's own address.
+        let is_own = |address: &Ipv4Addr| Interfaces::now().has((*address).into());
+        status.public_address = public.address.map(|it| pair.filter(|_| is_own(&it)).unwrap_or(it));
         status.problems.extend(public.problem);
         let outcome = if self.child.is_alive() || !matches!(folder.pid(Process::Switch), Ok(None)) {
             self.follow(&desired, status).await.map_err(Problem::not_applied)
@@ -149,7 +155,8 @@ impl<'a> Supervisor<'a> {
     async fn start(&mut self, desired: &Desired, status: &mut Status) -> Result<(), Error> {
         let Keeper { folder, machine, host, .. } = self.keeper;
         (self.control, self.installation) = (None, Some(examine(self.keeper)?));
-        let (interfaces, mut before) = (Interfaces::now(), self.changes.listeners());
+        let (interfaces, mut before) =
+            (Interfaces::of_switch(machine.pair), self.changes.listeners());
         before.retain(|listener| interfaces.has(listener.address));
         let plan = self.plan(desired, &interfaces, &before, status).await;
         if !self.child.may_start() {
@@ -163,6 +170,8 @@ impl<'a> Supervisor<'a> {
             written?;
             self.changes.save(plan.clone());
         }
+        folder.create(RECORDS)?;
+        recordings::finish(folder, &*host.disk);
         self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
         self.child.start(&mut freeswitch::command(folder, machine, &plan.core.installation)?);
         self.heard = Instant::now();
@@ -177,6 +186,10 @@ impl<'a> Supervisor<'a> {
                 status.problems.push(Problem::control_port_busy(self.keeper.machine.event_socket));
                 return Ok(true);
             } else if self.heard.elapsed() > SILENCE_MAX {
+                if self.has_media() {
+                    status.problems.push(Problem::unresponsive("ESL"));
+                    return Ok(true);
+                }
                 tracing::error!("FreeSWITCH does not respond: restarting it");
                 self.keeper.folder.kill(Process::Switch).await?;
             }
@@ -194,9 +207,15 @@ impl<'a> Supervisor<'a> {
             }
             self.examined = (found, Instant::now());
         }
-        let interfaces = Interfaces::now();
+        let interfaces = Interfaces::of_switch(self.keeper.machine.pair);
         let wanted = self.plan(desired, &interfaces, &self.changes.listeners(), status).await;
         self.changes.converge(wanted, &interfaces, status).await
+    }
+
+    fn has_media(&self) -> bool {
+        let ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
+        let sockets = ports.and_then(|(first, last)| hang::rtp_sockets(first..=last));
+        sockets.is_some_and(|sockets| !sockets.is_empty())
     }
 
     /// Fills in what the switch says about itself; none if it is not ready.

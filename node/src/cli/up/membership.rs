@@ -116,6 +116,11 @@ pub(super) fn check_standing(host: &Host) -> Result<(), Error> {
     }
 }
 
+pub(super) fn is_edge(host: &Host) -> Result<bool, Error> {
+    let (identity, registry) = (Identity::load(host)?, read_registry(host)?);
+    Ok(identity.and_then(|it| registry.member(it.id())).is_some_and(|it| it.role == Role::Edge))
+}
+
 fn describe(host: &Host, config: &Config) -> Result<Member, Error> {
     let (id, registry) = (Identity::load(host)?.map(|it| it.id()), read_registry(host)?);
     let own = id.and_then(|id| Some((id, registry.member(id)?)));

@@ -1,6 +1,7 @@
 //! `fipple up` and `fipple down`: a node and its managed switch, with one command each.
 
 mod membership;
+mod pair;
 mod prepare;
 mod processes;
 
@@ -10,7 +11,7 @@ use std::time::Duration;
 
 use clap::Args;
 use fipple_rest::operator::Switch;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
 use super::backup::empty_machine::check_finished;
@@ -28,7 +29,8 @@ use crate::cli::keeper::freeswitch::Control;
 use crate::cluster::JoinToken;
 use crate::config::{Config, Settings};
 use crate::net::{Host, process};
-use crate::services::managed::folder::{Folder, Machine, Process};
+use crate::services::managed::folder::{Desired, Folder, Machine, Process};
+use crate::services::managed::pair::Role;
 use processes::Processes;
 
 pub(super) const HELP: &str = "\
@@ -36,6 +38,7 @@ Examples:
   fipple up                            an office: the phones are on this machine's network
   fipple up --public 203.0.113.7       a hosted server: the phones connect over the internet
   fipple up --seed HOST --token TOKEN  another machine: `fipple token create` prints this line
+  sudo fipple up --pair 192.168.1.9    on two machines: they share a switch, and its calls
   fipple down
 
 It creates or joins a cluster unless the data directory has a node, generates FreeSWITCH's
@@ -64,6 +67,10 @@ pub(super) struct Up {
     /// The machine's site or data center [default: the token's, or `default`]
     #[arg(long)]
     zone: Option<String>,
+    /// An unused address in this machine's subnet. Two machines with the same one share a switch,
+    /// and calls continue if either fails. Needs root and keepalived. `none` ends that
+    #[arg(long, value_name = "ADDRESS", value_parser = pair::parse)]
+    pair: Option<pair::Shared>,
     /// The FreeSWITCH binary [default: the one on the PATH, or in a usual place]
     #[arg(long, value_name = "BINARY")]
     freeswitch: Option<PathBuf>,
@@ -127,10 +134,10 @@ pub(super) async fn up(data_dir: &Path, mut up: Up, json: bool) -> Result<(), Er
 }
 
 async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
-    let prepared = prepare::prepare(processes, up).await?;
+    let mut prepared = prepare::prepare(processes, up).await?;
     up.inheritance.iter().try_for_each(|it| it.write_files(&processes.folder()))?;
     processes.start(&prepared).await?;
-    let finished = finish(processes, &prepared, up, json).await;
+    let finished = finish(processes, &mut prepared, up, json).await;
     // A machine that was removed while it was off learns that only now.
     if let Ok(host) = Host::system(&processes.data_dir)
         && let Err(excluded @ Error::Excluded(_)) = membership::check_standing(&host)
@@ -140,26 +147,57 @@ async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Err
     finished
 }
 
-/// Waits for the node and the switch, and reports on them.
-async fn finish(
-    processes: &Processes,
-    prepared: &prepare::Prepared,
-    up: &Up,
-    json: bool,
-) -> Result<(), Error> {
-    let name = &prepared.machine.name;
+async fn connect(processes: &Processes) -> Result<Client, Error> {
     let client = wait_for(processes, "start", async || {
         let client = Client::open(&processes.data_dir).ok()?.with_timeout(10 * POLL);
         client.get("/v2/cluster/switches").await.ok()?;
         Client::open(&processes.data_dir).ok()
     });
-    let client = client.await?;
-    let saved = async || {
-        let answer = client.patch(&switch_settings::path(name), up.settings.0.clone().into()).await;
+    client.await
+}
+
+/// Repeats a request about a new switch while the node catches up with its cluster.
+async fn once_caught_up(
+    processes: &Processes,
+    request: impl AsyncFn() -> Result<Value, Error>,
+) -> Result<(), Error> {
+    let answered = async || {
+        let answer = request().await;
         (!matches!(&answer, Err(Error::Answer { code, .. }) if code == "catching_up"))
             .then_some(answer)
     };
-    wait_for(processes, "receive the cluster's configuration", saved).await??;
+    wait_for(processes, "receive the cluster's configuration", answered).await?.map(drop)
+}
+
+/// Gives a new half of a pair the name of the switch that has its address.
+async fn join_pair(
+    processes: &mut Processes,
+    prepared: &mut prepare::Prepared,
+) -> Result<(), Error> {
+    let (client, path) = (connect(processes).await?, switch_settings::path(&prepared.machine.name));
+    once_caught_up(processes, async || client.get(&path).await).await?;
+    let Some(name) = pair::existing_name(&client, &prepared.machine).await? else { return Ok(()) };
+    prepared.machine.name = name;
+    (prepared.is_keeper_outdated, prepared.is_node_outdated) = (true, true);
+    processes.folder().write(&prepared.machine)?;
+    processes.start(prepared).await
+}
+
+/// Waits for the node and the switch, and reports on them.
+async fn finish(
+    processes: &mut Processes,
+    prepared: &mut prepare::Prepared,
+    up: &Up,
+    json: bool,
+) -> Result<(), Error> {
+    let is_paired = prepared.machine.pair.is_some();
+    if is_paired && processes.folder().read::<Desired>()?.is_none() {
+        join_pair(processes, prepared).await?;
+    }
+    let (client, name) = (connect(processes).await?, &prepared.machine.name);
+    let path = switch_settings::path(name);
+    once_caught_up(processes, async || client.patch(&path, up.settings.0.clone().into()).await)
+        .await?;
     // Before the wait for FreeSWITCH, whose first start can take a minute.
     let (mut result, text) = match &prepared.joined {
         Some(text) => (json!({}), text.clone()),
@@ -167,6 +205,9 @@ async fn finish(
     };
     if !json {
         print(&text)?;
+    }
+    if is_paired {
+        pair::wait_for_role(&client, name).await?;
     }
     let (switch, response) = switch_settings::wait_until_applied(&client, name).await?;
     if switch.is_working() {
@@ -224,7 +265,10 @@ pub(super) async fn down(data_dir: &Path, json: bool) -> Result<(), Error> {
     let processes = Processes::new(data_dir, false);
     let folder = processes.folder();
     let mut legs = 0;
-    if folder.pid(Process::Switch)?.is_some()
+    let has_standby = folder.pid(Process::Vrrp)?.is_some()
+        && folder.read::<Role>().ok().flatten().is_some_and(|role| role.has_standby);
+    if !has_standby
+        && folder.pid(Process::Switch)?.is_some()
         && let Ok(Some(machine)) = &folder.read::<Machine>()
         && let Ok(host) = Host::without_data()
         && let Some(control) = Control::open(&host, machine).await
@@ -243,6 +287,9 @@ pub(super) async fn down(data_dir: &Path, json: bool) -> Result<(), Error> {
             "Nothing that `fipple up` started is running in {}.",
             data_dir.display()
         )),
+        _ if has_standby => {
+            print("Stopped the node and FreeSWITCH. The other machine has the calls.")
+        }
         (true, 0) => print("Stopped the node and FreeSWITCH."),
         (true, _) => print(&format!("Stopped the node and FreeSWITCH, and hung up {ended}.")),
     }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::Parser;
 use serde_json::json;
 
-use super::membership::{Member, Step};
+use super::membership::{Member, Step, is_edge};
 use super::processes::Processes;
 use super::{Up, failed};
 use crate::Error;
@@ -32,6 +32,8 @@ pub(super) struct Prepared {
     /// Whether a running keeper or node has read settings that have now changed.
     pub(super) is_keeper_outdated: bool,
     pub(super) is_node_outdated: bool,
+    /// The address that the switch has shared until now, and no longer does.
+    pub(super) former_pair: Option<Ipv4Addr>,
     /// See [`Member::joined`].
     pub(super) joined: Option<String>,
     _lock: Lock,
@@ -61,6 +63,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let step = Step::choose(&host, data_dir, up, &node, &config).map_err(named)?;
     // The package's folder outlives an emptied data directory.
     let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
+    let pair = super::pair::choose(&host, &folder, up, known.as_ref()).await?;
     if known.is_none() {
         if folder.pid(Process::Switch)?.is_some() {
             return Err(failed("an earlier switch is still running here: run `fipple down` first"));
@@ -68,7 +71,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         config.name.iter().try_for_each(|name| check_unconfigured(name, processes, &config))?;
         // Later, the keeper reports these and starts what it can.
         let mut problems = Vec::new();
-        let addresses = Interfaces::now().choose(&settings, &[], &mut problems);
+        let addresses = Interfaces::of_switch(pair).choose(&settings, &[], &mut problems);
         let listeners = plan::listeners(&settings, addresses, false);
         ports::available(&host, listeners, &[], &mut problems).await;
         problems.iter().find(|problem| problem.is_critical).map_or(Ok(()), |it| Err(failed(it)))?;
@@ -83,6 +86,9 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     };
     // This spends the token, so it follows all checks.
     let member = step.take(&host, up, &node, &config).await.map_err(named)?;
+    if pair.is_some() && is_edge(&host)? {
+        return Err(Error::Usage("an edge cannot be part of a pair: leave out --pair".into()));
+    }
     let name = choose_name(up, known.as_ref(), &config, &member)?;
     if known.is_none() {
         check_unconfigured(&name, processes, &config)?;
@@ -97,15 +103,18 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
             to_hex(&random)
         }
     };
-    let machine = Machine { name, password, event_socket, directory, freeswitch, sounds };
+    let machine = Machine { name, password, event_socket, directory, freeswitch, sounds, pair };
     folder.write(&machine)?;
     let is_keeper_outdated = known.as_ref() != Some(&machine);
-    let is_node_outdated = is_edited || known.is_none_or(|it| it.event_socket != event_socket);
+    let former_pair = known.as_ref().and_then(|known| known.pair).filter(|it| Some(*it) != pair);
+    let is_node_outdated =
+        is_edited || known.is_none_or(|it| (it.event_socket, it.pair) != (event_socket, pair));
     Ok(Prepared {
         machine,
         installation,
         is_keeper_outdated,
         is_node_outdated,
+        former_pair,
         joined: member.joined,
         _lock,
     })
@@ -178,6 +187,8 @@ fn choose_name(
 ) -> Result<String, Error> {
     let name = config.name.clone().unwrap_or_else(|| member.name.clone());
     match known {
+        // A standby's switch has the name of the pair's first machine.
+        Some(known) if known.pair.is_some() && name == member.name => Ok(known.name.clone()),
         Some(known) if up.name.as_ref().is_some_and(|name| *name != known.name) => {
             Err(Error::Usage(format!(
                 "the switch is named {}, and its settings, trunks and CDRs refer to that name: \

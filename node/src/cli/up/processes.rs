@@ -1,7 +1,8 @@
-//! Starts and stops the keeper, the node and the switch: through systemd if the package's units are
-//! there, and otherwise directly.
+//! Starts and stops the keeper, the node, the switch and a pair's VRRP process: through systemd if
+//! the package's units are there, and otherwise directly.
 
 use std::io;
+use std::net::Ipv4Addr;
 use std::os::unix::fs::{MetadataExt, lchown, symlink};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -18,7 +19,7 @@ use crate::cli::keeper::installation::stamp;
 use crate::cli::keeper::{LOG_FILE, is_systemd_running};
 use crate::net::process::{Lock, open_log, user_id};
 use crate::net::{DataDirectory, Disk};
-use crate::services::managed::folder::{Folder, Process};
+use crate::services::managed::folder::{Folder, Machine, Process};
 use crate::services::managed::problem::Problem;
 use crate::services::managed::report::Report;
 
@@ -166,6 +167,10 @@ impl Processes {
             || self.mode == Mode::Foreground
             || report.installation != prepared.installation.fingerprint()
             || report.status.problems.iter().any(|problem| problem.is_critical);
+        if let Some(former) = prepared.former_pair {
+            self.stop_vrrp(former).await?;
+        }
+        prepared.machine.pair.map_or(Ok(()), |address| self.start_vrrp(address))?;
         if self.mode == Mode::Systemd {
             systemctl(&["enable", "--quiet", KEEPER_UNIT, NODE_UNIT])?;
             for (unit, restarts) in [(KEEPER_UNIT, restarts_keeper), (NODE_UNIT, restarts_node)] {
@@ -193,15 +198,42 @@ impl Processes {
         timeout(KEEPER_TIMEOUT, locked).await.map_err(silent)
     }
 
-    fn spawn_keeper(&mut self) -> Result<(), Error> {
+    /// One that is running is left alone, also by an upgrade: it holds the address.
+    fn start_vrrp(&self, address: Ipv4Addr) -> Result<(), Error> {
+        if self.mode == Mode::Systemd {
+            systemctl(&["enable", "--quiet", "--now", &vrrp_unit(address)])?;
+        } else if self.folder().pid(Process::Vrrp)?.is_none() {
+            let spawned = self.command("vrrp")?.arg(address.to_string()).spawn();
+            spawned.map_err(Error::io("start the VRRP process"))?;
+        }
+        Ok(())
+    }
+
+    /// It leaves the calls to the standby, or else hangs them up.
+    async fn stop_vrrp(&self, address: Ipv4Addr) -> Result<(), Error> {
+        if self.mode == Mode::Systemd {
+            systemctl(&["disable", "--quiet", "--now", &vrrp_unit(address)])?;
+        } else if user_id() != ROOT && self.folder().pid(Process::Vrrp)?.is_some() {
+            return Err(Error::Usage("stopping a pair's machine needs root: use sudo".into()));
+        }
+        self.folder().stop(Process::Vrrp).await.map(drop)
+    }
+
+    /// `fipple switch SUBCOMMAND`, with the node's log.
+    fn command(&self, subcommand: &str) -> Result<Command, Error> {
         let mut command = Command::new(binary()?);
-        command.args(["switch", "run", "--data-dir"]).arg(&self.data_dir);
+        command.args(["switch", subcommand, "--data-dir"]).arg(&self.data_dir);
         // FreeSWITCH would inherit the token.
         command.env_remove("FIPPLE_TOKEN").stdin(Stdio::null()).stdout(Stdio::null());
         if self.mode == Mode::Background {
             let path = self.data_dir.join(LOG_FILE);
             command.stderr(open_log(&path).map_err(Error::io(format!("open {}", path.display())))?);
         }
+        Ok(command)
+    }
+
+    fn spawn_keeper(&mut self) -> Result<(), Error> {
+        let mut command = self.command("run")?;
         if let Some((user, group)) = self.owner() {
             command.uid(user).gid(group);
         }
@@ -232,6 +264,9 @@ impl Processes {
         const ORDER: [Process; 3] = [Process::Keeper, Process::Switch, Process::Node];
         let (folder, _lock) = (self.folder(), self.lock().await?);
         let was_running = ORDER.iter().any(|it| matches!(folder.pid(*it), Ok(Some(_))));
+        if let Ok(Some(Machine { pair: Some(address), .. })) = folder.read() {
+            self.stop_vrrp(address).await?;
+        }
         if self.mode == Mode::Systemd {
             systemctl(&["disable", "--quiet", "--now", KEEPER_UNIT, NODE_UNIT])?;
         }
@@ -244,6 +279,10 @@ impl Processes {
         }
         Ok(was_running)
     }
+}
+
+fn vrrp_unit(address: Ipv4Addr) -> String {
+    format!("fipple-pair@{address}.service")
 }
 
 fn binary() -> Result<PathBuf, Error> {

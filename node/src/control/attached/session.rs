@@ -14,7 +14,7 @@ use fipple_protocol::gate::{
 };
 use fipple_protocol::peer::Refusal;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::serving::{Parts, Serving};
 use super::standing::SwitchMembers;
@@ -25,6 +25,7 @@ use crate::control::switch::connection::{Connection, Pending};
 use crate::control::switch::held_gate::HeldGate;
 use crate::control::switch::identifiers::random_id;
 use crate::control::switch::loss::Loss;
+use crate::control::switch::variables::{HAS_TERMS, RESTORED};
 
 /// Messages received via a switch that may wait for the gate's task, which needs microseconds for
 /// each: several rounds of questions from every node that reaches the switch. Further ones are
@@ -34,6 +35,10 @@ pub const GATE_HEARD_MAX: usize = 256;
 /// How long a switch's own node has to be back before a standby returns the gate. Each change of
 /// hands delays callers, and that node may be crashing over and over.
 const HANDBACK_DELAY: Duration = Duration::from_secs(10);
+
+/// How long a node waits for a keeper to restore the calls, before it reports that and tries again.
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(10);
+const RESTORE_POLL: Duration = Duration::from_millis(50);
 
 /// Why a session ended.
 pub(super) enum End {
@@ -108,7 +113,28 @@ pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
                       mod_hash` on the switch";
         return Err(Loss::new(SwitchTrouble::Unusable, detail));
     }
+    wait_for_keeper(&connection).await?;
     Ok(Opened { connection: Arc::new(connection), core_uuid, listener, heard })
+}
+
+/// Until its keeper has restored the calls, a managed switch looks as if it had lost them. So does
+/// a pair's standby.
+async fn wait_for_keeper(connection: &Connection) -> Result<(), Loss> {
+    let is_set = async |name: &str| {
+        let asked = connection.send_for_gate(Command::Api(&format!("global_getvar {name}")))?;
+        Ok::<_, Loss>(asked.reply().await?.trim() == "true")
+    };
+    let deadline = Instant::now() + RESTORE_TIMEOUT;
+    while is_set(HAS_TERMS).await? && !is_set(RESTORED).await? {
+        if Instant::now() > deadline {
+            return Err(Loss::new(
+                SwitchTrouble::NotRunning,
+                "its keeper has not put it in service",
+            ));
+        }
+        sleep(RESTORE_POLL).await;
+    }
+    Ok(())
 }
 
 impl<'a> Session<'a> {

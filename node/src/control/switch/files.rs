@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 47] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 49] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -52,6 +52,8 @@ pub(crate) const SCRIPTS: [(&str, Packed); 47] = [
     ("fipple_fax.lua", packed!("fipple_fax.lua")),
     ("fipple_signal.lua", packed!("fipple_signal.lua")),
     ("fipple_probe.lua", packed!("fipple_probe.lua")),
+    ("fipple_recovery.lua", packed!("fipple_recovery.lua")),
+    ("fipple_state.lua", packed!("fipple_state.lua")),
 ];
 
 /// The XML that every switch has unchanged, by its path in the configuration directory.

@@ -48,3 +48,17 @@ pub(crate) fn running_mark(mark: &str, done: u32) -> Option<(u32, u64)> {
     let (step, epoch) = (step.parse().ok()?, epoch.parse().ok()?);
     (done.checked_add(1) == Some(step)).then_some((step, epoch))
 }
+
+/// Global: whether the switch has a keeper that sets the next two.
+pub(crate) const HAS_TERMS: &str = "fipple_has_terms";
+/// Global: set once the calls of its predecessor are back.
+pub(crate) const RESTORED: &str = "fipple_restored";
+/// Global: the term in which it serves; 0 outside a pair.
+#[cfg(managed)]
+pub(crate) const TERM: &str = "fipple_term";
+/// Global: `true` while a planned move is wanted, or [`MOVE_REFUSED`].
+#[cfg(managed)]
+pub(crate) const MOVE: &str = "fipple_move";
+/// The keeper's answer during an emergency call.
+#[cfg(managed)]
+pub(crate) const MOVE_REFUSED: &str = "emergency";

@@ -1,6 +1,7 @@
 //! Sends a trunk an OPTIONS request from this node. A switch reports every failure as 503 or 408,
 //! whether the port is closed or the certificate has expired.
 
+use std::fmt::Display;
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -79,7 +80,7 @@ fn has_name(certificate: &[u8], name: &str) -> bool {
 }
 
 /// With `rport`, the response comes back to the sender, whatever Via says.
-fn request(server: &Server, transport: Transport, id: &str) -> String {
+pub(crate) fn request(server: &dyn Display, transport: Transport, id: &str) -> String {
     let transport = transport.word().to_uppercase();
     format!(
         "OPTIONS sip:{server} SIP/2.0\r\nVia: SIP/2.0/{transport} fipple.invalid;rport;\
@@ -89,7 +90,7 @@ fn request(server: &Server, transport: Transport, id: &str) -> String {
 }
 
 /// The status and the phrase, if this is a SIP response.
-fn response(message: &[u8]) -> Option<String> {
+pub(crate) fn response(message: &[u8]) -> Option<String> {
     let line = message.strip_prefix(b"SIP/2.0 ")?.iter().take(LINE_MAX_BYTES as usize);
     Some(line.take_while(|it| (b' '..=b'~').contains(it)).map(|it| char::from(*it)).collect())
 }

@@ -137,7 +137,7 @@ mod tests {
             [("a", "hq"), ("b", "hq"), ("x", "branch"), ("y", "branch")].map(|(name, zone)| {
                 let edge = (zone == "branch").then(|| NodeId::from_bytes([1; 16]));
                 let (name, zone) = (name.to_owned(), zone.to_owned());
-                Listed { name, zone, origin, edge, since_ms: 0, sip: Sip::default() }
+                Listed { name, zone, origin, edge, since_ms: 0, sip: Sip::default(), pair: None }
             });
         let trunk = place(carrier.as_object().unwrap(), &all.each_ref(), |it| it.zone == "hq");
         [trunk.active, trunk.succession, trunk.switches].map(|names| names.concat()).join(" / ")

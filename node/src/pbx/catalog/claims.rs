@@ -2,6 +2,7 @@
 
 use fipple_protocol::NodeId;
 
+use super::pair::Pair;
 use super::stored::{Announced, Stored};
 use super::switches::{Listed, Origin, Sip};
 use crate::cluster::{Cluster, MemberState, Registry, Role, SwitchFact};
@@ -17,6 +18,7 @@ pub(super) fn all(cluster: &Cluster, stored: &Stored) -> Vec<Listed> {
         edge: None,
         since_ms: added.added_at_ms,
         sip: added.sip.clone(),
+        pair: None,
     });
     let mut claims: Vec<_> = added.collect();
     for (member, switches) in &stored.announced {
@@ -69,18 +71,21 @@ fn succeed(new: &mut Listed, retired: &[Announced]) {
     }
 }
 
-/// None for a former member, and for another edge's claim outside its zone.
+/// None for a former member, and for another member's claim that does not count.
 fn claim(local: NodeId, member: NodeId, switch: Announced, registry: &Registry) -> Option<Listed> {
-    let (Announced { name, zone, is_managed, since_ms, sip, .. }, enrolled) =
+    let (Announced { name, zone, is_managed, pair, since_ms, sip, .. }, enrolled) =
         (switch, registry.member(member)?);
     let edge = (enrolled.role == Role::Edge).then_some(member);
     let is_abroad = enrolled.zone.as_ref().is_some_and(|only| *only != zone);
-    if edge.is_some() && is_abroad && member != local {
+    // A machine that is joining a pair has yet to learn the switch's name.
+    let is_provisional = pair.as_ref().is_some_and(|pair| pair.machine.is_none());
+    if (edge.is_some() && is_abroad || is_provisional) && member != local {
         return None;
     }
     let origin = if is_managed { Origin::Managed(member) } else { Origin::Configured };
     let since_ms = since_ms.max(enrolled.enrolled_at_ms);
-    Some(Listed { name, zone, origin, edge, since_ms, sip })
+    let pair = pair.map(|active| Pair { active, standby: None });
+    Some(Listed { name, zone, origin, edge, since_ms, sip, pair })
 }
 
 #[cfg(test)]
@@ -102,6 +107,7 @@ mod tests {
                 edge: None,
                 since_ms: 90,
                 sip: sip(host),
+                pair: None,
             };
             succeed(&mut new, &old);
             assert_eq!((new.since_ms, new.sip.moved_ms), expected);

@@ -83,7 +83,7 @@ pub(crate) mod examples {
 
     pub(crate) fn listed(name: &str, origin: Origin) -> Listed {
         let (name, zone) = (name.to_owned(), "west".to_owned());
-        Listed { name, zone, origin, edge: None, since_ms: 0, sip: Sip::default() }
+        Listed { name, zone, origin, edge: None, since_ms: 0, sip: Sip::default(), pair: None }
     }
 
     /// Each link has a switch's name and address.

@@ -7,6 +7,7 @@ pub(crate) mod choices;
 mod claims;
 mod control;
 pub(crate) mod observed;
+mod pair;
 pub(crate) mod preference;
 mod served;
 pub(crate) mod stored;
@@ -25,6 +26,9 @@ use stored::{Announced, Stored};
 pub(crate) use control::Control;
 #[cfg(test)]
 pub(crate) use control::examples;
+pub(crate) use pair::PairClaim;
+#[cfg(managed)]
+pub(crate) use pair::PairMachine;
 pub(crate) use switches::{Listed, Origin, Sip, Switches};
 
 /// The shortest time between two updates, so that an import of many documents makes few.
@@ -74,6 +78,15 @@ impl Catalog {
         self.own.send_if_modified(|own| {
             let outdated = own.iter_mut().find(|own| own.name == switch && own.sip != *sip);
             outdated.map(|own| own.sip = sip.clone()).is_some()
+        });
+    }
+
+    /// Tells the cluster about this machine's half of a pair.
+    #[cfg(managed)]
+    pub(crate) fn announce_pair(&self, switch: &str, claim: PairClaim) {
+        self.own.send_if_modified(|own| {
+            let own = own.iter_mut().find(|own| own.name == switch);
+            own.is_some_and(|own| own.pair.replace(claim) != own.pair)
         });
     }
 

@@ -164,7 +164,7 @@ pub(crate) mod tests {
     pub(crate) fn switch(name: &str, zone: &str, number: u8) -> Listed {
         let sip = Sip { phones: Some(([10, 0, 0, number], 5060).into()), ..Sip::default() };
         let (name, zone, since_ms) = (name.into(), zone.into(), u64::from(number) * 1_000);
-        Listed { name, zone, origin: Origin::Added, edge: None, since_ms, sip }
+        Listed { name, zone, origin: Origin::Added, edge: None, since_ms, sip, pair: None }
     }
 
     pub(crate) fn preference(all: &[Listed], chosen: &[&str], drained: &[&str]) -> Preference {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use super::choices::Choices;
 use super::observed::{self, Observations};
+use super::pair::PairClaim;
 use super::switches::Sip;
 use crate::Error;
 use crate::cluster::{Registry, SwitchFact};
@@ -32,6 +33,8 @@ pub(crate) struct Announced {
     pub(crate) name: String,
     pub(crate) zone: String,
     pub(crate) is_managed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) pair: Option<PairClaim>,
     /// When it was first announced, in Unix milliseconds.
     pub(crate) since_ms: u64,
     /// For the nodes that stand by for a managed switch.

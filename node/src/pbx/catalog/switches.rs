@@ -7,6 +7,7 @@ use fipple_protocol::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::choices::Choices;
+use super::pair::Pair;
 
 /// How a switch came to the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,6 +57,7 @@ pub(crate) struct Listed {
     /// When it came to the cluster, in Unix milliseconds.
     pub(crate) since_ms: u64,
     pub(crate) sip: Sip,
+    pub(crate) pair: Option<Pair>,
 }
 
 impl Listed {
@@ -66,7 +68,7 @@ impl Listed {
             && (self.edge == other.edge || self.zone != crate::cluster::DEFAULT_ZONE)
     }
 
-    /// The member on whose machine a managed switch runs.
+    /// The member on whose machine a managed switch runs, or ran last.
     pub(crate) fn home(&self) -> Option<NodeId> {
         match self.origin {
             Origin::Managed(home) => Some(home),
@@ -96,7 +98,9 @@ impl Switches {
         for claim in claims {
             match all.by_name.get_mut(&claim.name) {
                 None => drop(all.by_name.insert(claim.name.clone(), claim)),
-                Some(_) if claim.home().is_some() => all.namesakes.push(claim),
+                Some(first) if claim.home().is_some() => {
+                    all.namesakes.extend(first.pair_with(claim))
+                }
                 Some(first) if claim.edge.is_none() || claim.zone == first.zone => {
                     if first.home().is_none() {
                         first.since_ms = first.since_ms.min(claim.since_ms);

@@ -211,6 +211,7 @@ mod tests {
     #[test]
     fn switches_without_tie_lines_are_known_by_their_addresses() {
         let switch = |number: u8| Listed {
+            pair: None,
             name: format!("fs{number}"),
             zone: String::new(),
             origin: Origin::Configured,

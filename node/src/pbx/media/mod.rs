@@ -34,7 +34,7 @@ mod spreading;
 #[cfg(test)]
 mod tests;
 mod uploading;
-mod wav;
+pub(crate) mod wav;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock};

@@ -19,6 +19,15 @@ pub(super) fn is_finished(file: &[u8]) -> bool {
     file.starts_with(b"RIFF") && length.is_some_and(|length| length as usize + 8 == file.len())
 }
 
+/// The header that a file of so many bytes should have; none if it has that, or is no WAV file.
+#[cfg(managed)]
+pub(crate) fn finished_header(head: &[u8], bytes: u64) -> Option<Vec<u8>> {
+    let (layout, bytes) = (Layout::read(head)?, u32::try_from(bytes).ok()?);
+    let start = u32::try_from(layout.samples.start).ok()?;
+    let [whole, data] = [bytes.checked_sub(8)?, bytes.checked_sub(start)?].map(u32::to_le_bytes);
+    (layout.file_bytes != bytes as usize).then(|| [b"RIFF", &whole, layout.header, &data].concat())
+}
+
 /// Where a file has its samples, according to its header.
 pub(super) struct Layout<'a> {
     pub(super) file_bytes: usize,

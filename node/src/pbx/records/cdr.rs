@@ -39,6 +39,21 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         _ => uri.to_owned(),
     };
 
+    let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
+    // `fipple_recovery.lua` has kept what the recovery of the leg overwrote.
+    let first = |part: &str| {
+        let end = end.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+        Some(variables.named(&format!("fipple_first_{part}_{end}"))).filter(|it| !it.is_empty())
+    };
+    let created_us = first("created").and_then(|us| us.parse().ok());
+
+    let from = first("from").unwrap_or(variables.sip_from());
+    let to = first("to").unwrap_or(variables.sip_to());
+    // Any re-INVITE from the switch to a caller swaps them. The channel keeps the first From.
+    let is_named = |uri| variables.channel_name().splitn(3, '/').nth(2) == Some(uri);
+    let is_reversed = !is_outbound && is_named(to) && !is_named(from);
+    let (from, to) = if is_reversed { (to, from) } else { (from, to) };
+
     // A transfer or a queue makes a called party the caller in its own profile.
     let is_swapped =
         is_outbound && [called, variables.party_number()].contains(&profile.caller_number());
@@ -47,7 +62,6 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         if is_swapped {
             return variables.presented_caller_id(part).unwrap_or(shown).to_owned();
         }
-        let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
         let withheld = variables.named(&format!("fipple_withheld_{part}_{end}"));
         let own = Some(withheld).filter(|it| !it.is_empty()).or(variables.swapped_caller_id(part));
         own.filter(|_| !is_outbound).unwrap_or(shown).to_owned()
@@ -72,13 +86,14 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         callee_id_name: variables.callee_name().or(own_name).unwrap_or_default().to_owned(),
         destination_number: dialed.unwrap_or(called).to_owned(),
         callee_id_number: called.to_owned(),
-        from: variables.sip_from().to_owned(),
-        to: address(variables.sip_to()),
-        request: address(variables.sip_request()),
-        created_at_ms: time_ms(variables.created_us()).unwrap_or(ended_at_ms),
+        from: from.to_owned(),
+        to: address(to),
+        request: address(first("req").unwrap_or(variables.sip_request())),
+        created_at_ms: time_ms(created_us.unwrap_or(variables.created_us())).unwrap_or(ended_at_ms),
         answered_at_ms: time_ms(variables.answered_us()),
         hangup_cause: variables.hangup_cause().to_owned(),
         hung_up_by: hung_up_by(variables, is_outbound).to_owned(),
+        term: Some(variables.term()).filter(|term| *term > 0),
         source: (*source).to_owned(),
         ..Record::default()
     };
@@ -106,7 +121,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     record.compute();
     // Other programs that read the switch's records get these numbers too. They count the seconds
     // that the clock has shown, not full seconds.
-    record.duration_seconds = variables.duration_seconds().unwrap_or(record.duration_seconds);
+    let duration_seconds = variables.duration_seconds().filter(|_| created_us.is_none());
+    record.duration_seconds = duration_seconds.unwrap_or(record.duration_seconds);
     record.billing_seconds = variables.billing_seconds().unwrap_or(record.billing_seconds);
     correct_clock(&mut record, now_ms);
     record.clean()

@@ -31,6 +31,9 @@ pub(crate) fn ended(record: &Record) -> Value {
         "billing_seconds": record.billing_seconds,
         "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
     });
+    if let Some(term) = record.term {
+        event["term"] = term.into();
+    }
     if let Some(price) = record.price {
         event["price"] = json!(price);
         event["currency"] = json!(record.currency);

@@ -134,6 +134,10 @@ pub(crate) struct Record {
     /// What happened to it, in order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) events: Vec<Event>,
+    /// The term in which a pair has restored the leg. Such a record replaces one with the same UUID
+    /// and a lower term.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) term: Option<u64>,
     /// Who wrote the record: see [`source`].
     pub(crate) source: String,
     /// The ID of the node that got the record from the switch.

@@ -146,6 +146,7 @@ mod tests {
     /// Headquarters is s0. All sites have the same private address.
     fn sites(count: u8) -> Switches {
         let site = |number: u8| Listed {
+            pair: None,
             name: format!("s{number}"),
             zone: format!("z{number}"),
             origin: Origin::Managed(NodeId::from_bytes([number; 16])),

@@ -35,7 +35,7 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<String> {
         "play" => ("the announcement {}", "an announcement"),
         "park" => ("the parking place {}", "a parking place"),
         "stream" => ("a program", "a program"),
-        "listen" => return Some("An application begins to listen".to_owned()),
+        "listen" => return Some("An application starts listening".to_owned()),
         "acdc_member" => ("the queue {}", "a queue"),
         "resources" | "offnet" => ("the carrier {}", "a carrier"),
         other => return Some(format!("The callflow runs {other}")),

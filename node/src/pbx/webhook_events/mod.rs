@@ -116,9 +116,14 @@ impl Announcer {
                 if is_about_leg {
                     add_parties(&self.documents, &account, &mut event).await;
                 }
+                // A later term corrects the event.
+                let revision = HookEvent::of(&event).term();
                 let content = json!({ "group": group, "switch": switch, "event": event });
                 let content = content.as_object().cloned().unwrap_or_default();
-                entries.push(Entry::new(&account, Kind::Event, id, now_ms, content));
+                entries.push(Entry {
+                    revision,
+                    ..Entry::new(&account, Kind::Event, id, now_ms, content)
+                });
             }
         }
         if entries.is_empty() { Ok(()) } else { self.log.send(&entries).await }

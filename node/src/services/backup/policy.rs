@@ -12,7 +12,8 @@ use crate::store::documents::{
 
 /// The beginnings of the cluster's documents that record erasures and revocations, or that decide
 /// what gets deleted.
-const IRREVERSIBLE: [&str; 5] = ["erasure.", "retention", "revocation.", "totals.", "backup"];
+const IRREVERSIBLE: [&str; 6] =
+    ["correction.", "erasure.", "retention", "revocation.", "totals.", "backup"];
 
 /// The fields that grant access, by the type of their document.
 const CREDENTIALS: [(&str, &[&[&str]]); 5] = [

@@ -64,7 +64,8 @@ impl Credit {
             Entry::new(account, Kind::Pot, id, now_ms, object(&json!({ "pot": pot.text() })));
         copy.terms = vec![word_of(switch)];
         let new = pot.bookings.iter().filter(|booking| booking.serial > pot.stored);
-        let bookings = new.map(|booking| entry_of(account, booking, now_ms));
+        let revision = pot.term();
+        let bookings = new.map(|booking| Entry { revision, ..entry_of(account, booking, now_ms) });
         self.log.append(&bookings.chain([copy]).collect::<Vec<_>>()).await?;
         // Otherwise the switch asks again.
         self.ask(place, "stored", &format!("{life} {serial}")).await;

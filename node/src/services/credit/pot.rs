@@ -7,6 +7,9 @@ use fipple_rates::{Money, Rate};
 /// The most that a total may be: Lua counts exactly up to 2^53, and adds totals up.
 pub(super) const TOTAL_MAX: u64 = 1 << 50;
 
+/// The lives of one term of a pair.
+const TERM_LIVES: u64 = 1_000_000;
+
 /// The pots of an account, by the names of their switches.
 pub(super) type Pots = BTreeMap<String, Pot>;
 
@@ -91,6 +94,11 @@ impl Pot {
             });
         let lines = [head].into_iter().chain(totals).chain(self.holds.iter().cloned());
         lines.map(|line| line + "\n").collect::<String>() + "end\n"
+    }
+
+    /// The term of its switch; 0 outside a pair.
+    pub(super) fn term(&self) -> u64 {
+        self.version.0 / TERM_LIVES
     }
 
     /// What it has paid for calls, messages and debits, and what running legs may still cost.

@@ -17,7 +17,7 @@ pub(crate) struct Beside {
 impl Beside {
     pub(crate) fn open(data_dir: &Path) -> Result<Self, Error> {
         let folder = Folder::of_node(data_dir);
-        let switch = folder.machine()?.map(|it| LocalSwitch::new(it.name, folder.clone()));
+        let switch = folder.machine()?.map(|it| LocalSwitch::new(it, folder.clone()));
         let has_keeper = switch.is_some() || folder.removed().is_some();
         let lock = if has_keeper { folder.lock(Process::Node)? } else { None };
         Ok(Self { switch, folder, lock })

@@ -47,7 +47,7 @@ macro_rules! fields {
     };
 }
 
-pub(crate) const FIELDS: [Field; 24] = fields! {
+pub(crate) const FIELDS: [Field; 25] = fields! {
     address, "address", ipv4_address,
         "The local IPv4 address for SIP and RTP. `auto` follows the default route";
     ipv6_address, "ipv6-address", ipv6_address,
@@ -86,6 +86,9 @@ pub(crate) const FIELDS: [Field; 24] = fields! {
     proxies, "proxies", networks, "The addresses of SIP proxies in front of the switch";
     max_sessions, "max-sessions", max_sessions,
         "The number of call legs above which only emergency calls are accepted";
+    call_recovery, "call-recovery", on_or_off,
+        "Keep a copy of the calls, and restore them when FreeSWITCH fails: `on` or `off`. A pair \
+         always does";
     log_level, "log-level", log_level, "FreeSWITCH's log level: warning, notice, info or debug";
     restart_hour, "restart-hour", restart_hour,
         "The hour, in the machine's time zone, for changes that restart SIP. With `none` they \

@@ -9,7 +9,8 @@ use crate::pbx::catalog::{Listed, Switches};
 use crate::store::documents::Documents;
 
 /// What holds at any site.
-const OF_CLUSTER: [&str; 7] = [
+const OF_CLUSTER: [&str; 8] = [
+    "call_recovery",
     "codecs",
     "emergency_numbers",
     "local_networks",

@@ -1,6 +1,6 @@
 //! The folder of a managed switch, and the files through which its processes talk.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -8,11 +8,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::pair::Role;
 use super::settings::Settings;
 use crate::Error;
 use crate::cluster::keeper::PASS_FILE;
 use crate::net::process::{self, Lock};
 use crate::net::{DataDirectory, Disk};
+use crate::pbx::catalog::PairMachine;
 
 /// A node needs up to 20 s to hand over its calls, and FreeSWITCH to hang up.
 const STOP_GRACE: Duration = Duration::from_secs(30);
@@ -36,6 +38,9 @@ pub(crate) struct Machine {
     pub(crate) freeswitch: PathBuf,
     /// The sound files, unless they are the installation's own.
     pub(crate) sounds: Option<PathBuf>,
+    /// The switch's address, if two machines share it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) pair: Option<Ipv4Addr>,
 }
 
 impl File for Machine {
@@ -63,6 +68,8 @@ pub(crate) struct Desired {
     pub(crate) certificate: Option<Certificate>,
     /// The nodes on this machine. They get directory lookups in this order, before any standby.
     pub(crate) nodes: Vec<NodeApi>,
+    /// The other machine of its pair.
+    pub(crate) partner: Option<PairMachine>,
 }
 
 impl File for Desired {
@@ -91,6 +98,8 @@ pub(crate) enum Process {
     Keeper,
     Node,
     Switch,
+    /// Runs as root, in a pair.
+    Vrrp,
     /// `fipple up` or `fipple down`.
     Command,
 }
@@ -136,7 +145,7 @@ impl Folder {
 
     /// Sets aside what was said about an earlier switch.
     pub(crate) fn start_over(&self) -> Result<(), Error> {
-        let mut left = [Desired::NAME, PASS_FILE, Removed::NAME]
+        let mut left = [Desired::NAME, PASS_FILE, Removed::NAME, Role::NAME]
             .into_iter()
             .filter(|it| self.0.join(it).exists());
         left.try_for_each(|name| {
@@ -189,6 +198,7 @@ impl Folder {
             Process::Keeper => "keeper.lock",
             Process::Node => "node.lock",
             Process::Switch => "run/freeswitch.pid",
+            Process::Vrrp => "vrrp.lock",
             Process::Command => "command.lock",
         })
     }

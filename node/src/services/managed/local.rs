@@ -1,5 +1,6 @@
 //! The node's side of the managed switch on its machine.
 
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,25 +10,35 @@ use tokio::time::sleep;
 
 use super::document::{self, Place};
 use super::first_settings;
-use super::folder::{Certificate, Desired, Folder, NodeApi, Process, Removed};
+use super::folder::{Certificate, Desired, Folder, Machine, NodeApi, Process, Removed};
+use super::pair::{Corrections, Role};
 use super::problem::Problem;
 use super::report::{Report, Status};
 use super::settings::Settings;
 use crate::Error;
 use crate::cluster::Cluster;
 use crate::cluster::keeper::PASS_FILE;
-use crate::pbx::catalog::{Catalog, choices};
+use crate::pbx::catalog::{Catalog, PairClaim, PairMachine, choices};
 use crate::services::https::Https;
 use crate::store::documents::Documents;
+use crate::store::retention::Retention;
 
 /// How often the settings and the certificate are compared with what the keeper has. It takes a
 /// document and two small files.
 const SYNC_INTERVAL: Duration = Duration::from_millis(500);
 
+/// How often the node looks for a takeover by its keeper. Callers in menus and queues wait for it.
+const TERM_INTERVAL: Duration = Duration::from_millis(50);
+
+/// How often it looks for corrections. They follow only a long split.
+const CORRECTION_INTERVAL: Duration = Duration::from_secs(5);
+
 /// Cloning is cheap: clones share their state.
 #[derive(Clone)]
 pub(crate) struct LocalSwitch {
     pub(crate) name: String,
+    /// The address that it shares with another machine.
+    pub(crate) pair: Option<Ipv4Addr>,
     folder: Folder,
     /// Why the keeper does not have the latest settings.
     problem: watch::Sender<Option<Problem>>,
@@ -36,9 +47,9 @@ pub(crate) struct LocalSwitch {
 }
 
 impl LocalSwitch {
-    pub(super) fn new(name: String, folder: Folder) -> Self {
+    pub(super) fn new(Machine { name, pair, .. }: Machine, folder: Folder) -> Self {
         let (problem, is_set_up, removal) = Default::default();
-        Self { name, folder, problem, is_set_up, removal }
+        Self { name, pair, folder, problem, is_set_up, removal }
     }
 
     pub(crate) fn place(&self, cluster: &Cluster) -> Place<'_> {
@@ -59,8 +70,9 @@ impl LocalSwitch {
     ) -> Result<(), Error> {
         let (switches, place) = (catalog.now(), self.place(cluster));
         let mut changes = Map::new();
+        let is_second = switches.partner_of(&self.name, cluster.local()).is_some();
         // A lone node has nothing to inherit, and keeps all that a backup has restored.
-        if cluster.registry().borrow().members().count() > 1 {
+        if !is_second && cluster.registry().borrow().members().count() > 1 {
             let own = switches.managed_by(cluster.local()).ok_or_else(|| {
                 let name = &self.name;
                 Error::Usage(format!(
@@ -72,7 +84,7 @@ impl LocalSwitch {
         }
         changes.extend(flags);
         document::change(documents, place, changes).await?;
-        if matches!(place, Place::Named(_)) {
+        if !is_second && matches!(place, Place::Named(_)) {
             // Its predecessor may have been drained before it was removed.
             choices::drain(documents, &self.name, false).await?;
         }
@@ -108,6 +120,36 @@ impl LocalSwitch {
         }
     }
 
+    /// What the cluster should know about this half of a pair.
+    pub(crate) fn pair_claim(&self) -> Option<PairClaim> {
+        let address = self.pair?;
+        let Role { term, machine, has_standby, .. } =
+            self.folder.read().ok().flatten().unwrap_or_default();
+        Some(PairClaim { address, term, machine, has_standby })
+    }
+
+    /// Tells the cluster of each takeover and of the CDRs that it replaces, until it is canceled.
+    pub(crate) async fn announce_terms(self, catalog: Catalog, retention: Retention) {
+        let terms = async {
+            while let Some(claim) = self.pair_claim() {
+                catalog.announce_pair(&self.name, claim);
+                sleep(TERM_INTERVAL).await;
+            }
+        };
+        let corrections = async {
+            while self.pair.is_some() {
+                let Corrections(all) = self.folder.read().ok().flatten().unwrap_or_default();
+                for correction in all {
+                    if let Err(error) = retention.supersede(&correction).await {
+                        tracing::debug!(%error, "cannot publish the corrections of a takeover");
+                    }
+                }
+                sleep(CORRECTION_INTERVAL).await;
+            }
+        };
+        tokio::join!(terms, corrections, std::future::pending::<()>());
+    }
+
     /// Whether these settings are still on their way into the switch.
     pub(crate) fn is_applying(&self, settings: &Settings) -> bool {
         let is_behind = |report: Report| report.settings.as_ref() != Some(settings);
@@ -122,7 +164,12 @@ impl LocalSwitch {
         api: impl Fn() -> Option<NodeApi>,
     ) {
         loop {
-            let synced = self.sync(&documents, self.place(&cluster), &https, api()).await;
+            // A catalog that is not read yet would part the keepers.
+            let _closed =
+                catalog.watch().wait_for(|all| all.get(&self.name).is_some()).await.is_err();
+            let partner = catalog.now().partner_of(&self.name, cluster.local()).cloned();
+            let place = self.place(&cluster);
+            let synced = self.sync(&documents, place, &https, api(), partner).await;
             self.problem.send_replace(synced.err().map(Problem::not_applied));
             if let Some(sip) = Report::current(&self.folder).and_then(|report| report.sip()) {
                 catalog.announce(&self.name, &sip);
@@ -137,6 +184,7 @@ impl LocalSwitch {
         place: Place<'_>,
         https: &Https,
         api: Option<NodeApi>,
+        partner: Option<PairMachine>,
     ) -> Result<(), Error> {
         if self.is_new() {
             return Ok(());
@@ -149,6 +197,7 @@ impl LocalSwitch {
         };
         let mut desired = previous.unwrap_or_default();
         desired.nodes = api.map_or(desired.nodes, |api| vec![api]);
+        desired.partner = partner;
         if let Some(certificate) = https.for_switch().await {
             desired.certificate = certificate.map(|(name, pem)| Certificate { name, pem });
         }

@@ -13,6 +13,7 @@ mod first_settings;
 pub(crate) mod folder;
 mod local;
 pub(crate) mod operator_files;
+pub(crate) mod pair;
 pub(crate) mod problem;
 mod remote;
 pub(crate) mod report;

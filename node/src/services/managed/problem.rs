@@ -34,7 +34,12 @@ impl From<Problem> for SwitchProblem {
 }
 
 impl Problem {
-    fn new(key: impl Display, title: impl Display, effect: &str, remedy: impl Display) -> Self {
+    pub(super) fn new(
+        key: impl Display,
+        title: impl Display,
+        effect: &str,
+        remedy: impl Display,
+    ) -> Self {
         Self {
             key: format!("switch_{key}"),
             is_critical: false,
@@ -56,6 +61,17 @@ impl Problem {
              and nothing restarts FreeSWITCH.",
             "Run `fipple up` on its machine.",
         )
+    }
+
+    pub(crate) fn unresponsive(part: &str) -> Self {
+        let problem = Self::new(
+            "unresponsive",
+            format!("FreeSWITCH does not respond on {part}"),
+            "Calls in progress continue, but new calls fail.",
+            "It is restarted after the last call. To restart it now, send it SIGKILL: answered \
+             calls are restored.",
+        );
+        problem.critical()
     }
 
     pub(crate) fn not_applied(why: impl Display) -> Self {

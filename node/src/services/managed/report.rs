@@ -6,6 +6,7 @@ use fipple_rest::operator::{SipProfile, SwitchProblem, SwitchStatus};
 use serde::{Deserialize, Serialize};
 
 use super::folder::{File, Folder, Process};
+use super::pair::PairReport;
 use super::problem::Problem;
 use super::settings::Settings;
 use crate::pbx::catalog::Sip;
@@ -63,10 +64,12 @@ pub(crate) struct Status {
     /// The SIP profiles that are running.
     pub(crate) profiles: Vec<Listener>,
     pub(crate) problems: Vec<Problem>,
+    pub(crate) pair: Option<PairReport>,
 }
 
 impl From<Status> for SwitchStatus {
-    fn from(Status { version, public_address, rtp_ports, profiles, problems }: Status) -> Self {
+    fn from(status: Status) -> Self {
+        let Status { version, public_address, rtp_ports, profiles, problems, pair } = status;
         let profile = |Listener { profile, address, sip_port, tls_port, wss_port }| SipProfile {
             profile: profile.word().to_owned(),
             address,
@@ -80,6 +83,7 @@ impl From<Status> for SwitchStatus {
             rtp_ports: rtp_ports.map(Into::into),
             profiles: profiles.into_iter().map(profile).collect(),
             problems: problems.into_iter().map(SwitchProblem::from).collect(),
+            pair: pair.map(Into::into),
         }
     }
 }

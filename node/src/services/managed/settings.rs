@@ -62,6 +62,7 @@ pub(crate) struct Settings {
     pub(crate) carrier_networks: Vec<IpNet>,
     pub(crate) proxies: Vec<IpNet>,
     pub(crate) max_sessions: u32,
+    pub(crate) call_recovery: bool,
     pub(crate) log_level: String,
     pub(crate) restart_hour: Option<i8>,
 }
@@ -92,6 +93,7 @@ impl Default for Settings {
             carrier_networks: Vec::new(),
             proxies: Vec::new(),
             max_sessions: 1_000,
+            call_recovery: true,
             log_level: "warning".into(),
             restart_hour: None,
         }

@@ -32,7 +32,17 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
     }
     for switch in facts.switches.values() {
         let answer = if switch.place == *outage.place {
-            Some(Calls.limited("Calls in progress on its switch end."))
+            Some(match switch.has_standby {
+                None => Calls.limited("Calls in progress on its switch end."),
+                Some(true) => Calls.ok(
+                    "The standby takes over its switch, and answered calls continue after a short \
+                     silence. Calls that still ring, faxes and browser calls end.",
+                ),
+                Some(false) => Calls.fails(
+                    "Its pair has no standby that is ready, so calls in progress end.",
+                    "`fipple notices` says what is wrong.",
+                ),
+            })
         } else if outage.hits(&switch.name) {
             Some(uncontrolled(Calls, outage, switch))
         } else {
@@ -47,7 +57,7 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
         let remedy = restore_or_add(outage, &all);
         answers.add(Calls.fails("No switch is left for new calls.", remedy));
     }
-    answers.otherwise(Calls.ok("It has no switch, so no call ends."));
+    answers.otherwise(Calls.ok("It has no active switch, so no call ends."));
 }
 
 fn uncontrolled(topic: Topic, outage: &Outage<'_>, switch: &Switch) -> Answer {

@@ -42,6 +42,8 @@ pub(super) struct Switch {
     pub(super) zone: String,
     pub(super) place: Place,
     pub(super) is_managed: bool,
+    /// None unless two machines share it; then whether the standby could take over.
+    pub(super) has_standby: Option<bool>,
     /// Whether a node is attached, and SIP is not known to be down.
     pub(super) is_working: bool,
     /// The attached node and the standbys. If there are none: its nodes that are down.
@@ -57,6 +59,11 @@ pub(super) struct Switch {
 }
 
 impl Switch {
+    /// Whether it fails with this machine.
+    pub(super) fn depends_on(&self, place: &Place) -> bool {
+        self.place == *place && self.has_standby != Some(true)
+    }
+
     pub(super) fn registers(&self, gateway: &str) -> bool {
         let state = self.gateways.as_ref().and_then(|gateways| gateways.states.get(gateway));
         state.is_some_and(GatewayState::registers)

@@ -188,6 +188,7 @@ fn switch(
         hubs: Vec::new(),
         gateways: survey.map(|survey| survey.gateways),
         is_managed,
+        has_standby: control.switch.pair.as_ref().map(|_| control.switch.ready_standby().is_some()),
         place,
         nodes,
     }

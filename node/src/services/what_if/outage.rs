@@ -98,7 +98,7 @@ impl<'a> Outage<'a> {
     }
 
     pub(super) fn switches(&self) -> impl Iterator<Item = &'a Switch> {
-        self.facts.switches.values().filter(|switch| switch.place == *self.place)
+        self.facts.switches.values().filter(|switch| switch.depends_on(self.place))
     }
 
     pub(super) fn has(&self, node: &NodeId) -> bool {
@@ -126,12 +126,13 @@ impl<'a> Outage<'a> {
     /// Whether a switch fails with the machine, or loses its last node.
     pub(super) fn hits(&self, switch: &str) -> bool {
         let switch = self.facts.switches.get(switch);
+        let switch = switch.filter(|it| it.has_standby != Some(true));
         switch.is_some_and(|it| it.place == *self.place || self.takes_last(&it.nodes))
     }
 
     /// The switch, if SIP keeps running there. That is enough for emergency calls.
     pub(super) fn running(&self, switch: &str) -> Option<&'a Switch> {
-        self.facts.switches.get(switch).filter(|it| it.is_working && it.place != *self.place)
+        self.facts.switches.get(switch).filter(|it| it.is_working && !it.depends_on(self.place))
     }
 
     /// Whether a switch keeps taking all kinds of calls.

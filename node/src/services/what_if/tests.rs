@@ -32,6 +32,7 @@ fn cluster(machines: u8) -> Facts {
             name: name(number),
             zone: "west".into(),
             place: node.place.clone(),
+            has_standby: None,
             is_managed: true,
             is_working: true,
             nodes: (1..=machines).map(id).collect(),

@@ -56,10 +56,14 @@ struct Fields<'a> {
     created_at_ms: u64,
     ended_at_ms: u64,
     stored_at_ms: u64,
+    term: u64,
 }
 
 /// The source of a call record that was made from a damaged file.
 pub(crate) const DAMAGED: &str = "damaged";
+
+/// In the mark of a call record, the term comes before a time of so many bits.
+const TIME_BITS: u32 = 44;
 
 impl Head {
     /// Reads a line; none if it is damaged.
@@ -89,12 +93,13 @@ impl Head {
         let Fields { account, node, uuid, call, source, .. } = fields;
         // A leg ends before it starts if the switch's clock is set back meanwhile.
         let earliest_ms = fields.created_at_ms.min(fields.ended_at_ms);
+        let term = fields.term << TIME_BITS;
         Self {
             identity: md5::compute(&*uuid).0,
-            mark: fields.ended_at_ms,
+            mark: term | fields.ended_at_ms,
             // Clients may use a UUID again for a later call. A damaged file may not say when the
             // leg started.
-            known_from: if source == DAMAGED { 0 } else { earliest_ms },
+            known_from: if source == DAMAGED { 0 } else { term | earliest_ms },
             is_call: call == uuid,
             key: Key { at_ms: fields.ended_at_ms, id: uuid.into_owned() },
             number: fields.stored_at_ms,
@@ -117,6 +122,7 @@ mod tests {
             r#"{"uuid":"a","created_at_ms":5,"ended_at_ms":9}"#,
             r#"{"uuid":"a","created_at_ms":9,"ended_at_ms":5}"#,
             r#"{"uuid":"a","created_at_ms":9}"#,
+            r#"{"uuid":"a","created_at_ms":5,"ended_at_ms":9,"term":2}"#,
             r#"{"kind":"event","id":"a","revision":3}"#,
         ] {
             let head = Head::read(line).unwrap();

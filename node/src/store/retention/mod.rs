@@ -1,6 +1,7 @@
-//! What must not be kept any longer: `periods` by kind and account, and erasure `orders`.
+//! What must not be kept any longer: `periods` by kind and account, erasure `orders`, and what a
+//! pair has `superseded`.
 //!
-//! Both are documents in the cluster's database, which every member keeps and no edge can write.
+//! All are documents in the cluster's database, which every member keeps and no edge can write.
 //! `rules` applies them to `lines` of the log, documents and audio; `caller` recognizes a number in
 //! any spelling. Nothing here deletes: that is the job of the module `purge`.
 
@@ -9,6 +10,7 @@ mod lines;
 mod orders;
 pub(crate) mod periods;
 mod rules;
+mod superseded;
 #[cfg(test)]
 #[cfg(feature = "server")]
 mod tests;
@@ -25,6 +27,7 @@ use crate::store::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
 use crate::store::journal::Log;
 use orders::Orders;
 use periods::Periods;
+use superseded::Superseded;
 
 #[cfg(feature = "server")]
 pub(crate) use caller::Caller;
@@ -32,6 +35,8 @@ pub(crate) use lines::Book;
 pub(crate) use orders::{Audio, Order, Subject, fingerprint};
 pub(crate) use periods::Category;
 pub(crate) use rules::{Media, Rules};
+#[cfg(managed)]
+pub(crate) use superseded::{Correction, Replaced};
 
 /// An order's `pvt_type`, and the prefix of its document's name.
 pub(crate) const ERASURE: &str = "erasure";
@@ -89,7 +94,10 @@ impl Retention {
             }
         }
         let orders = Arc::new(Orders::new(all));
-        self.change(|rules| (rules.periods, rules.orders) = (periods, orders.clone()));
+        let superseded = Arc::new(Superseded::read(&self.documents).await?);
+        self.change(|rules| {
+            (rules.periods, rules.orders, rules.superseded) = (periods, orders.clone(), superseded);
+        });
         // A full disk must not stop expiry, which makes room.
         if orders.all.len() > *saved
             && self.log.save(ORDERS_FILE, json!(orders.all).to_string().into()).await.is_ok()
@@ -101,12 +109,23 @@ impl Retention {
 
     /// Writes an order's document, unless it exists.
     pub(crate) async fn publish(&self, id: &str, order: &Order) -> Result<(), Error> {
-        let name = format!("{ERASURE}.{id}");
+        self.create(ERASURE, id, json!(order)).await
+    }
+
+    /// Writes a correction's document, unless it exists.
+    #[cfg(managed)]
+    pub(crate) async fn supersede(&self, correction: &Correction) -> Result<(), Error> {
+        let content = json!(correction);
+        self.create(superseded::CORRECTION, &fingerprint(&[&content.to_string()]), content).await
+    }
+
+    async fn create(&self, kind: &str, id: &str, content: serde_json::Value) -> Result<(), Error> {
+        let name = format!("{kind}.{id}");
         if self.documents.get(CLUSTER_DATABASE, &name).await?.is_some() {
             return Ok(());
         }
-        let mut fields = json!(order).as_object().cloned().unwrap_or_default();
-        fields.insert(TYPE_INDEX.to_owned(), ERASURE.into());
+        let mut fields = content.as_object().cloned().unwrap_or_default();
+        fields.insert(TYPE_INDEX.to_owned(), kind.into());
         match self.documents.write(Write::new(CLUSTER_DATABASE, name, Edit::Create(fields))).await {
             Ok(_) | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),
             Err(error) => Err(error),

@@ -11,6 +11,7 @@ use serde_json::{Map, Value, json};
 use super::lines::{Book, Line, mask, mask_pot};
 use super::orders::{Order, Orders, fingerprint};
 use super::periods::{Category, Periods};
+use super::superseded::Superseded;
 use crate::cluster::is_dated;
 use crate::store::documents::ACCOUNT_DATABASE;
 use crate::store::journal::{Sieve, day_of};
@@ -24,6 +25,7 @@ const SETTLING_DAYS: u16 = 1;
 pub(crate) struct Rules {
     pub(crate) periods: Arc<Periods>,
     pub(super) orders: Arc<Orders>,
+    pub(super) superseded: Arc<Superseded>,
     /// None while the clock is unconfirmed, or this node may lack the latest periods.
     pub(crate) now_ms: Option<u64>,
     pub(crate) record_days: u16,
@@ -153,7 +155,8 @@ impl Rules {
 
     fn judge<'a>(&self, text: &'a str, day: Option<u32>, usual: Option<u16>) -> Fate<'a> {
         // What a power failure has left of a line could be about anybody.
-        let Some(line) = Line::read(text) else { return Fate::default() };
+        let line = Line::read(text).filter(|_| !self.superseded.has(text));
+        let Some(line) = line else { return Fate::default() };
         let (book, is_erased) = (line.book(), self.erases_account(&line.account));
         let days = match (line.category(), &book) {
             (_, None | Some(Book::Ledger(_))) if is_erased => return Fate::default(),
@@ -203,7 +206,7 @@ fn edited(text: &str, edit: impl FnOnce(&mut Value) -> Option<()>) -> Option<Cow
 
 impl Sieve for Rules {
     fn is_active(&self) -> bool {
-        !self.orders.all.is_empty() || !self.periods.set.is_empty()
+        !self.orders.all.is_empty() || !self.periods.set.is_empty() || !self.superseded.is_empty()
     }
 
     fn sift(&self, line: String) -> Option<String> {

@@ -1,0 +1,69 @@
+//! What a switch needs to get its calls back.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_protocol::pair::COPY_VALID_MS;
+use tokio::time::Instant;
+
+use super::leg::Leg;
+
+/// By UUID.
+pub(crate) type Legs = BTreeMap<String, Arc<Leg>>;
+
+/// Lines of `fipple_state.lua`.
+pub(crate) type Lines = Arc<BTreeSet<String>>;
+
+#[derive(Clone, Default)]
+pub(crate) struct Copy {
+    pub(crate) legs: Legs,
+    /// The switch's hash.
+    pub(crate) keys: Lines,
+    /// Registrations and subscriptions, in a pair. On one machine they outlive the process.
+    pub(crate) tables: Lines,
+    /// How often in a row the calls were restored, and the switch died soon after.
+    pub(crate) failures: u32,
+    /// When it last matched a switch that served.
+    pub(crate) read_at: Option<Instant>,
+    /// Whether the other machine has read it.
+    pub(crate) is_foreign: bool,
+    /// Since when it has been ready for a planned move.
+    pub(crate) moves_since: Option<Instant>,
+}
+
+impl Copy {
+    pub(crate) fn is_recent(&self) -> bool {
+        self.read_at.is_some_and(|at| at.elapsed() < Duration::from_millis(COPY_VALID_MS))
+    }
+
+    /// When it last matched, in Unix milliseconds.
+    pub(crate) fn read_at_ms(&self, now_ms: u64) -> u64 {
+        now_ms.saturating_sub(self.read_at.map_or(0, |at| at.elapsed().as_millis() as u64))
+    }
+}
+
+/// The keys in one realm of the switch's hash.
+pub(crate) fn keys_in<'a>(keys: &'a Lines, realm: &'a str) -> impl Iterator<Item = &'a str> {
+    keys.iter()
+        .filter_map(move |it| it.strip_prefix(realm)?.strip_prefix("\tkey=")?.split('\t').next())
+}
+
+/// A phone's TCP or TLS connection, from its line in [`Copy::tables`].
+pub(crate) struct Flow<'a> {
+    pub(crate) peer: SocketAddr,
+    pub(crate) is_tls: bool,
+    pub(crate) contact: &'a str,
+}
+
+pub(crate) fn flows(tables: &BTreeSet<String>) -> impl Iterator<Item = Flow<'_>> {
+    tables.iter().filter_map(|line| {
+        let fields = line.strip_prefix("core.registrations\t")?.split('\t');
+        let fields: BTreeMap<_, _> = fields.filter_map(|field| field.split_once('=')).collect();
+        let transport = fields.get("network_proto").filter(|it| ["tcp", "tls"].contains(it))?;
+        let ip: IpAddr = fields.get("network_ip")?.parse().ok()?;
+        let peer = (ip, fields.get("network_port")?.parse().ok()?).into();
+        Some(Flow { peer, is_tls: *transport == "tls", contact: fields.get("url")? })
+    })
+}

@@ -1,0 +1,76 @@
+//! Ends the legs that no switch can continue: they get a CDR, and phones stop ringing.
+
+use std::net::IpAddr;
+
+use super::copy::{Copy, Legs};
+use super::leg::Leg;
+use super::row;
+use crate::base::udp::Socket;
+use crate::cli::keeper::Keeper;
+use crate::net::Host;
+use crate::services::managed::folder::Folder;
+
+/// Where nodes collect CDRs.
+pub(crate) const RECORDS: &str = "log/fipple_records";
+
+/// Where a pair's switch writes them. The keeper passes them on.
+pub(crate) const HELD_RECORDS: &str = "log/fipple_held";
+
+/// Follows the leg's UUID in a file's name.
+pub(crate) const RECORD_ENDING: &str = ".cdr.xml";
+
+/// Whether the switch has written a leg's CDR, and so died just after the hangup.
+pub(super) fn has_record(folder: &Folder, uuid: &str) -> bool {
+    let path = |parent| folder.path().join(format!("{parent}/{uuid}{RECORD_ENDING}"));
+    [RECORDS, HELD_RECORDS].into_iter().any(|parent| path(parent).exists())
+}
+
+pub(super) fn write_record(folder: &Folder, leg: &Leg, ended_ms: u64, term: u64) {
+    let parent = if term > 0 { HELD_RECORDS } else { RECORDS };
+    let name = format!("{parent}/{}{RECORD_ENDING}", leg.uuid());
+    if let Err(error) = folder.put(&name, &row::cdr(leg, ended_ms, term)) {
+        tracing::error!(%error, "cannot write the CDR of a leg that died with the switch");
+    }
+}
+
+/// Gives up legs of a copy. If that is the partner's, so are their CDRs.
+pub(crate) fn abandon(keeper: &Keeper<'_>, legs: &Legs, copy: &Copy) {
+    let ended_ms = copy.read_at_ms(keeper.host.clock.unix_ms());
+    let own =
+        legs.values().filter(|leg| !copy.is_foreign && !has_record(keeper.folder, leg.uuid()));
+    for leg in own {
+        let term = leg.get("fipple_leg_term").and_then(|term| term.parse().ok());
+        write_record(keeper.folder, leg, ended_ms, term.unwrap_or_default());
+    }
+}
+
+/// Tells peers that ring, or hear ringback, that the call is over. The switch has the SIP port, so
+/// this comes from another one, and may not pass a NAT. A TCP peer loses its connection instead.
+pub(super) async fn stop_ringing(host: &Host, own: IpAddr, legs: &[&Leg]) {
+    let Ok(socket) = Socket::bind(host, (own, 0).into()) else { return };
+    for leg in legs.iter().filter(|leg| !leg.is_answered() && leg.transport() == "udp") {
+        if let Some((peer, message)) = leg.peer().zip(last_words(leg)) {
+            let _unsent = socket.send(peer, message.as_bytes()).await;
+        }
+    }
+}
+
+/// A CANCEL for the switch's INVITE, or a refusal of the peer's.
+pub(super) fn last_words(leg: &Leg) -> Option<String> {
+    let to = leg.get("sip_full_to")?;
+    let to = to.split_once(";tag=").map_or(to, |(bare, _)| bare);
+    let (start, to, method) = if leg.is_outbound() {
+        let start = format!("CANCEL sip:{} SIP/2.0\r\nMax-Forwards: 70", leg.get("sip_req_uri")?);
+        (start, to.to_owned(), "CANCEL")
+    } else {
+        ("SIP/2.0 503 Service Unavailable".to_owned(), format!("{to};tag=lost"), "INVITE")
+    };
+    Some(format!(
+        "{start}\r\nVia: {}\r\nFrom: {}\r\nTo: {to}\r\nCall-ID: {}\r\nCSeq: {} {method}\r\n\
+         Content-Length: 0\r\n\r\n",
+        leg.get("sip_full_via")?,
+        leg.get("sip_full_from")?,
+        leg.get("sip_call_id")?,
+        leg.get("sip_cseq")?,
+    ))
+}

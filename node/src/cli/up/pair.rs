@@ -1,0 +1,136 @@
+//! `fipple up --pair`: what it checks, and how a second machine finds its switch.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use fipple_rest::operator::{Readiness, Switch};
+use tokio::time::{Instant, sleep};
+
+use super::{POLL, Up, failed};
+use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::keeper::addresses::Interfaces;
+use crate::cli::keeper::freeswitch::Control;
+use crate::cli::listings::all_switches;
+use crate::cli::switch_settings;
+use crate::cli::vrrp::find_keepalived;
+use crate::cli::vrrp::network::Segment;
+use crate::net::Host;
+use crate::net::process::user_id;
+use crate::services::managed::folder::{Desired, Folder, Machine, Process};
+
+/// How long a machine may take to become active, or to copy its partner's files.
+const ROLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The value of `--pair`.
+#[derive(Clone, Copy)]
+pub(super) struct Shared(Option<Ipv4Addr>);
+
+pub(super) fn parse(text: &str) -> Result<Shared, String> {
+    match text {
+        "none" => Ok(Shared(None)),
+        _ => {
+            text.parse().map(Some).map(Shared).map_err(|_| "give an IPv4 address, or `none`".into())
+        }
+    }
+}
+
+/// The address that the switch is to share, if any.
+pub(super) async fn choose(
+    host: &Host,
+    folder: &Folder,
+    up: &Up,
+    known: Option<&Machine>,
+) -> Result<Option<Ipv4Addr>, Error> {
+    let before = known.and_then(|known| known.pair);
+    let wanted = up.pair.map_or(before, |Shared(address)| address);
+    let usage = |why: &str| Err(Error::Usage(why.to_owned()));
+    let is_unchanged = wanted == before;
+    if is_unchanged && (wanted.is_none() || folder.pid(Process::Vrrp)?.is_some()) {
+        return Ok(wanted);
+    } else if user_id() != 0 {
+        return usage("a pair needs root, which moves its address: use sudo");
+    }
+    let desired = known.and_then(|_| folder.read::<Desired>().ok().flatten());
+    if let Some(known) = known.filter(|_| !is_unchanged) {
+        if desired.as_ref().is_some_and(|desired| desired.partner.is_some()) {
+            return usage(
+                "the pair's other machine has the old address. Run `fipple switch remove` on the \
+                 standby first",
+            );
+        }
+        let control = Control::open(host, known).await;
+        if let Some(control) = control
+            && control.status().await.is_some_and(|it| it.sessions > 0)
+        {
+            return usage(
+                "the switch gets another address, which would end its calls: try again later",
+            );
+        }
+    }
+    let Some(address) = wanted else { return Ok(None) };
+    find_keepalived()?;
+    // After a reboot the network may not be up yet, and the VRRP process keeps trying.
+    if !is_unchanged {
+        let segment = Segment::of(address)?;
+        if Interfaces::now().has(address.into()) {
+            return usage("this machine has that address of its own. A pair needs an unused one");
+        } else if desired.is_some() && segment.has_neighbor(host, address).await {
+            return Err(Error::Usage(format!(
+                "{address} is in use. To make this machine the standby there, first remove its own \
+                 switch with `fipple switch remove`"
+            )));
+        }
+    }
+    Ok(wanted)
+}
+
+/// The name of the switch that has a new machine's address, if that is not its own.
+///
+/// # Errors
+/// If the address is not free for this machine.
+pub(super) async fn existing_name(client: &Client, own: &Machine) -> Result<Option<String>, Error> {
+    let Some(address) = own.pair else { return Ok(None) };
+    let has_address = |it: &Switch| it.pair.as_ref().is_some_and(|pair| pair.address == address);
+    let all: Vec<_> = all_switches(client).await?.into_iter().filter(has_address).collect();
+    match all.iter().find(|switch| switch.name != own.name) {
+        Some(Switch { name, pair: Some(pair), .. }) if pair.standby.is_some() => {
+            Err(failed(format!(
+                "switch {name} has two machines already. If one is gone for good, remove it with \
+             `fipple members remove`"
+            )))
+        }
+        Some(switch) => Ok(Some(switch.name.clone())),
+        None if all.iter().flat_map(|it| &it.pair).any(|pair| pair.standby.is_some()) => Ok(None),
+        None => {
+            let host = Host::without_data().map_err(Error::io("test the address"))?;
+            match Segment::of(address)?.has_neighbor(&host, address).await {
+                true => Err(failed(format!(
+                    "{address} is in use, but by no pair of this cluster. Run `fipple up --pair` \
+                     again with an unused address"
+                ))),
+                false => Ok(None),
+            }
+        }
+    }
+}
+
+/// Waits until this machine is active, or ready to take over.
+pub(super) async fn wait_for_role(client: &Client, name: &str) -> Result<(), Error> {
+    let began = Instant::now();
+    while began.elapsed() < ROLE_TIMEOUT {
+        let (switch, _) = switch_settings::wait_until_applied(client, name).await?;
+        let pair = switch.status.as_ref().and_then(|status| status.pair.as_ref());
+        if pair.is_some_and(|it| it.role == "active" || it.standby == Readiness::Ready) {
+            return Ok(());
+        } else if !switch.is_working() && switch.status.is_some_and(|it| !it.problems.is_empty()) {
+            // The caller reports these.
+            return Ok(());
+        }
+        sleep(POLL).await;
+    }
+    Err(failed(
+        "this machine is neither active nor a ready standby. `fipple switch show` on both machines \
+         says what is wrong",
+    ))
+}
