@@ -227,6 +227,7 @@ interface Switch {
   reachable_from: string[];
   profiles_down: string[];
   home: string | null;
+  pair: { address: string; standby: string | null; is_ready: boolean } | null;
   origin: "managed" | "added" | "configured";
 }
 

@@ -61,6 +61,7 @@ const SOURCES = [
   "services/https/mod.rs",
   "services/https/schedule.rs",
   "services/https/stored.rs",
+  "services/managed/pair.rs",
   "services/managed/problem.rs",
   "services/notices/audio_store.rs",
   "services/notices/backup.rs",

@@ -246,7 +246,7 @@ export const kinds = () => ({
     title: () => t`Stream audio to an application`,
     detail: ({ data }) => data.url,
     wrong: wrongUrl,
-    says: () => t`an application begins to listen`,
+    says: () => t`an application starts listening`,
   },
   callflow: {
     modules: ["callflow"],

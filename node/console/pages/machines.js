@@ -7,6 +7,7 @@ import { Failover, summaryOf, useFailover } from "../parts/failover.js";
 import { Refused, useAction } from "../parts/form.js";
 import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
+import { Standby } from "../parts/pair.js";
 import { accounts } from "../session.js";
 import { refresh, useData } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -94,6 +95,7 @@ function SwitchRow({ row, members }) {
   const [{ name, address, state }, [isWell, text]] = [row, conditionOf(row, members)];
   const where = address && !row.home ? ` · ${address}` : "";
   const isRemovable = row.origin === "added" || row.home === members.find((it) => it.local).id;
+  const tone = row.pair && !row.pair.is_ready ? "warn" : "good";
   const reasons = {
     refused: t`It refuses the password or the address of the nodes.`,
     not_running: t`FreeSWITCH does not run there.`,
@@ -104,10 +106,11 @@ function SwitchRow({ row, members }) {
     unreachable: t`The nodes that know it are down.`,
   };
   return html`
-    <li class="line tone-${isWell ? "good" : "bad"}">
+    <li class="line tone-${isWell ? tone : "bad"}">
       <span class="dot" />
       <span class="who"><strong>${name}</strong><small>${text}${where}</small></span>
       ${reasons[state]}
+      ${row.pair && html`<${Standby} row=${row} members=${members} />`}
       ${isRemovable && html`<${RemoveSwitch} name=${name} />`}
     </li>`;
 }

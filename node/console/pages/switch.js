@@ -74,6 +74,15 @@ const sections = () => [
     t`Maintenance`,
     [
       ["restart_hour", t`Hour for SIP restarts`, t`0 to 23. Leave it empty for any idle moment.`],
+      [
+        "call_recovery",
+        t`Call recovery`,
+        t`Restores answered calls after FreeSWITCH has crashed. A pair always does.`,
+        [
+          ["true", t`Enabled`],
+          ["false", t`Disabled`],
+        ],
+      ],
       ["log_level", t`Log level`, "warning, notice, info, debug"],
     ],
   ],
