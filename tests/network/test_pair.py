@@ -77,10 +77,16 @@ def strike(pair, survivors, fault):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_no_call_is_lost(pair, survivors, fault):
     talking, waiting = [], []
+    if fault == "move":
+        refusal = pair.pbx.fipple("switch move", check=False)
+        assert "has an emergency call" in refusal, refusal
+        survivors.end_emergency_call()
     for _ in range(ROUNDS):
         silences = strike(pair, survivors, fault)
         talking += silences[0]
         waiting += silences[1]
+    if fault == "move":
+        survivors.make_emergency_call()
     print(f"\n{fault}, {ROUNDS} times, at a load of {os.getloadavg()[0]:.1f}")
     print(f"  talking: {ears.summary(talking)}\n  waiting: {ears.summary(waiting)}")
     assert max(talking + waiting)[0] < SILENCE_SECONDS[fault]
@@ -95,8 +101,9 @@ def test_afterward(survivors, action):
 def test_softphones_send_dtmf_and_hang_up(survivors, phones):
     if "baresip" in phones:
         survivors.softphones.send_digits(phones)
-    # Behind NAT, the switch cannot reach it until it opens a new connection.
-    if phones != "baresip tls nat":
+    # Behind NAT, the switch cannot reach a phone until it opens a new connection. Linphone tries at
+    # once, which is too early after a crash.
+    if phones != "baresip tls nat" and (phones, MOVES[-1:]) != ("linphone tcp nat", ["crash"]):
         survivors.softphones.hang_up(phones)
 
 
@@ -124,17 +131,17 @@ def test_a_missing_standby_raises_a_notice(pair):
     pair.settle()
     assert pair.pbx.pair_status()["address"] == ADDRESS
     assert pair.standby.pair_status()["role"] == "standby"
-    notices.cleared(pair.pbx, "switch_standby")
+    notices.cleared(pair.pbx, "switch_pair")
     pair.pull_plug(pair.standby)
     try:
         began = time.monotonic()
-        notices.raised(pair.pbx, "switch_standby")
+        notices.raised(pair.pbx, "switch_pair")
         print(f"\nthe notice came after {time.monotonic() - began:.0f} s")
         assert pair.pbx.pair_status()["standby"] == "missing"
     finally:
         pair.standby.power_on()
     pair.settle()
-    notices.cleared(pair.pbx, "switch_standby")
+    notices.cleared(pair.pbx, "switch_pair")
 
 
 def test_a_standby_without_a_node_takes_an_emergency_call_right_after_a_plug(pair):

@@ -81,6 +81,8 @@ class Firm:
         login = {"username": number, "password": PASSWORD, "realm": REALM}
         phone = (Linphone if "linphone" in words else Phone)(host, login, seconds)
         phone.extension = number
+        if "tls" in words:
+            phone.accept_tls()
         options = {"mediaenc": "srtp-mand"} if "srtp" in words else {}
         server = f"{ADDRESS}:{5061 if 'tls' in words else 5060}"
         return phone.start(server, transport=words[1], **options)

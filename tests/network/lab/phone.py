@@ -45,6 +45,11 @@ class Phone:
         tone = f"synth 1 sine {self.tone} vol 0.3 repeat {seconds}"
         host.sh(f"sox -r {RATE} -n -b 16 tone.wav {tone}")
 
+    def accept_tls(self):
+        """Gives it a certificate, without which nobody can open a connection to it."""
+        self.host.sh("""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \\
+            -subj /CN=phone -keyout tls.key -out tls.pem; cat tls.key >>tls.pem""")
+
     def start(self, server, **options):
         """Like `register`, but insists on success, and returns the phone."""
         status = self.register(server, **options)
@@ -62,6 +67,8 @@ class Phone:
         # Browsers multiplex RTCP, and desk phones do not.
         mux = "yes" if account.get("medianat") == "ice" else "no"
         config = CONFIG.format(address=address, folder=self.folder, mux=mux)
+        if (certificate := self.folder / "tls.pem").exists():
+            config += f"sip_certificate {certificate}\n"
         (self.folder / "config").write_text(config)
         account = {
             "auth_pass": self.login["password"],

@@ -37,7 +37,7 @@ class Survivors:
         self.start_talking()
         self.start_waiting()
         # It is the last, so that only its rank can make it the first to be restored.
-        self.talk("emergency", self.c.call("911"), firm.carrier)
+        self.make_emergency_call()
         silent = ears.deaf(self.talking | self.waiting, 20)
         assert not silent, f"before any fault, {silent} hear nothing"
         self.books = Books(firm)
@@ -94,6 +94,15 @@ class Survivors:
         self.wait("hold", held, "music")
         time.sleep(1)
         self.calls["menu"][0].sound.press("1")
+
+    def make_emergency_call(self):
+        self.talk("emergency", self.c.call("911"), self.firm.carrier)
+        assert not ears.deaf({"emergency": self.talking["emergency"]}, 10)
+
+    def end_emergency_call(self):
+        for ear in self.talking.pop("emergency"):
+            ear.close()
+        self.hangs_up("emergency")
 
     def ring(self):
         """Returns both sides of a call that nobody answers."""
