@@ -164,15 +164,24 @@ impl Control {
         self.run("reloadacl").await.map(drop)
     }
 
-    /// Replaces each script by its bytecode, which saves every call some milliseconds. The switch's
-    /// own Lua compiles it, so it always fits. If that fails, the source stays.
+    /// Replaces each script by a loader for its bytecode, which saves every call some milliseconds.
+    /// The switch's own Lua compiles it, so it always fits. If that fails, the source stays.
+    ///
+    /// Lua would open bytecode itself with `freopen`, which can deadlock in glibc with the
+    /// `fflush(NULL)` of `io.popen`. Every script would then hang.
     pub(super) async fn compile_scripts(&self, folder: &Folder) -> Result<(), Error> {
         let names = SCRIPTS.map(|(name, _)| format!("'{name}'")).join(",");
+        let loader = "local file=assert(io.open(%q,'rb')) local code=file:read('*a') file:close() \
+                      return assert((loadstring or load)(code))(...)";
         let lua = format!(
-            "for _,name in ipairs({{{names}}}) do local path='{}/scripts/'..name \
-             local code=string.dump(assert(loadfile(path))) \
-             local file=assert(io.open(path..'.new','wb')) \
-             assert(file:write(code)) assert(file:close()) os.rename(path..'.new',path) end",
+            "local function put(path,text) local new=path..'.new' \
+             local file=assert(io.open(new,'wb')) assert(file:write(text)) assert(file:close()) \
+             assert(os.rename(new,path)) end \
+             for _,name in ipairs({{{names}}}) do local path='{}/scripts/'..name \
+             local file=assert(io.open(path,'rb')) local source=file:read('*a') file:close() \
+             local loader=([[{loader}]]):format(path..'c') if source~=loader then \
+             put(path..'c',string.dump(assert((loadstring or load)(source,'@'..path)))) \
+             put(path,loader) end end",
             folder.path().display()
         );
         self.run(&format!("lua ~{lua}")).await.map(drop)
