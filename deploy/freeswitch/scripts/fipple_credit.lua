@@ -148,6 +148,11 @@ local function keep_sweeping()
   end
 end
 
+-- The switch still lists a leg while its hang-up hook runs.
+local function has_ended(leg)
+  return hash("select/fipple_ended/" .. leg) ~= ""
+end
+
 -- `action` gets the pot and whether it is open. It can open the pot by returning the one that
 -- counts from then on.
 local function change_locked(account, action)
@@ -165,6 +170,7 @@ local function change_locked(account, action)
   local term = tonumber(api:execute("global_getvar", "fipple_term")) or 0
   if on_disk then
     pot:enter(term)
+    pot:find_restored(exists)
   end
   local reopened = action(pot, is_open)
   pot, is_open = reopened or pot, is_open or reopened ~= nil
@@ -172,7 +178,7 @@ local function change_locked(account, action)
   if is_open then
     -- That nodes have a copy is no change of which they need one.
     local copied = not reopened and pot.stored ~= stored and pot:text() or before
-    pot:serve(now(), exists)
+    pot:serve(now(), function(leg) return exists(leg) and not has_ended(leg) end)
     pot.serial = pot.serial + (pot:text() ~= copied and 1 or 0)
   end
   if (on_disk or reopened) and pot:text() ~= before then
@@ -346,6 +352,9 @@ local function ended(leg, accounts, place)
   local seconds = from > 0 and math.ceil(math.floor((to - from) / 1000) / 1000) or 0
   if is_shared(leg) then
     hash(("insert/fipple_ended/%s/%s %d"):format(leg, accounts, seconds))
+    for account in accounts:gmatch("[%w_-]+") do
+      change(account, function(pot) pot:shorten(leg, seconds) end)
+    end
     -- The keeper may have released it just now.
     settle_released(leg)
   else

@@ -22,7 +22,7 @@
 --                              so this is the one case in which `spent` can fall
 --   #spent.<term>              all other spending of a term
 --   #withdrawn.<term>
---   #taken-<leg>               this leg was running when the term began
+--   #taken-<leg>               this leg was running when the term began; 1 once it has been restored
 --   #agreed                    both machines have had the bookings before this time
 
 -- How many seconds a leg reserves at a time.
@@ -206,13 +206,15 @@ function Pot:owe(switch, total)
   self.given[switch] = math.max(self.given[switch] or 0, total)
 end
 
-function Pot:book(booking, now, is_shared)
+-- A guess has term 0, and so yields to any other booking of its leg.
+function Pot:book(booking, now, is_shared, is_guess)
   booking.serial, booking.time = self.serial + 1, now
   local total, term = booking.kind == "debit" and "withdrawn" or "spent", self:term()
   self[total] = self[total] + booking.amount
   -- Nobody remembers whether a lost leg was shared.
   if term > 0 and (is_shared or booking.kind == "lost") then
-    tally(self, ("#leg.%.0f.%.0f.%s"):format(term, now, booking.id), booking.amount)
+    local name = ("#leg.%.0f.%.0f.%s"):format(is_guess and 0 or term, now, booking.id)
+    tally(self, name, booking.amount)
   elseif term > 0 then
     local name = ("#%s.%.0f"):format(total, term)
     tally(self, name, (self.taken[name] or 0) + booking.amount)
@@ -242,17 +244,27 @@ function Pot:settle(leg, seconds, kind, now, is_shared)
   table.remove(self.holds, index)
   -- A restored leg can end before the keeper has marked it.
   is_shared = is_shared or self.taken[TAKEN .. leg]
+  -- A machine that returns after an outage has the holds of calls that have ended elsewhere.
+  local is_guess = kind == "lost" and self.taken[TAKEN .. leg] == 0
   tally(self, TAKEN .. leg, nil)
   seconds = math.min(seconds, hold.seconds)
   if seconds > 0 or hold.answered > 0 then
     local amount = seconds > hold.free_seconds and price(hold, seconds) or 0
     local booking = { id = leg, kind = kind, number = hold.number, seconds = seconds }
     booking.amount = amount
-    self:book(booking, now, is_shared)
+    self:book(booking, now, is_shared, is_guess)
     if is_shared and hold.answered > 0 then
       -- If both machines book the same end, the ledger gets the same entry.
       booking.time = hold.answered + seconds
     end
+  end
+end
+
+-- A leg has ended, but its booking waits. If the switch dies meanwhile, it still pays only so much.
+function Pot:shorten(leg, seconds)
+  local hold = self:hold_of(leg)
+  if hold and seconds > 0 then
+    hold.seconds = math.min(hold.seconds, seconds)
   end
 end
 
@@ -359,7 +371,7 @@ end
 local function unsettled_legs(pot, other)
   local legs = tallied_legs(other)
   for leg, booked in pairs(legs) do
-    if booked.term < pot:term() - TERMS_KEPT or booked.time < (pot.taken[AGREED] or 0) then
+    if booked.term > 0 and booked.term < pot:term() - TERMS_KEPT or booked.time < (pot.taken[AGREED] or 0) then
       legs[leg] = nil
     end
   end
@@ -380,7 +392,7 @@ function Pot:enter(term)
     tally(self, "#withdrawn.0", self.withdrawn)
   end
   for name in pairs(self.taken) do
-    if (tonumber(name:match("^#%l+%.(%d+)") or "") or term) < term - TERMS_KEPT then
+    if (tonumber(name:match("^#%l+%.([1-9]%d*)") or "") or term) < term - TERMS_KEPT then
       tally(self, name, nil)
     end
   end
@@ -388,6 +400,15 @@ function Pot:enter(term)
     tally(self, TAKEN .. hold.leg, 0)
   end
   self.life = term * TERM_LIVES
+end
+
+-- Notes which legs of an earlier term run in this one.
+function Pot:find_restored(exists)
+  for _, hold in ipairs(self.holds) do
+    if self.taken[TAKEN .. hold.leg] == 0 and exists(hold.leg) then
+      tally(self, TAKEN .. hold.leg, 1)
+    end
+  end
 end
 
 -- The other machine has this pot as it was at that time, and no pot of its own to wind up.
@@ -449,6 +470,13 @@ end
 -- hide their bookings of lower terms.
 function Pot:wind_up(old)
   local has_booking = tallied_legs(old)
+  -- These have not come back, and the other machine knows how they ended.
+  for leg in pairs(has_booking) do
+    if self.taken[TAKEN .. leg] == 0 and is_running(self, leg) then
+      local hold = self:hold_of(leg)
+      self:settle(leg, hold.seconds, "lost", hold.answered + hold.seconds)
+    end
+  end
   for index = #old.holds, 1, -1 do
     local hold = old.holds[index]
     if hold.answered > 0 then

@@ -21,6 +21,10 @@ function CHANGES.settle(pot, now, leg, seconds, kind, is_shared)
   pot:settle(leg, seconds, kind, now, is_shared)
 end
 
+function CHANGES.shorten(pot, _, leg, seconds)
+  pot:shorten(leg, seconds)
+end
+
 function CHANGES.pay(pot, _, total)
   pot:pay(total)
 end
@@ -44,13 +48,15 @@ end
 -- Returns the new text, and the bookings that it replaces.
 return function(text, term, now, is_open, legs, command, ...)
   local pot = Pot.read(text)
+  local function exists(leg) return legs[leg] end
   pot:enter(term)
+  pot:find_restored(exists)
   local reopened, corrections = CHANGES[command](pot, now, ...)
   pot = reopened or pot
   pot:enter(term)
   if is_open or reopened then
     local copied = command == "stored" and pot:text() or text
-    pot:serve(now, function(leg) return legs[leg] end)
+    pot:serve(now, exists)
     pot.serial = pot.serial + (pot:text() ~= copied and 1 or 0)
   end
   return pot:text(), corrections or {}

@@ -120,3 +120,37 @@ impl Rules {
         Ok((Pot(text.into()), corrections))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Both machines have a hold for a call. One books its end, and the other one returns later.
+    #[test]
+    fn a_machine_that_returns_alone_does_not_overrule_the_real_end_of_a_call() {
+        let (rules, leg) = (Rules::load().unwrap(), "leg".to_owned());
+        let change = |pot: &Pot, term, runs: bool, command: mlua::MultiValue| {
+            rules
+                .change(pot, (term, 1_000, true), runs.then_some(&leg).into_iter(), command)
+                .unwrap()
+        };
+        macro_rules! command {
+            ($($word:expr),*) => { ($($word,)*).into_lua_multi(&rules.lua).unwrap() };
+        }
+        let mut shared = change(&Pot::default(), 1, false, command!("pay", 500)).0;
+        for step in ["admit", "answer"] {
+            shared = change(&shared, 1, true, command!(step, "leg")).0;
+        }
+        for (ended_in, has_swept) in [(1, true), (1, false), (2, true), (2, false)] {
+            let ended =
+                change(&shared, ended_in, true, command!("settle", "leg", 17, "call", true));
+            let sweep = command!("settle", "leg", 60, "lost");
+            let stale =
+                change(&shared, 5, false, if has_swept { sweep } else { command!("renew") });
+            let (merged, counts) = change(&stale.0, 6, false, command!("inherit", &*ended.0.0));
+            assert_eq!((merged.totals().spent, merged.totals().held), (17, 0));
+            assert_eq!(counts.get("leg"), Some(&ended_in));
+            assert!(stale.0.new_bookings().iter().all(|booking| booking.term == 0));
+        }
+    }
+}

@@ -163,6 +163,7 @@ impl Machine {
             .insert(name.to_owned(), Record { term: leg.term, written_ms: outside.now_ms });
         if leg.is_prepaid && self.switch.shared.contains(name) {
             self.switch.calls.ended.insert(name.to_owned(), seconds);
+            self.change_pot(outside, ("shorten", name, seconds))?;
         } else if leg.is_prepaid {
             self.change_pot(outside, ("settle", name, seconds, "call"))?;
         }

@@ -64,8 +64,8 @@ impl Credit {
             Entry::new(account, Kind::Pot, id, now_ms, object(&json!({ "pot": pot.text() })));
         copy.terms = vec![word_of(switch)];
         let new = pot.bookings.iter().filter(|booking| booking.serial > pot.stored);
-        let revision = pot.term();
-        let bookings = new.map(|booking| Entry { revision, ..entry_of(account, booking, now_ms) });
+        let bookings =
+            new.map(|it| Entry { revision: pot.term_of(it), ..entry_of(account, it, now_ms) });
         self.log.append(&bookings.chain([copy]).collect::<Vec<_>>()).await?;
         // Otherwise the switch asks again.
         self.ask(place, "stored", &format!("{life} {serial}")).await;

@@ -96,9 +96,13 @@ impl Pot {
         lines.map(|line| line + "\n").collect::<String>() + "end\n"
     }
 
-    /// The term of its switch; 0 outside a pair.
-    pub(super) fn term(&self) -> u64 {
-        self.version.0 / TERM_LIVES
+    /// The term of a booking's tally, or else of the switch; 0 outside a pair.
+    pub(super) fn term_of(&self, booking: &Booking) -> u64 {
+        let tallied = self.taken.keys().find_map(|name| {
+            let (term, rest) = name.strip_prefix("#leg.")?.split_once('.')?;
+            (rest.split_once('.')?.1 == booking.id).then(|| term.parse().ok())?
+        });
+        tallied.unwrap_or(self.version.0 / TERM_LIVES)
     }
 
     /// What it has paid for calls, messages and debits, and what running legs may still cost.

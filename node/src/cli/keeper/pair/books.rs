@@ -75,10 +75,13 @@ pub(super) async fn run(keeper: &Keeper<'_>) -> Infallible {
 
 fn release_records(keeper: &Keeper<'_>) {
     let (disk, now_ms) = (&keeper.host.disk, keeper.host.clock.unix_ms());
+    // Once the other machine has been removed, it can report nothing.
+    let is_alone = keeper.desired.borrow().as_ref().is_some_and(|it| it.partner.is_none());
     for leg in held(keeper) {
         let (name, mut shared) = (path(HELD_RECORDS, &leg), keeper.half.0.locked());
         let Ok(Some(file)) = disk.info(&name) else { continue };
-        if shared.memory.custody.release(&leg, now_ms.saturating_sub(file.modified_ms))
+        let waited_ms = if is_alone { u64::MAX } else { now_ms.saturating_sub(file.modified_ms) };
+        if shared.memory.custody.release(&leg, waited_ms)
             && let Err(error) = disk.rename(&name, &path(RECORDS, &leg))
         {
             tracing::debug!(%error, leg, "cannot pass on a CDR");

@@ -115,7 +115,8 @@ impl List {
     /// None unless it was read.
     async fn refresh(&mut self, control: &Control, has_changed: bool) -> Option<Lines> {
         let began = Instant::now();
-        self.due = if has_changed { began } else { self.due };
+        // A leg's hooks write to the hash just after its events.
+        self.due = if has_changed { self.due.min(began + ANSWERED_DELAY) } else { self.due };
         if began < self.due.max(self.not_before) {
             return None;
         }
@@ -184,14 +185,14 @@ impl Reader<'_> {
 
     async fn round(&mut self) -> Option<()> {
         let (copy, now) = (&self.keeper.recovery.copy, Instant::now());
-        let (due, has_registrations) = {
+        let (due, mut has_changed, has_registrations) = {
             let mut pending = self.news.0.locked();
-            copy.locked().legs.retain(|uuid, _| pending.legs.contains_key(uuid));
+            let is_over = |uuid: &String, _: &mut _| !pending.legs.contains_key(uuid);
+            let ended = copy.locked().legs.extract_if(.., is_over).count();
             let due = pending.legs.iter().filter(|(_, due)| due.at <= now).take(LEGS_PER_ROUND);
             let due: Vec<_> = due.map(|(uuid, _)| uuid.clone()).collect();
-            (due, std::mem::take(&mut pending.has_registrations))
+            (due, ended > 0, std::mem::take(&mut pending.has_registrations))
         };
-        let mut has_changed = false;
         for uuid in due {
             has_changed |= self.read_leg(uuid).await?;
         }
