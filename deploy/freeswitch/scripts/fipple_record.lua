@@ -122,7 +122,10 @@ end
 
 -- Who talks, the older leg first: each as "<user>:<number in hex>:<name in hex>".
 local function describe(legs)
-  local function age(leg) return tonumber(get(leg, "created_time")) or 0 end
+  local function age(leg)
+    local before_recovery = get(leg, "fipple_first_created_" .. leg:sub(-8):gsub("%W", "_"))
+    return tonumber(before_recovery) or tonumber(get(leg, "created_time")) or 0
+  end
   table.sort(legs, function(one, other) return age(one) < age(other) end)
   for index, leg in ipairs(legs) do
     local number, name = get(leg, "fipple_party_number"), get(leg, "fipple_party_name")

@@ -99,8 +99,9 @@ local function restore(path)
   return is_written and "+OK " .. api:execute("fsctl", "recover") or "-ERR cannot write the rows\n"
 end
 
+-- A bridge's own hook resumes the recordings that last as long as the bridge.
 local function resume_recording(leg)
-  if get(leg, "fipple_record_rule") ~= "" and get(leg, "fipple_record_paused") == "" then
+  if get(leg, "fipple_record_rule"):find("^call") and get(leg, "fipple_record_paused") == "" then
     api:execute("lua", "fipple_record.lua resume " .. leg)
   end
 end

@@ -11,7 +11,7 @@ use async_trait::async_trait;
 use fipple_crdt::{Edit, Write};
 use fipple_model::Audio;
 use serde_json::{Value, json};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::reporting::may_have_recording;
 use super::script::{self, Read};
@@ -23,6 +23,9 @@ use crate::store::documents::UNCOLLECTED_INDEX;
 
 /// How long a node waits after a failure. The recordings wait on the switch.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How long a pair's standby may take to hand over the recordings that it made while it was active.
+const HANDOVER_TIME: Duration = Duration::from_secs(120);
 
 /// A database and one of its documents.
 type DocumentId = (String, String);
@@ -79,7 +82,7 @@ impl Sounds {
     async fn collect_all(&self, switch: &str, api: &SwitchApi) {
         let documents = &self.inner.documents;
         let (mut changed, mut count) = (documents.changed(), None);
-        let mut waiting = BTreeSet::new();
+        let (mut waiting, mut ready_since) = (BTreeSet::new(), None);
         loop {
             let reported_more = self.inner.reported_more.notified();
             tokio::pin!(reported_more);
@@ -103,8 +106,9 @@ impl Sounds {
                 },
             }
             count = Some(next);
+            let has_all = self.has_all_files(switch, &mut ready_since);
             for place in std::mem::take(&mut waiting) {
-                match self.collect(switch, api, &place).await {
+                match self.collect(switch, api, &place, has_all).await {
                     Ok(true) => {}
                     // Another node has to have it, too.
                     Ok(false) => {
@@ -130,6 +134,16 @@ impl Sounds {
         }
     }
 
+    /// False while a pair's other machine may have recordings that the active one lacks.
+    fn has_all_files(&self, switch: &str, ready_since: &mut Option<Instant>) -> bool {
+        let catalog = self.inner.catalog.now();
+        let Some(pair) = catalog.get(switch).filter(|it| it.standby().is_some()) else {
+            return true;
+        };
+        *ready_since = pair.ready_standby().and(ready_since.or(Some(Instant::now())));
+        ready_since.is_some_and(|since| since.elapsed() > HANDOVER_TIME)
+    }
+
     /// Fetches the recording of a document, if it has a new one. It leaves the switch when as many
     /// nodes have it as are to keep it: false if some are missing.
     async fn collect(
@@ -137,6 +151,7 @@ impl Sounds {
         switch: &str,
         api: &SwitchApi,
         place: &DocumentId,
+        has_all_files: bool,
     ) -> Result<bool, String> {
         let (database, document) = place;
         let fields = match self.inner.documents.get(database, document).await {
@@ -185,6 +200,7 @@ impl Sounds {
                         );
                         json!({ UNCOLLECTED_INDEX: null })
                     }
+                    Err(CollectError::Never(_)) if !has_all_files => return Ok(false),
                     Err(CollectError::Never(reason)) => {
                         tracing::warn!(switch, path, reason, "a recording is not on its switch");
                         // `sound` stays: during a takeover, another node may have just moved it.
