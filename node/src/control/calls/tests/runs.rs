@@ -93,7 +93,8 @@ async fn a_command_waits_for_one_step_and_not_for_the_whole_run() {
             let (application, argument) = ("log".to_owned(), "INFO between".to_owned());
             let log = ChannelCommand::Execute { application, argument };
             world.other_than(&[]).command(uuid, log).await.unwrap();
-            sleep(Duration::from_millis(500)).await;
+            // The running step and the one that may follow it, each with its round trips.
+            sleep(Duration::from_millis(800)).await;
             let record = world.record(uuid).await;
             let position = applications(&record).iter().position(|name| *name == "log");
             assert!(position.is_some_and(|at| at <= before + 1), "{after_ms} ms: {record:?}");
