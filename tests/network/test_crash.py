@@ -87,7 +87,7 @@ def test_calls_come_back_while_the_node_is_dead(firm, survivors):
         began = strike(firm)
         time.sleep(ears.STEADY_SECONDS)
         silent = ears.deaf(survivors.talking, SILENCE_SECONDS[signal.SIGKILL])
-    firm.pbx.power_on()
+    firm.pbx.wait_until_attached()
     assert not silent
     talking, waiting = survivors.recover(began)
     firm.restored = time.monotonic()
@@ -110,7 +110,7 @@ def test_each_leg_has_one_cdr_and_one_booking(survivors):
     survivors.close()
     eventually_none(survivors.books.of_records)
     eventually_none(lambda: survivors.books.of_money(survivors.calls["prepaid"][1:]))
-    eventually_none(survivors.books.of_terms, 0)
+    assert not any(one.get("term") for one in survivors.books.records()), "only a pair has terms"
 
 
 def test_the_recording_has_a_part_for_each_life_of_the_switch(survivors):

@@ -72,12 +72,14 @@ pub(super) async fn remove(client: &Client, name: &str, json: bool) -> Result<()
     if json {
         return print_json(&removed);
     }
-    let next = match read::<RemovedSwitch>(&removed)?.was_managed {
-        true => "FreeSWITCH stops, and the node restarts. `fipple up` would add a switch again.",
-        false => {
-            "Its trunks stay registered until you stop FreeSWITCH, or run `fipple switch install \
-             --remove` on its machine and restart it."
-        }
-    };
-    print(&format!("Removed switch {name}. {next}"))
+    print(&match read::<RemovedSwitch>(&removed)?.was_managed {
+        true => format!(
+            "Removed switch {name} from this machine. FreeSWITCH stops here, and the node \
+             restarts. `fipple up` would add a switch again."
+        ),
+        false => format!(
+            "Removed switch {name}. Its trunks stay registered until you stop FreeSWITCH, or run \
+             `fipple switch install --remove` on its machine and restart it."
+        ),
+    })
 }

@@ -64,7 +64,7 @@ pub(super) fn describe(
             format!("this machine is active, and the standby is {standby} (term {term})")
         }
         (true, false) if standby == "missing" => {
-            "this machine is not active, and hears no other".into()
+            "this machine is not active, and gets no copy of the calls: check the other one".into()
         }
         (true, false) => format!("this machine is the standby, and is {standby} (term {term})"),
         (false, _) => format!("the standby is {standby} (term {term})"),

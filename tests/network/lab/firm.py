@@ -110,7 +110,7 @@ class Firm:
         key = (pbx.data / "admin.key").read_text().strip()
         path = f"accounts/{self.office.id}/media/{music}/raw"
         headers = {"X-Auth-Token": key, "Content-Type": "audio/wav"}
-        assert pbx.request("POST", path, STUDIO.file("music", 300), headers)[0] < 300
+        assert pbx.request("POST", path, STUDIO.file("music", 20), headers)[0] < 300
         pbx.rest("PATCH", f"accounts/{self.office.id}", {"music_on_hold": {"media_id": music}})
 
         self.carrier = self.trunk("telco", "mobile", self.host)
@@ -120,6 +120,9 @@ class Firm:
         pbx.fipple("credit enable Office")
         pbx.fipple(f"credit pay Office {PAID} --id first")
         wait_for("the switch has the credit", self.has_credit)
+        # A queue's first caller would wait for it, and copying is slow on a busy machine.
+        copies = pbx.data / "switch" / "recordings"
+        wait_for("the switch has the music", lambda: any(copies.glob("fipple-*.wav")), 180)
         return self
 
     def has_tls(self):

@@ -13,7 +13,9 @@ RETRANSMISSIONS = [0.5, 1, 2, 4, 4, 4, 4, 4, 4]
 
 
 def transaction(message):
-    return re.search(r"branch=([^;,]+)", message.header("Via"))[1], message.header("CSeq")
+    """Its branch and method (RFC 3261, 17.1.3)."""
+    branch = re.search(r"branch=([^;,]+)", message.header("Via"))[1]
+    return branch, message.header("CSeq").split()[1]
 
 
 class StrictPeer(Peer):

@@ -155,10 +155,15 @@ impl Keeper<'_> {
             }
             let (desired, lookup) = (self.desired.borrow().clone(), lookup.borrow().clone());
             if let Some(desired) = desired.filter(|_| self.folder.removed().is_none()) {
-                supervisor.round(desired, lookup, &mut report).await;
+                tokio::select! {
+                    biased;
+                    // A command that it will never answer must not delay its restart.
+                    () = self.recovery.died.notified() => continue,
+                    () = supervisor.round(desired, lookup, &mut report) => {}
+                }
             }
             report.status.problems.extend(problems.iter().filter_map(|it| it.borrow().clone()));
-            if let Some(address) = self.machine.pair {
+            if let Some(address) = self.machine.pair.filter(|_| self.folder.removed().is_none()) {
                 let (pair, problems) = self.half.report(address);
                 report.status.pair = Some(pair);
                 report.status.problems.extend(problems);

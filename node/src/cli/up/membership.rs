@@ -103,7 +103,7 @@ impl Step {
             ),
             Self::Stay { has_token: false } => {}
         }
-        describe(host, config)
+        describe(host, config, up.pair.is_some())
     }
 }
 
@@ -121,7 +121,7 @@ pub(super) fn is_edge(host: &Host) -> Result<bool, Error> {
     Ok(identity.and_then(|it| registry.member(it.id())).is_some_and(|it| it.role == Role::Edge))
 }
 
-fn describe(host: &Host, config: &Config) -> Result<Member, Error> {
+fn describe(host: &Host, config: &Config, is_paired: bool) -> Result<Member, Error> {
     let (id, registry) = (Identity::load(host)?.map(|it| it.id()), read_registry(host)?);
     let own = id.and_then(|id| Some((id, registry.member(id)?)));
     let (id, own) = own.ok_or_else(|| failed("this node is not a member of its cluster"))?;
@@ -133,6 +133,7 @@ fn describe(host: &Host, config: &Config) -> Result<Member, Error> {
         name => name.to_owned(),
     };
     let (role, hints) = match own.role {
+        Role::Full if is_paired => ("a full member", "Its console takes the existing logins."),
         Role::Full => (
             "a full member",
             "Its console takes the existing logins. For a link:  fipple console\n\

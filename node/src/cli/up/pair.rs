@@ -55,8 +55,8 @@ pub(super) async fn choose(
     if let Some(known) = known.filter(|_| !is_unchanged) {
         if desired.as_ref().is_some_and(|desired| desired.partner.is_some()) {
             return usage(
-                "the pair's other machine has the old address. Run `fipple switch remove` on the \
-                 standby first",
+                "the pair's other machine has the old address. Run `fipple switch remove NAME` on \
+                 the standby first",
             );
         }
         let control = Control::open(host, known).await;
@@ -68,17 +68,26 @@ pub(super) async fn choose(
             );
         }
     }
-    let Some(address) = wanted else { return Ok(None) };
+    let Some(address) = wanted else {
+        eprintln!(
+            "The switch moves to this machine's own address: point phones and carriers there."
+        );
+        return Ok(None);
+    };
     find_keepalived()?;
     // After a reboot the network may not be up yet, and the VRRP process keeps trying.
     if !is_unchanged {
-        let segment = Segment::of(address)?;
         if Interfaces::now().has(address.into()) {
-            return usage("this machine has that address of its own. A pair needs an unused one");
-        } else if desired.is_some() && segment.has_neighbor(host, address).await {
+            return usage(
+                "that is this machine's own address. Choose an unused one, or keep this one for \
+                 the phones by giving the machine another address first",
+            );
+        }
+        let segment = Segment::of(address)?;
+        if desired.is_some() && segment.has_neighbor(host, address).await {
             return Err(Error::Usage(format!(
-                "{address} is in use. To make this machine the standby there, first remove its own \
-                 switch with `fipple switch remove`"
+                "{address} is in use: choose an unused address. If it is another pair's, and this \
+                 machine is to be its standby, first remove this machine's own switch"
             )));
         }
     }

@@ -125,6 +125,8 @@ impl LocalSwitch {
         let address = self.pair?;
         let Role { term, machine, has_standby, .. } =
             self.folder.read().ok().flatten().unwrap_or_default();
+        // A dead keeper leaves its file behind, and copies nothing.
+        let has_standby = has_standby && matches!(self.folder.pid(Process::Keeper), Ok(Some(_)));
         Some(PairClaim { address, term, machine, has_standby })
     }
 

@@ -105,7 +105,7 @@ impl Problem {
             (Readiness::Missing, None) => (
                 "The pair has no standby".to_owned(),
                 "Run the command that `fipple token create` prints on a second machine, with the \
-                 same `--pair`."
+                 same `--pair`. Or end the pair: `sudo fipple up --pair none`."
                     .to_owned(),
             ),
             (Readiness::Missing, Some(why)) => (

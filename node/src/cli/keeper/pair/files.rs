@@ -34,6 +34,9 @@ const SPOOLS: [&str; 4] =
 const SCAN_PAUSE: Duration = Duration::from_millis(100);
 const SCAN_PAUSE_FACTOR: u32 = 20;
 
+/// One scan that had to wait for the CPU must not make the standby lag.
+const SCAN_PAUSE_MAX: Duration = Duration::from_secs(2);
+
 /// A file that is younger may change again without a new time.
 const UNSETTLED_MS: u64 = 50;
 
@@ -127,9 +130,8 @@ impl Scan {
             }
             all.insert(name, digest);
         }
-        // The first scan reads every file, and says nothing about the next.
-        let took = self.times.map_or(Duration::ZERO, |_| began.elapsed());
-        self.times = Some((began, began + SCAN_PAUSE.max(took * SCAN_PAUSE_FACTOR)));
+        let pause = (began.elapsed() * SCAN_PAUSE_FACTOR).clamp(SCAN_PAUSE, SCAN_PAUSE_MAX);
+        self.times = Some((began, began + pause));
         all
     }
 }

@@ -103,6 +103,7 @@ pub(super) async fn run(keeper: &Keeper<'_>, shared: Ipv4Addr, identity: &Identi
             !matches!(*keeper.recovery.state.borrow(), State::Unknown | State::Serving(0));
         let partner = keeper.partner().filter(|_| is_paired);
         let Some((partner, (own, _))) = partner.zip(Interfaces::now().beside(shared)) else {
+            keeper.half.0.locked().link_failure = None;
             continue;
         };
         let connect = async {

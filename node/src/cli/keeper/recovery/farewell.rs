@@ -71,6 +71,8 @@ pub(super) fn last_words(leg: &Leg) -> Option<String> {
         leg.get("sip_full_via")?,
         leg.get("sip_full_from")?,
         leg.get("sip_call_id")?,
-        leg.get("sip_cseq")?,
+        // The switch does not reveal a caller's. Branch and method match a response (RFC 3261,
+        // 17.1.3).
+        leg.get("sip_cseq").or((!leg.is_outbound()).then_some("1"))?,
     ))
 }
