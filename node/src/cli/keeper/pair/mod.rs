@@ -214,7 +214,7 @@ impl Driver<'_> {
             _ => Address::Unconfirmed,
         };
         let other = self.keeper.partner().map(|partner| partner.address);
-        let (copy, mut shared) = (recovery.copy.locked(), half.0.locked());
+        let (mut copy, mut shared) = (recovery.copy.locked(), half.0.locked());
         let is_valid =
             |(_, at): &(Claim, Instant)| at.elapsed().as_millis() < CLAIM_VALID_MS.into();
         let partner = shared.partner.filter(is_valid).map(|(claim, _)| claim);
@@ -236,7 +236,12 @@ impl Driver<'_> {
         };
         shared.sight = sight;
         let Memory { pair, custody, .. } = &mut shared.memory;
-        let (action, legs) = (pair.step(&sight), copy.legs.keys());
+        let action = pair.step(&sight);
+        // If the whole machine has gone, the calls are not to blame.
+        if matches!(action, Some(Action::TakeOver(_))) && copy.is_foreign && partner.is_none() {
+            copy.failures = 0;
+        }
+        let legs = copy.legs.keys();
         match action {
             Some(Action::TakeOver(term)) if sight.has_copy => custody.take(legs.cloned(), term),
             _ if pair.is_serving() && self.began.elapsed() < SETTLING => {
