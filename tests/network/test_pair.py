@@ -77,6 +77,8 @@ def strike(pair, survivors, fault):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_no_call_is_lost(pair, survivors, fault):
     talking, waiting = [], []
+    if fault != FAULTS[0]:
+        survivors.renew_srtp_call()
     if fault == "move":
         refusal = pair.pbx.fipple("switch move", check=False)
         assert "has an emergency call" in refusal, refusal

@@ -22,7 +22,7 @@
 --                              so this is the one case in which `spent` can fall
 --   #spent.<term>              all other spending of a term
 --   #withdrawn.<term>
---   #taken-<leg>               this leg was running when the term began; 1 once it has been restored
+--   #taken-<leg>               this leg was running when the term began; 1 once it is restored
 --   #agreed                    both machines have had the bookings before this time
 
 -- How many seconds a leg reserves at a time.
@@ -371,7 +371,8 @@ end
 local function unsettled_legs(pot, other)
   local legs = tallied_legs(other)
   for leg, booked in pairs(legs) do
-    if booked.term > 0 and booked.term < pot:term() - TERMS_KEPT or booked.time < (pot.taken[AGREED] or 0) then
+    local is_old = booked.term > 0 and booked.term < pot:term() - TERMS_KEPT
+    if is_old or booked.time < (pot.taken[AGREED] or 0) then
       legs[leg] = nil
     end
   end

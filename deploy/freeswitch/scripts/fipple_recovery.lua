@@ -144,7 +144,8 @@ end
 local function end_if_silent(leg)
   if get(leg, "fipple_recovered_doubt") ~= "" then
     api:execute("uuid_set_media_stats", leg)
-    if tonumber(get(leg, "rtp_audio_in_media_packet_count")) == 0 then
+    -- Packets are counted even if they cannot be decrypted.
+    if tonumber(get(leg, "rtp_audio_in_media_bytes")) == 0 then
       api:execute("uuid_kill", leg .. " MEDIA_TIMEOUT")
     end
   end

@@ -55,13 +55,35 @@ local function tables(lines)
   end
 end
 
+local function quoted(text)
+  return "'" .. text:gsub("'", "''") .. "'"
+end
+
 local function insert(own, fields)
   local columns, values = {}, {}
   for column, value in pairs(fields) do
-    columns[#columns + 1], values[#values + 1] = column, "'" .. value:gsub("'", "''") .. "'"
+    columns[#columns + 1], values[#values + 1] = column, quoted(value)
   end
   return ("insert into %s (%s) values (%s)")
     :format(own, table.concat(columns, ","), table.concat(values, ","))
+end
+
+-- TCP and TLS connections have died with the last switch. Until a phone registers again, the new
+-- one tries its Contact, unless a NAT or a proxy is in between.
+local function forget_connections()
+  local database, contacts = freeswitch.Dbh("sofia_reg_internal"), {}
+  database:query("select contact, network_ip from sip_registrations", function(row)
+    local transport = row.contact:lower():match(";transport=(%a+)")
+    if (transport == "tcp" or transport == "tls")
+      and row.contact:match("<sips?:[^@]*@([%d.]+)") == row.network_ip then
+      contacts[row.contact] = row.contact:gsub(";fs_nat=yes", ""):gsub(";fs_path=[^;>]*", "")
+    end
+  end)
+  for old, new in pairs(contacts) do
+    database:query(("update sip_registrations set contact = %s where contact = %s")
+      :format(quoted(new), quoted(old)))
+  end
+  database:release()
 end
 
 local function load_file(path, has_tables)
@@ -89,6 +111,7 @@ local function load_file(path, has_tables)
     is_whole = database:query("commit") and is_whole
     database:release()
   end
+  forget_connections()
   return is_whole and "+OK\n" or "-ERR some registrations were not restored\n"
 end
 

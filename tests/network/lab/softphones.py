@@ -14,9 +14,13 @@ class Softphones:
         self.pairs = {kind: [firm.softphone(kind, seconds) for _ in range(2)] for kind in kinds}
         self.ears = {}
         for kind, (caller, callee) in self.pairs.items():
-            caller.do("dial", callee.extension)
-            wait_for(f"{kind} connects", caller.is_talking)
+            self.dial(kind)
             self.ears[kind] = [PhoneEar(caller, callee), PhoneEar(callee, caller)]
+
+    def dial(self, kind):
+        caller, callee = self.pairs[kind]
+        caller.do("dial", callee.extension)
+        wait_for(f"{kind} connects", caller.is_talking)
 
     def send_digits(self, kind):
         """Asserts that DTMF gets through in both directions. Only baresip reports it."""

@@ -104,6 +104,12 @@ class Survivors:
             ear.close()
         self.hangs_up("emergency")
 
+    def renew_srtp_call(self, kind="baresip tls srtp"):
+        """In baresip, one lasts for ten minutes and seven recoveries: see docs/pair.md."""
+        self.softphones.hang_up(kind)
+        self.softphones.dial(kind)
+        assert not ears.deaf({kind: self.talking[kind]}, 10)
+
     def ring(self):
         """Returns both sides of a call that nobody answers."""
         self.b.script = [RINGS]

@@ -1,7 +1,7 @@
 //! The keeper: the process that runs a managed switch, `fipple switch run`.
 //!
-//! It has no documents, and controls no calls. Once a second it makes a `plan` from the settings, the
-//! `installation`, the machine's `addresses` and the `public` one. The `supervisor` brings
+//! It has no documents, and controls no calls. Once a second it makes a `plan` from the settings,
+//! the `installation`, the machine's `addresses` and the `public` one. The `supervisor` brings
 //! `freeswitch` in line with it, through the generated `configuration`. The keeper also relays
 //! `directory` lookups, connects the nodes of other machines to the switch, and without a service
 //! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts

@@ -157,10 +157,8 @@ impl Restoring<'_> {
         let tables = copy.tables.iter().filter(|_| copy.is_foreign);
         let keys = pair::books::with_marks(self.keeper, copy);
         let lines: String = keys.iter().chain(tables).map(|it| format!("{it}\n")).collect();
-        if !lines.is_empty() {
-            self.run("fipple_state.lua load", lines, if copy.is_foreign { "tables" } else { "" })
-                .await?;
-        }
+        let option = if copy.is_foreign { "tables" } else { "" };
+        self.run("fipple_state.lua load", lines, option).await?;
         self.keeper.recovery.awaits_phones.store(true, Relaxed);
         Some(())
     }

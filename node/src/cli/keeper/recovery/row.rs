@@ -41,6 +41,10 @@ const CSEQ_JUMP: u64 = 100_000;
 /// After this, a peer's SRTP packet counter may have rolled over, which a new switch cannot know.
 const SAME_KEY_MAX_MS: u64 = 600_000;
 
+/// Each recovery brings a new SSRC, and baresip takes eight for one key.
+const SAME_KEY_MAX_RECOVERIES: u32 = 7;
+const SRTP_RECOVERIES: &str = "fipple_srtp_recoveries";
+
 const SUITES: [&str; 2] = ["AES_CM_128_HMAC_SHA1_80", "AES_CM_128_HMAC_SHA1_32"];
 
 /// The switch does not decode the variable `uuid`.
@@ -175,7 +179,10 @@ fn continue_srtp(leg: &Leg, route: Route, now_ms: u64, new: &mut Variables) -> O
         new.remove(name);
     }
     let age_ms = now_ms.saturating_sub(leg.time("Answered") / 1_000);
-    if age_ms > SAME_KEY_MAX_MS && matches!(route, Route::Peer(_)) {
+    let recoveries = leg.get(SRTP_RECOVERIES).and_then(|it| it.parse().ok()).unwrap_or(0) + 1;
+    set(new, SRTP_RECOVERIES, recoveries);
+    let is_worn = age_ms > SAME_KEY_MAX_MS || recoveries > SAME_KEY_MAX_RECOVERIES;
+    if is_worn && matches!(route, Route::Peer(_)) {
         // Another suite makes a peer that can change keys restart its counter.
         let other = SUITES[usize::from(suite == SUITES[0])];
         let (_, key) = leg.get("srtp_remote_audio_crypto_key")?.split_once("inline:")?;

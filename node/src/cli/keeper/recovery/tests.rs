@@ -126,6 +126,10 @@ fn srtp_keeps_its_key_until_the_counter_may_have_rolled_over() {
     let [young, old] = [0, 900_000].map(|later_ms| restored(&secure, NOW_MS + later_ms));
     assert_eq!(variable(&young, "rtp_last_audio_local_crypto_key"), Some(format!("7 {KEY}")));
     assert_eq!(variable(&old, "rtp_secure_media").unwrap(), "mandatory:AES_CM_128_HMAC_SHA1_32");
+    let mut often = secure.clone();
+    often.variables.insert("fipple_srtp_recoveries".into(), "7".into());
+    assert_eq!(variable(&young, "fipple_srtp_recoveries").unwrap(), "1");
+    assert!(variable(&restored(&often, NOW_MS), "rtp_secure_media").is_some());
     assert!(!cdr(&secure, NOW_MS, 0).contains("0123456789"));
 }
 
