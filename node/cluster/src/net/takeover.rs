@@ -24,6 +24,35 @@ pub fn allow_foreign_addresses() -> io::Result<()> {
     Ok(())
 }
 
+/// Broadcasts a gratuitous ARP request on the interface with this index and hardware address.
+///
+/// # Errors
+/// Without root.
+#[cfg(target_os = "linux")]
+#[expect(unsafe_code, reason = "socket2 has no link-layer addresses")]
+pub fn announce(address: Ipv4Addr, index: i32, hardware: [u8; 6]) -> io::Result<()> {
+    const ETHERNET_IPV4_REQUEST: [u8; 8] = [0, 1, 8, 0, 6, 4, 0, 1];
+    let mut storage = socket2::SockAddrStorage::zeroed();
+    // SAFETY: the storage has room for any address, and gets the family and length of this one.
+    let everybody = unsafe {
+        let link = storage.view_as::<libc::sockaddr_ll>();
+        (link.sll_family, link.sll_ifindex) = (libc::AF_PACKET as u16, index);
+        link.sll_protocol = (libc::ETH_P_ARP as u16).to_be();
+        (link.sll_halen, link.sll_addr) = (6, [0xff; 8]);
+        socket2::SockAddr::new(storage, size_of::<libc::sockaddr_ll>() as libc::socklen_t)
+    };
+    let address = address.octets();
+    let request = [&ETHERNET_IPV4_REQUEST[..], &hardware, &address, &[0; 6], &address].concat();
+    Socket::new(Domain::PACKET, Type::DGRAM, None)?.send_to(&request, &everybody).map(drop)
+}
+
+/// # Errors
+/// Always: a pair needs Linux.
+#[cfg(not(target_os = "linux"))]
+pub fn announce(_: Ipv4Addr, _: i32, _: [u8; 6]) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// Sends an empty ACK on each TCP connection that the address had on another machine, given by its
 /// own port and the peer. The peer answers, this kernel resets the connection, and so a phone
 /// learns at once that it needs a new one.

@@ -34,6 +34,12 @@ const ROUND: Duration = Duration::from_millis(40);
 /// How long a standby may rely on the router's answer.
 const CONFIRMED_MAX: Duration = Duration::from_millis(500);
 
+/// In a split, the other machine's keepalived claims the address once a second, and could draw
+/// every answer to a trunk's re-INVITE to itself. So a machine claims it more often while it
+/// restores calls. Ethernet switches can shut a port down at 15 ARP packets a second.
+const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
+const ANNOUNCE_TIME: Duration = Duration::from_secs(15);
+
 /// The pause after the network or keepalived has failed.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
@@ -102,6 +108,7 @@ async fn follow(
     let segment = Segment::of(address)?;
     keepalived.start(&segment, address).await?;
     let (mut state, mut asked_at, mut reset_in) = (Address::Absent, Instant::now(), None);
+    let (mut serves_since, mut announced_at) = (None, Instant::now());
     while is_wanted(folder, address) {
         keepalived.check()?;
         let (role, has_address) = (role(folder), Interfaces::now().has(address.into()));
@@ -121,8 +128,18 @@ async fn follow(
             state =
                 if segment.has_router(host).await { Address::Confirmed } else { Address::CutOff };
         }
-        if has_address && !role.resets.is_empty() && reset_in.replace(role.term) != Some(role.term)
-        {
+        serves_since = serves_since.or(Some(Instant::now())).filter(|_| has_address && serves);
+        let is_new = serves_since.is_some_and(|since| since.elapsed() < ANNOUNCE_TIME);
+        let resets = has_address
+            && !role.resets.is_empty()
+            && reset_in.replace(role.term) != Some(role.term);
+        if resets || is_new && announced_at.elapsed() >= ANNOUNCE_INTERVAL {
+            announced_at = Instant::now();
+            segment
+                .announce(address)
+                .unwrap_or_else(|error| tracing::debug!(%error, "cannot send ARP"));
+        }
+        if resets {
             let sent = takeover::provoke_resets(address, &role.resets);
             sent.unwrap_or_else(|error| tracing::warn!(%error, "cannot reset the old connections"));
         }

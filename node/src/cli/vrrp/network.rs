@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 use crate::Error;
 use crate::base::udp::Socket;
 use crate::cli::keeper::addresses::Interfaces;
-use crate::net::Host;
+use crate::net::{Host, takeover};
 
 /// A neighbor answers ARP within milliseconds.
 const ARP_TIMEOUT: Duration = Duration::from_millis(400);
@@ -29,13 +29,15 @@ pub(super) fn system_tool(name: &str, package: &str) -> Result<PathBuf, Error> {
     })
 }
 
-/// An entry of `ip route` or `ip neighbor`.
+/// An entry of `ip route`, `ip neighbor` or `ip link`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Entry {
     gateway: Option<Ipv4Addr>,
     dev: String,
     state: Vec<String>,
+    ifindex: i32,
+    address: String,
 }
 
 fn ip(arguments: &str) -> Result<Vec<Entry>, Error> {
@@ -50,6 +52,8 @@ fn ip(arguments: &str) -> Result<Vec<Entry>, Error> {
 
 pub(crate) struct Segment {
     pub(super) interface: String,
+    /// Its index and hardware address, if it is Ethernet.
+    link: Option<(i32, [u8; 6])>,
     own: Ipv4Addr,
     router: Ipv4Addr,
 }
@@ -74,7 +78,16 @@ impl Segment {
         if router == address {
             return Err(refused("it is the router's"));
         }
-        Ok(Self { interface, own, router })
+        let link = ip(&format!("link show dev {interface}"))?.first().and_then(|link| {
+            let bytes = link.address.split(':').filter_map(|it| u8::from_str_radix(it, 16).ok());
+            Some((link.ifindex, bytes.collect::<Vec<_>>().try_into().ok()?))
+        });
+        Ok(Self { interface, link, own, router })
+    }
+
+    /// Tells the neighbors that this machine has the address.
+    pub(super) fn announce(&self, address: Ipv4Addr) -> io::Result<()> {
+        self.link.map_or(Ok(()), |(index, hardware)| takeover::announce(address, index, hardware))
     }
 
     pub(super) async fn has_router(&self, host: &Host) -> bool {

@@ -166,7 +166,9 @@ where
             // theirs.
             sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
         }
-        if !has_more && self.unfinished.is_empty() {
+        // The file of a leg that ended just before a takeover is on the pair's other machine.
+        let is_pair = self.records.inner.sounds.get().is_some_and(|it| it.has_standby(self.switch));
+        if !has_more && self.unfinished.is_empty() && !is_pair {
             self.records.settle_lost(Some(self.switch)).await?;
         }
         Ok(has_more)
