@@ -46,11 +46,12 @@ class Gateway(Host):
     def unplugged(self, host):
         """Meanwhile the host is silent. Killing its processes would leave its kernel answering."""
         port = f"port{host.ip.rpartition('.')[2]}"
-        self.sh(f"ip link set {port} nomaster")
+        # Outside the bridge, the port would still answer ARP for the router.
+        self.sh(f"ip link set {port} nomaster arp off")
         try:
             yield
         finally:
-            self.sh(f"ip link set {port} master lan")
+            self.sh(f"ip link set {port} master lan arp on")
 
 
 class Internet(Gateway):
