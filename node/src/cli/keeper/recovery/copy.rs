@@ -60,10 +60,16 @@ pub(crate) struct Flow<'a> {
 pub(crate) fn flows(tables: &BTreeSet<String>) -> impl Iterator<Item = Flow<'_>> {
     tables.iter().filter_map(|line| {
         let fields = line.strip_prefix("core.registrations\t")?.split('\t');
-        let fields: BTreeMap<_, _> = fields.filter_map(|field| field.split_once('=')).collect();
-        let transport = fields.get("network_proto").filter(|it| ["tcp", "tls"].contains(it))?;
-        let ip: IpAddr = fields.get("network_ip")?.parse().ok()?;
-        let peer = (ip, fields.get("network_port")?.parse().ok()?).into();
-        Some(Flow { peer, is_tls: *transport == "tls", contact: fields.get("url")? })
+        let (mut is_tls, mut ip, mut port, mut contact) = (None, None::<IpAddr>, None, None);
+        for field in fields.filter_map(|field| field.split_once('=')) {
+            match field {
+                ("network_proto", name @ ("tcp" | "tls")) => is_tls = Some(name == "tls"),
+                ("network_ip", text) => ip = text.parse().ok(),
+                ("network_port", text) => port = text.parse().ok(),
+                ("url", url) => contact = Some(url),
+                _ => {}
+            }
+        }
+        Some(Flow { peer: SocketAddr::new(ip?, port?), is_tls: is_tls?, contact: contact? })
     })
 }

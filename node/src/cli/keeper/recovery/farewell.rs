@@ -39,7 +39,7 @@ pub(crate) fn abandon(keeper: &Keeper<'_>, legs: &Legs, copy: &Copy) {
     let own =
         legs.values().filter(|leg| !copy.is_foreign && !has_record(keeper.folder, leg.uuid()));
     for leg in own {
-        let term = leg.get("fipple_leg_term").and_then(|term| term.parse().ok());
+        let term = leg.fipple_leg_term().and_then(|term| term.parse().ok());
         write_record(keeper.folder, leg, ended_ms, term.unwrap_or_default());
     }
 }
@@ -57,10 +57,10 @@ pub(super) async fn stop_ringing(host: &Host, own: IpAddr, legs: &[&Leg]) {
 
 /// A CANCEL for the switch's INVITE, or a refusal of the peer's.
 pub(super) fn last_words(leg: &Leg) -> Option<String> {
-    let to = leg.get("sip_full_to")?;
+    let to = leg.sip_full_to()?;
     let to = to.split_once(";tag=").map_or(to, |(bare, _)| bare);
     let (start, to, method) = if leg.is_outbound() {
-        let start = format!("CANCEL sip:{} SIP/2.0\r\nMax-Forwards: 70", leg.get("sip_req_uri")?);
+        let start = format!("CANCEL sip:{} SIP/2.0\r\nMax-Forwards: 70", leg.sip_req_uri()?);
         (start, to.to_owned(), "CANCEL")
     } else {
         ("SIP/2.0 503 Service Unavailable".to_owned(), format!("{to};tag=lost"), "INVITE")
@@ -68,11 +68,11 @@ pub(super) fn last_words(leg: &Leg) -> Option<String> {
     Some(format!(
         "{start}\r\nVia: {}\r\nFrom: {}\r\nTo: {to}\r\nCall-ID: {}\r\nCSeq: {} {method}\r\n\
          Content-Length: 0\r\n\r\n",
-        leg.get("sip_full_via")?,
-        leg.get("sip_full_from")?,
-        leg.get("sip_call_id")?,
+        leg.sip_full_via()?,
+        leg.sip_full_from()?,
+        leg.sip_call_id()?,
         // The switch does not reveal a caller's. Branch and method match a response (RFC 3261,
         // 17.1.3).
-        leg.get("sip_cseq").or((!leg.is_outbound()).then_some("1"))?,
+        leg.sip_cseq().or((!leg.is_outbound()).then_some("1"))?,
     ))
 }

@@ -6,13 +6,6 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// The leg that a restored one is about to be bridged with. See `fipple_recovery.lua`.
-pub(super) const RECOVERED_WITH: &str = "fipple_recovered_with";
-
-/// The transport and the address of a phone that the stand-in answers for.
-pub(super) const STANDS_IN: &str = "fipple_stand_in";
-pub(super) const PHONE_IP: &str = "fipple_stand_in_for";
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Leg {
     headers: BTreeMap<String, String>,
@@ -75,23 +68,23 @@ impl Leg {
     }
 
     pub(super) fn is_emergency(&self) -> bool {
-        self.get("fipple_emergency_number").is_some()
+        self.fipple_emergency_number().is_some()
     }
 
     pub(crate) fn is_prepaid(&self) -> bool {
-        self.get("fipple_payers").is_some()
+        self.fipple_payers().is_some()
     }
 
     /// Whether a node controls it, and can repeat its step.
     pub(super) fn is_call(&self) -> bool {
-        self.get("fipple_epoch").is_some()
+        self.fipple_epoch().is_some()
     }
 
     /// An inbound leg knows its own tag only after the ACK, for which no event comes.
     pub(super) fn awaits_ack(&self) -> bool {
         let has_tag = |end| self.get(end).is_some_and(|header| header.contains("tag="));
         self.is_answered()
-            && self.get("sip_call_id").is_some()
+            && self.sip_call_id().is_some()
             && !(has_tag("sip_full_from") && has_tag("sip_full_to"))
     }
 
@@ -101,34 +94,36 @@ impl Leg {
             && !self.awaits_ack()
             && self.peer().is_some()
             && ["udp", "tcp", "tls"].contains(&&*self.transport())
-            && self.get("rtp_local_sdp_str").is_some_and(|sdp| !sdp.contains("a=fingerprint"))
+            && self.rtp_local_sdp_str().is_some_and(|sdp| !sdp.contains("a=fingerprint"))
     }
 
     /// A fax cannot continue in the middle of a page.
     pub(super) fn is_fax(&self) -> bool {
-        self.get("rtp_local_sdp_str").is_some_and(|sdp| sdp.contains("m=image"))
-            || matches!(self.get("current_application"), Some("rxfax" | "txfax"))
+        self.rtp_local_sdp_str().is_some_and(|sdp| sdp.contains("m=image"))
+            || matches!(self.current_application(), Some("rxfax" | "txfax"))
     }
 
     /// Not by its call state, which is `ACTIVE` after a recovery.
     pub(super) fn is_holding(&self) -> bool {
-        let sdp = self.get("switch_r_sdp").unwrap_or_default();
+        let sdp = self.switch_r_sdp().unwrap_or_default();
         ["a=sendonly", "a=inactive"].iter().any(|direction| sdp.contains(direction))
     }
 
     pub(super) fn partner(&self) -> Option<&str> {
-        self.get("bridge_to").or(self.get(RECOVERED_WITH))
+        self.bridge_to().or(self.recovered_with())
     }
 
     /// The transport and the sender in the top Via of its last transaction.
     fn via(&self) -> Option<(&str, &str)> {
-        let (transport, rest) =
-            self.get("sip_full_via")?.strip_prefix("SIP/2.0/")?.split_once(' ')?;
+        let (transport, rest) = self.sip_full_via()?.strip_prefix("SIP/2.0/")?.split_once(' ')?;
         Some((transport, rest.split([';', ',']).next()?))
     }
 
     pub(super) fn transport(&self) -> String {
-        self.get(STANDS_IN).or(self.via().map(|(it, _)| it)).unwrap_or_default().to_lowercase()
+        self.stand_in_transport()
+            .or(self.via().map(|(it, _)| it))
+            .unwrap_or_default()
+            .to_lowercase()
     }
 
     /// Where the peer's packets come from.
@@ -145,21 +140,20 @@ impl Leg {
 
     /// Where the phone's own packets come from, also if the stand-in has answered for it.
     pub(super) fn phone_ip(&self) -> Option<IpAddr> {
-        self.get(PHONE_IP).and_then(|ip| ip.parse().ok()).or(self.peer().map(|peer| peer.ip()))
+        self.stand_in_for().and_then(|ip| ip.parse().ok()).or(self.peer().map(|peer| peer.ip()))
     }
 
     /// Whether [`Leg::route`] needs no test: UDP, or a server.
     pub(super) fn is_always_reachable(&self) -> bool {
         self.transport() == "udp"
-            || !self.get("sofia_profile_name").is_some_and(|name| name.starts_with("internal"))
+            || !self.sofia_profile_name().is_some_and(|name| name.starts_with("internal"))
     }
 
     /// Where the peer may be reached. None behind a NAT, where it has to open a connection.
     pub(super) fn route(&self) -> Option<SocketAddr> {
-        let peer = self.peer().filter(|_| self.get(STANDS_IN).is_none())?;
+        let peer = self.peer().filter(|_| self.stand_in_transport().is_none())?;
         // NAT detection can replace a called phone's Contact by its source port.
-        let dialed =
-            self.get("sip_req_uri").and_then(|uri| uri.split(['@', ';']).nth(1)?.parse().ok());
+        let dialed = self.sip_req_uri().and_then(|uri| uri.split(['@', ';']).nth(1)?.parse().ok());
         let contacts = [self.address("sip_contact"), dialed].into_iter().flatten();
         let contact = contacts.filter(|it| it.ip() == peer.ip()).min_by_key(|it| *it == peer);
         match self.transport() == "udp" || self.is_always_reachable() && self.is_outbound() {
@@ -171,11 +165,10 @@ impl Leg {
     /// The switch's and the peer's end of the dialog. From and To are those of the last
     /// transaction, and its Via tells who began that.
     pub(super) fn ends(&self, own: &[IpAddr]) -> Option<(&str, &str)> {
-        if let Some(ends) = self.get("sip_force_full_from").zip(self.get("sip_force_full_to")) {
+        if let Some(ends) = self.sip_force_full_from().zip(self.sip_force_full_to()) {
             return Some(ends);
         }
-        let (from, to, (_, sender)) =
-            (self.get("sip_full_from")?, self.get("sip_full_to")?, self.via()?);
+        let (from, to, (_, sender)) = (self.sip_full_from()?, self.sip_full_to()?, self.via()?);
         let bare = || Some((sender.trim_matches(['[', ']']).parse::<IpAddr>().ok()?, 5060).into());
         let sender = sender.parse::<SocketAddr>().ok().or_else(bare);
         let is_own = sender.is_some_and(|it| own.contains(&it.ip()) && Some(it) != self.peer());

@@ -15,6 +15,7 @@ mod row;
 mod stand_in;
 #[cfg(test)]
 mod tests;
+mod variables;
 
 use std::convert::Infallible;
 use std::sync::atomic::AtomicBool;

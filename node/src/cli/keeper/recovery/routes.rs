@@ -54,7 +54,7 @@ impl Routes {
         let works =
             |route: &SocketAddr| leg.is_always_reachable() || self.listening.contains(route);
         leg.route().filter(works).or_else(|| {
-            let (user, ip) = (format!("sip:{}@", leg.get("sip_contact_user")?), leg.phone_ip()?);
+            let (user, ip) = (format!("sip:{}@", leg.sip_contact_user()?), leg.phone_ip()?);
             let mut all = self.connected.iter();
             all.find(|(peer, contact)| peer.ip() == ip && contact.contains(&user)).map(|it| it.0)
         })

@@ -8,7 +8,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::leg::{Leg, PHONE_IP, RECOVERED_WITH, STANDS_IN};
+use super::leg::Leg;
+use super::variables::{PHONE_IP, RECOVERED_WITH, SRTP_RECOVERIES, STANDS_IN};
 
 /// Channel flags, from `switch_types.h`. Without `AUDIO`, a bridge sleeps for 5 s.
 const ANSWERED: u8 = 1;
@@ -43,7 +44,6 @@ const SAME_KEY_MAX_MS: u64 = 600_000;
 
 /// Each recovery brings a new SSRC, and baresip takes eight for one key.
 const SAME_KEY_MAX_RECOVERIES: u32 = 7;
-const SRTP_RECOVERIES: &str = "fipple_srtp_recoveries";
 
 const SUITES: [&str; 2] = ["AES_CM_128_HMAC_SHA1_80", "AES_CM_128_HMAC_SHA1_32"];
 
@@ -87,7 +87,7 @@ pub(super) fn row(leg: &Leg, fate: Fate<'_>, route: Route, occasion: &Occasion) 
     continue_dialog(leg, route, occasion, &mut new)?;
     continue_srtp(leg, route, occasion.now_ms, &mut new);
     set(&mut new, "fipple_leg_term", occasion.term);
-    let epoch = leg.get("fipple_epoch").and_then(|epoch| epoch.parse::<u64>().ok());
+    let epoch = leg.fipple_epoch().and_then(|epoch| epoch.parse::<u64>().ok());
     // Epoch 0 says that no node has taken the call.
     let epoch = epoch.map(|epoch| if epoch > 0 { epoch + EPOCH_JUMP } else { 0 });
     new.extend(epoch.map(|epoch| ("fipple_epoch".to_owned(), epoch.to_string())));
@@ -109,8 +109,12 @@ pub(super) fn row(leg: &Leg, fate: Fate<'_>, route: Route, occasion: &Occasion) 
             set(&mut new, "fipple_recovered_epoch", epoch?);
             &[("park", "")]
         }
-        // A BYE can only follow the answer to the re-INVITE.
-        Fate::Ends => &[("sleep", "1000"), ("hangup", "SYSTEM_SHUTDOWN")],
+        // A BYE can only follow the answer to the re-INVITE. A node may start a step meanwhile.
+        Fate::Ends => &[
+            ("sched_hangup", "+2 SYSTEM_SHUTDOWN"),
+            ("sleep", "1000"),
+            ("hangup", "SYSTEM_SHUTDOWN"),
+        ],
     };
     Some(xml(leg, &new, &flags, applications))
 }
@@ -139,15 +143,15 @@ fn continue_dialog(leg: &Leg, route: Route, at: &Occasion, new: &mut Variables) 
     set(new, "sip_force_full_to", other);
     // Sofia starts a dialog's CSeq at half the NTP time.
     let by_clock = ((at.now_ms / 1_000 + 2_208_988_800) >> 1) & 0x7FF_FFFF;
-    let last = leg.get("sip_invite_cseq").and_then(|it| it.parse().ok()).unwrap_or(0);
+    let last = leg.sip_invite_cseq().and_then(|it| it.parse().ok()).unwrap_or(0);
     set(new, "sip_invite_cseq", by_clock.max(last) + CSEQ_JUMP);
-    if leg.get("sip_invite_record_route").is_none() {
+    if leg.sip_invite_record_route().is_none() {
         new.remove("sip_invite_route_uri");
     }
     let (to, transport) = match route {
         Route::Peer(peer) => {
-            if leg.get(STANDS_IN).is_some() {
-                let (user, transport) = (leg.get("sip_contact_user")?, leg.transport());
+            if leg.stand_in_transport().is_some() {
+                let (user, transport) = (leg.sip_contact_user()?, leg.transport());
                 set(
                     new,
                     "sip_recover_contact",
@@ -173,19 +177,19 @@ fn continue_dialog(leg: &Leg, route: Route, at: &Occasion, new: &mut Variables) 
 }
 
 fn continue_srtp(leg: &Leg, route: Route, now_ms: u64, new: &mut Variables) -> Option<()> {
-    let suite = leg.get("rtp_secure_media_negotiated").or(leg.get("rtp_has_crypto"))?;
+    let suite = leg.rtp_secure_media_negotiated().or(leg.rtp_has_crypto())?;
     set(new, "fipple_recovered_doubt", true);
     for name in ["rtp_secure_media", "rtp_secure_media_inbound", "rtp_secure_media_outbound"] {
         new.remove(name);
     }
     let age_ms = now_ms.saturating_sub(leg.time("Answered") / 1_000);
-    let recoveries = leg.get(SRTP_RECOVERIES).and_then(|it| it.parse().ok()).unwrap_or(0) + 1;
+    let recoveries = leg.srtp_recoveries().and_then(|it| it.parse().ok()).unwrap_or(0) + 1;
     set(new, SRTP_RECOVERIES, recoveries);
     let is_worn = age_ms > SAME_KEY_MAX_MS || recoveries > SAME_KEY_MAX_RECOVERIES;
     if is_worn && matches!(route, Route::Peer(_)) {
         // Another suite makes a peer that can change keys restart its counter.
         let other = SUITES[usize::from(suite == SUITES[0])];
-        let (_, key) = leg.get("srtp_remote_audio_crypto_key")?.split_once("inline:")?;
+        let (_, key) = leg.srtp_remote_audio_crypto_key()?.split_once("inline:")?;
         new.retain(|name, _| !name.contains("crypto") && name != KEEPS_KEY);
         set(new, "rtp_secure_media", format!("mandatory:{other}"));
         set(new, "srtp_remote_audio_crypto_type", other);
@@ -196,7 +200,7 @@ fn continue_srtp(leg: &Leg, route: Route, now_ms: u64, new: &mut Variables) -> O
     }
     // Some phones cannot change keys. The switch keeps its own only if SRTP is off until the offer.
     set(new, KEEPS_KEY, format!("uuid_setvar {} rtp_secure_media mandatory:{suite}", leg.uuid()));
-    let lines = leg.get("rtp_local_sdp_str")?.lines();
+    let lines = leg.rtp_local_sdp_str()?.lines();
     let mut keys = lines.filter_map(|line| line.strip_prefix("a=crypto:"));
     let key = keys.find(|key| key.split(' ').nth(1) == Some(suite));
     set(new, "rtp_last_audio_local_crypto_key", key?.trim());

@@ -22,7 +22,7 @@ impl StandIn {
         legs: impl Iterator<Item = &'a Leg>,
     ) -> Option<Self> {
         let socket = Socket::bind(host, (own, 0).into()).ok()?;
-        let legs = legs.filter_map(|leg| Some((leg.get("sip_call_id")?.to_owned(), leg.clone())));
+        let legs = legs.filter_map(|leg| Some((leg.sip_call_id()?.to_owned(), leg.clone())));
         Some(Self { address: socket.address().ok()?, socket, legs: legs.collect() })
     }
 
@@ -62,21 +62,21 @@ impl StandIn {
         };
         let copied: String = head.lines().filter(is_copied).map(|it| format!("{it}\r\n")).collect();
         // With the phone's own name, a later recovery can still find its registration.
-        let user = self.legs.get(call).and_then(|leg| leg.get("sip_contact_user")).unwrap_or("-");
+        let user = self.legs.get(call).and_then(|leg| leg.sip_contact_user()).unwrap_or("-");
         Some(format!("SIP/2.0 200 OK\r\n{copied}Contact: <sip:{user}@{}>\r\n{body}", self.address))
     }
 }
 
 /// The SDP with which the phone would answer.
 pub(super) fn answer(leg: &Leg, offer: &str) -> Option<String> {
-    let (ip, port) = (leg.get("remote_media_ip")?, leg.get("remote_media_port")?);
+    let (ip, port) = (leg.remote_media_ip()?, leg.remote_media_port()?);
     let line = |line: &str| {
         let changed = if let Some((start, _)) = line.split_once("IN IP") {
             format!("{start}IN IP{} {ip}", if ip.contains(':') { 6 } else { 4 })
         } else if let Some(media) = line.strip_prefix("m=audio ") {
             format!("m=audio {port} {}", media.split_once(' ')?.1)
         } else if line.starts_with("a=crypto:") {
-            format!("a=crypto:{}", leg.get("srtp_remote_audio_crypto_key")?)
+            format!("a=crypto:{}", leg.srtp_remote_audio_crypto_key()?)
         } else {
             line.to_owned()
         };
