@@ -398,7 +398,8 @@ function Pot:enter(term)
     end
   end
   for _, hold in ipairs(self.holds) do
-    tally(self, TAKEN .. hold.leg, 0)
+    -- Once a leg has been restored, a correction may hide its bookings of lower terms.
+    tally(self, TAKEN .. hold.leg, self.taken[TAKEN .. hold.leg] or 0)
   end
   self.life = term * TERM_LIVES
 end
