@@ -30,6 +30,9 @@ const CALLS_PER_BATCH: usize = 20;
 const RECONNECT_TIMEOUT: Duration = Duration::from_millis(1_500);
 const RECONNECT_POLL: Duration = Duration::from_millis(100);
 
+/// How long a leg lives that only says BYE. A node that found it would dial its callee again.
+const HANGUP_TIME: Duration = Duration::from_millis(1_500);
+
 /// Two legs that are bridged, or one.
 pub(super) type Call<'a> = Vec<(&'a Leg, Fate<'a>)>;
 
@@ -94,6 +97,7 @@ pub(super) async fn restore(
     let restored: BTreeSet<_> = calls.iter().flatten().map(|(leg, _)| leg.uuid()).collect();
     let lost = copy.legs.iter().filter(|(uuid, _)| !restored.contains(uuid.as_str()));
     let lost: Vec<_> = lost.map(|(_, leg)| &**leg).collect();
+    let hangs_up = calls.iter().flatten().any(|(leg, fate)| *fate == Fate::Ends && leg.is_call());
     let trunks = async {
         if keeper.is_paired(plan) {
             start_trunks(keeper, control).await;
@@ -103,6 +107,9 @@ pub(super) async fn restore(
     farewell::stop_ringing(&keeper.host, plan.core.address, &lost).await;
     let ended_ms = copy.read_at_ms(keeper.host.clock.unix_ms());
     lost.iter().for_each(|leg| farewell::write_record(keeper.folder, leg, ended_ms, term));
+    if hangs_up {
+        sleep(HANGUP_TIME).await;
+    }
     done.map(|()| restoring.stand_in)
 }
 

@@ -109,7 +109,7 @@ pub(super) fn row(leg: &Leg, fate: Fate<'_>, route: Route, occasion: &Occasion) 
             set(&mut new, "fipple_recovered_epoch", epoch?);
             &[("park", "")]
         }
-        // A BYE can only follow the answer to the re-INVITE. A node may start a step meanwhile.
+        // A BYE can only follow the answer to the re-INVITE. A busy switch may let a node in first.
         Fate::Ends => &[
             ("sched_hangup", "+2 SYSTEM_SHUTDOWN"),
             ("sleep", "1000"),
