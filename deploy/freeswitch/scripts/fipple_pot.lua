@@ -467,6 +467,19 @@ local function yield_to(pot, old)
   return counts
 end
 
+-- Both machines have guessed. This one's guess is booked again with a term, which hides the other.
+local function confirm_guess(pot, leg, guess)
+  local known, index = pot:booking(leg)
+  if index then
+    table.remove(pot.booked, index)
+  end
+  tally(pot, guess.name, nil)
+  pot.spent = pot.spent - guess.amount
+  local booking = known or { id = leg, kind = "lost", number = "-", seconds = 0 }
+  booking.amount = guess.amount
+  pot:book(booking, guess.time, true)
+end
+
 -- The same for the last state of that pot, whose switch has been killed. Its running legs have used
 -- what they held, and nodes may lack its last bookings. Returns legs and terms: the ledger has to
 -- hide their bookings of lower terms.
@@ -483,6 +496,11 @@ function Pot:wind_up(old)
     local hold = old.holds[index]
     if hold.answered > 0 then
       old:settle(hold.leg, hold.seconds, "lost", hold.answered + hold.seconds)
+    end
+  end
+  for leg, guess in pairs(tallied_legs(self)) do
+    if guess.term == 0 and has_booking[leg] and has_booking[leg].term == 0 then
+      confirm_guess(self, leg, guess)
     end
   end
   local counts = yield_to(self, old)
