@@ -79,6 +79,7 @@ impl Pbx {
         let records = Records::new(host.clone(), log.clone());
         records.deliver_to(sounds.clone());
         records.look_in(router.clone());
+        records.correct_with(catalog.clone(), retention.clone());
         let routes = Routes::new(catalog.clone());
         let pbx = Self {
             accounts: Accounts::new(host.clone(), documents.clone(), node),

@@ -95,9 +95,17 @@ impl super::Switches {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Switches;
     use super::super::examples::{id, listed};
+    use super::super::{Catalog, Switches};
     use super::*;
+
+    impl Catalog {
+        /// Lists only a pair of this name.
+        pub(crate) fn list_pair(&self, name: &str) {
+            let halves = [1, 2].map(|member| Listed { name: name.into(), ..half(member, 9, 1) });
+            self.all.send_replace(Switches::of(halves.into()).into());
+        }
+    }
 
     fn half(member: u8, last_byte: u8, term: u64) -> Listed {
         let active = PairClaim {

@@ -134,16 +134,12 @@ impl Sounds {
         }
     }
 
-    /// Whether a switch has a second machine, on which some of its files may wait.
-    pub(crate) fn has_standby(&self, switch: &str) -> bool {
-        self.inner.catalog.now().get(switch).is_some_and(|it| it.standby().is_some())
-    }
-
     /// False while a pair's other machine may have recordings that the active one lacks.
     fn has_all_files(&self, switch: &str, ready_since: &mut Option<Instant>) -> bool {
-        let ready = self.inner.catalog.now().get(switch).and_then(|it| it.ready_standby());
+        let switches = self.inner.catalog.now();
+        let ready = switches.get(switch).and_then(|it| it.ready_standby());
         *ready_since = ready.and(ready_since.or(Some(Instant::now())));
-        !self.has_standby(switch)
+        switches.get(switch).and_then(|it| it.standby()).is_none()
             || ready_since.is_some_and(|since| since.elapsed() > HANDOVER_TIME)
     }
 

@@ -166,9 +166,7 @@ where
             // theirs.
             sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
         }
-        // The file of a leg that ended just before a takeover is on the pair's other machine.
-        let is_pair = self.records.inner.sounds.get().is_some_and(|it| it.has_standby(self.switch));
-        if !has_more && self.unfinished.is_empty() && !is_pair {
+        if !has_more && self.unfinished.is_empty() && !self.records.is_pair(self.switch) {
             self.records.settle_lost(Some(self.switch)).await?;
         }
         Ok(has_more)
@@ -209,6 +207,7 @@ where
             return Err("the switch returned none of the files".to_owned().into());
         }
         self.records.deliver(documents).await?;
+        self.records.replace_guesses(&records).await?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
         // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await?;

@@ -1,7 +1,8 @@
 //! Legs that died with their switch, which wrote no records for them.
 //!
 //! Some of them may have ended before the switch did, and have a file there. So the node first
-//! collects the files, and then writes records for the legs that still have none.
+//! collects the files, and then writes records for the legs that still have none. If a machine
+//! stays away too long for that, its files replace those records when it returns.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use super::record::Record;
 use crate::Error;
 use crate::net::Locked;
 use crate::store::journal::Leg;
+use crate::store::retention::{Correction, Replaced};
 
 /// How long the node waits for a switch to return before it writes the records without having seen
 /// its files, in milliseconds.
@@ -101,6 +103,28 @@ impl Records {
             some.iter().for_each(|record| drop(lost.0.remove(&record.uuid)));
         }
         self.save_lost().await
+    }
+
+    /// The file of a leg that ended just before a takeover is on the pair's other machine.
+    pub(super) fn is_pair(&self, switch: &str) -> bool {
+        let switches = self.inner.corrections.get().map(|(catalog, _)| catalog.now());
+        switches.is_some_and(|all| all.get(switch).is_some_and(|it| it.standby().is_some()))
+    }
+
+    /// Hides what nodes have written for these legs. Call it before their own records are stored.
+    pub(super) async fn replace_guesses(&self, records: &[Record]) -> Result<(), Error> {
+        let Some((_, retention)) = self.inner.corrections.get() else { return Ok(()) };
+        // Half of the wait, because the end is by the switch's clock.
+        let before_ms = self.inner.host.clock.unix_ms().saturating_sub(SWITCH_RETURNS_MS / 2);
+        let late = records.iter().filter(|record| record.ended_at_ms < before_ms);
+        for some in late.map(leg_of).collect::<Vec<_>>().chunks(LEGS_PER_QUESTION) {
+            let legs = Vec::from_iter(self.inner.log.known_legs(some.to_vec()).await?);
+            if !legs.is_empty() {
+                let correction = Correction { term: 0, legs, replaced: Replaced::Guesses };
+                retention.supersede(&correction).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Saves the legs that wait, in case this node dies too.

@@ -46,8 +46,10 @@ use tokio::task::AbortHandle;
 
 use crate::cluster::Watchdog;
 use crate::net::{Host, Locked};
+use crate::pbx::catalog::Catalog;
 use crate::pbx::media::Sounds;
 use crate::store::journal::{Key, Log, News, Search};
+use crate::store::retention::Retention;
 use crate::{Error, Shared};
 use lost::Lost;
 
@@ -73,6 +75,8 @@ struct Inner {
     sounds: OnceLock<Sounds>,
     /// Who knows the accounts of calls from carriers.
     numbers: OnceLock<Arc<dyn Numbers>>,
+    /// Which switches are pairs, and what hides a lost leg's record.
+    corrections: OnceLock<(Catalog, Retention)>,
     /// Why the records of a switch cannot be collected.
     problems: Mutex<BTreeMap<String, String>>,
     lost: Mutex<Lost>,
@@ -140,6 +144,7 @@ impl Records {
             log,
             sounds: OnceLock::new(),
             numbers: OnceLock::new(),
+            corrections: OnceLock::new(),
             problems: Mutex::default(),
             lost: Mutex::default(),
             lost_more: Notify::new(),
@@ -158,6 +163,11 @@ impl Records {
     /// collecting.
     pub(crate) fn look_in(&self, numbers: Arc<dyn Numbers>) {
         let _ = self.inner.numbers.set(numbers);
+    }
+
+    /// Lets a switch's own record of a lost leg prevail. Call it before collecting.
+    pub(crate) fn correct_with(&self, catalog: Catalog, retention: Retention) {
+        let _ = self.inner.corrections.set((catalog, retention));
     }
 
     /// Writes the records of legs that were lost with their switches, until

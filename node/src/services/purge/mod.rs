@@ -26,7 +26,7 @@ use crate::store::documents::replication::REPLICATION_INTERVAL;
 use crate::store::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents};
 use crate::store::journal::Log;
 use crate::store::retention::periods::RETENTION;
-use crate::store::retention::{ERASURE, Retention, Rules, Subject};
+use crate::store::retention::{CORRECTION, ERASURE, Retention, Rules, Subject};
 use progress::{Mark, Obstacle, Progress};
 
 const STATE_FILE: &str = "retention.json";
@@ -120,7 +120,9 @@ impl Purge {
         for (database, name) in places.into_iter().flatten().collect::<BTreeSet<_>>() {
             let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else {
                 is_new |= database == CLUSTER_DATABASE
-                    && [ERASURE, RETENTION].iter().any(|prefix| name.starts_with(prefix));
+                    && [ERASURE, RETENTION, CORRECTION]
+                        .iter()
+                        .any(|prefix| name.starts_with(prefix));
                 continue;
             };
             is_new |= account == name;

@@ -35,8 +35,7 @@ pub(crate) use lines::Book;
 pub(crate) use orders::{Audio, Order, Subject, fingerprint};
 pub(crate) use periods::Category;
 pub(crate) use rules::{Media, Rules};
-#[cfg(managed)]
-pub(crate) use superseded::{Correction, Replaced};
+pub(crate) use superseded::{CORRECTION, Correction, Replaced};
 
 /// An order's `pvt_type`, and the prefix of its document's name.
 pub(crate) const ERASURE: &str = "erasure";
@@ -113,10 +112,9 @@ impl Retention {
     }
 
     /// Writes a correction's document, unless it exists.
-    #[cfg(managed)]
     pub(crate) async fn supersede(&self, correction: &Correction) -> Result<(), Error> {
         let content = json!(correction);
-        self.create(superseded::CORRECTION, &fingerprint(&[&content.to_string()]), content).await
+        self.create(CORRECTION, &fingerprint(&[&content.to_string()]), content).await
     }
 
     async fn create(&self, kind: &str, id: &str, content: serde_json::Value) -> Result<(), Error> {

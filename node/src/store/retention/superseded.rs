@@ -1,6 +1,7 @@
-//! The CDRs and bookings that a later term of a pair has replaced.
+//! The CDRs and bookings that a later term of a pair has replaced, and the CDRs that a node wrote
+//! for a switch that has since handed over its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -9,9 +10,9 @@ use crate::store::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX};
 use crate::store::journal::Kind;
 
 /// The `pvt_type`, and the prefix of the documents' names.
-pub(super) const CORRECTION: &str = "correction";
+pub(crate) const CORRECTION: &str = "correction";
 
-/// Legs that both machines of a pair have reported, and the term that counts.
+/// Legs that were reported twice, and the term that counts.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Correction {
@@ -27,6 +28,8 @@ pub(crate) enum Replaced {
     #[default]
     Bookings,
     All,
+    /// The CDRs whose `source` is `node`, in any term.
+    Guesses,
 }
 
 /// The term whose lines count, by leg.
@@ -34,14 +37,16 @@ pub(crate) enum Replaced {
 pub(super) struct Superseded {
     cdrs: BTreeMap<String, u64>,
     bookings: BTreeMap<String, u64>,
+    guesses: BTreeSet<String>,
 }
 
-/// A CDR has the first two fields, and a booking the others.
+/// A CDR has the first three fields, and a booking the others.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Line {
     uuid: String,
     term: u64,
+    source: String,
     kind: String,
     id: String,
     revision: u64,
@@ -60,6 +65,9 @@ impl Superseded {
     }
 
     fn add(&mut self, Correction { term, legs, replaced }: Correction) {
+        if replaced == Replaced::Guesses {
+            return self.guesses.extend(legs);
+        }
         let cdrs = (replaced == Replaced::All).then_some(&mut self.cdrs);
         for terms in cdrs.into_iter().chain([&mut self.bookings]) {
             for leg in &legs {
@@ -70,7 +78,7 @@ impl Superseded {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.bookings.is_empty()
+        self.bookings.is_empty() && self.guesses.is_empty()
     }
 
     pub(super) fn has(&self, line: &str) -> bool {
@@ -83,6 +91,7 @@ impl Superseded {
             false => (self.cdrs.get(&line.uuid), line.term),
         };
         counts.is_some_and(|counts| term < *counts)
+            || line.source == "node" && self.guesses.contains(&line.uuid)
     }
 }
 

@@ -5,7 +5,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
-use fipple_protocol::peer::{ChannelInfo, Refusal};
+use fipple_protocol::peer::Refusal;
 use serde_json::Value;
 use tokio::time::Instant;
 
@@ -18,6 +18,7 @@ use crate::net::Locked;
 use crate::store::journal::testing::host_at;
 
 mod lists;
+mod lost;
 mod nodes;
 mod real_switch;
 
@@ -312,38 +313,4 @@ async fn a_wrong_clock_on_the_switch_hides_no_record() {
         assert_eq!(record.ended_at_ms, NOW_MS);
         assert!(record.duration_seconds < 15 && NOW_MS - record.created_at_ms < 15_000);
     }
-}
-
-#[tokio::test]
-async fn a_leg_that_died_with_the_switch_gets_a_record_unless_it_has_one() {
-    let directory = TestDirectory::new("records-lost");
-    let host = host_at(&directory, NOW_MS);
-    let records = records_on(&host);
-    let channel = |uuid: &str| ChannelInfo {
-        uuid: uuid.into(),
-        switch: "fs1".into(),
-        created_at_ms: 1_797_764_131_605,
-        ..ChannelInfo::default()
-    };
-    // The first one ended just before the switch did, and has a file there.
-    records.lost_leg(&channel(TRANSFERRED_CALLER), ACCOUNT, NOW_MS);
-    records.lost_leg(&channel("lost"), ACCOUNT, NOW_MS);
-    records.lost_leg(
-        &ChannelInfo { switch: "fs2".into(), ..channel("elsewhere") },
-        ACCOUNT,
-        NOW_MS,
-    );
-    records.save_lost().await.unwrap();
-    // The node dies too.
-    let records = records_on(&host);
-    let announced = Arc::new(Announced::default());
-    records.look_in(announced.clone());
-    records.recall_lost().await.unwrap();
-    collect(&records, &Switch::with(&FILES[..1])).await.unwrap();
-    assert_eq!(*announced.0.locked(), [TRANSFERRED_CALLER, "lost"]);
-    let page = records.page(everything()).await.unwrap();
-    let sources: Vec<_> =
-        page.records.iter().map(|record| (record.uuid.as_str(), record.source.as_str())).collect();
-    assert_eq!(sources, [("lost", source::NODE), (TRANSFERRED_CALLER, source::SWITCH)]);
-    assert!(records.inner.lost.locked().0.keys().eq(["elsewhere"]));
 }
