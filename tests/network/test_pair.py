@@ -11,7 +11,7 @@ import pytest
 
 from lab import ears, notices, processes, softphones
 from lab.books import eventually_none
-from lab.firm import ADDRESS, connect
+from lab.firm import ADDRESS, REGISTER_SECONDS, connect
 from lab.pair import Pair
 from lab.pbx import Managed
 from lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
@@ -103,10 +103,10 @@ def test_afterward(survivors, action):
 def test_softphones_send_dtmf_and_hang_up(survivors, phones):
     if "baresip" in phones:
         survivors.softphones.send_digits(phones)
-    # Behind NAT, the switch cannot reach a phone until it opens a new connection. Linphone tries at
-    # once, which is too early after a crash.
-    if phones != "baresip tls nat" and (phones, MOVES[-1:]) != ("linphone tcp nat", ["crash"]):
-        survivors.softphones.hang_up(phones)
+    # Behind NAT, the BYE has to wait for the phone's next REGISTER. Linphone sends that at once,
+    # which is too early after a crash, and then a minute later.
+    is_late = phones == "baresip tls nat" or (phones, MOVES[-1:]) == ("linphone tcp nat", ["crash"])
+    survivors.softphones.hang_up(phones, 10 + is_late * REGISTER_SECONDS)
 
 
 def test_each_leg_has_one_cdr_and_one_booking(survivors):

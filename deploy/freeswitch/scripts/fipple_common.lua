@@ -149,6 +149,10 @@ function Common.unescape(word)
   return (word:gsub("~(%x%x)", Common.from_hex))
 end
 
+function Common.sql_string(text)
+  return "'" .. text:gsub("'", "''") .. "'"
+end
+
 function Common.to_hex(text)
   return (text:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end))
 end

@@ -25,14 +25,10 @@ local MUSIC_REPEATS = 120
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local get = Common.variable_of
+local get, quoted = Common.variable_of, Common.sql_string
 
 local function encoded(text)
   return (text:gsub("[^%w._-]", function(byte) return ("%%%02X"):format(byte:byte()) end))
-end
-
-local function quoted(text)
-  return "'" .. text:gsub("'", "''") .. "'"
 end
 
 -- Adds the variables that a leg needs to work, and for its CDR, after a recovery.

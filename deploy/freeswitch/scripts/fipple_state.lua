@@ -23,6 +23,7 @@ local TABLES = {
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local quoted = Common.sql_string
 
 local function field(name, value)
   return name .. "=" .. value:gsub("[%c~]", function(byte) return ("~%02x"):format(byte:byte()) end)
@@ -53,10 +54,6 @@ local function tables(lines)
     end)
     database:release()
   end
-end
-
-local function quoted(text)
-  return "'" .. text:gsub("'", "''") .. "'"
 end
 
 local function insert(own, fields)

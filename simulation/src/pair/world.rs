@@ -30,7 +30,7 @@ const TOP_UP_PPM: u32 = 100;
 /// How often nodes visit a machine. Bookings can wait this long.
 const NODES_MS: u64 = 500;
 
-/// keepalived's `garp_master_refresh`.
+/// How often each machine with the address claims it. Real ones pause at times.
 const GARP_MS: u64 = 1_000;
 
 pub(super) struct World {

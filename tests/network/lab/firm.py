@@ -17,6 +17,9 @@ from .strict import StrictPeer
 # Where phones and carriers reach the switch.
 ADDRESS = f"{PUBLIC}.10"
 
+# How often baresip registers over TLS behind NAT.
+REGISTER_SECONDS = 120
+
 REALM, PASSWORD = "office.example", "only-in-this-lab"
 MOBILE, CUSTOMER = "+13125559177", "+491701111111"
 
@@ -84,6 +87,8 @@ class Firm:
         if "tls" in words:
             phone.accept_tls()
         options = {"mediaenc": "srtp-mand"} if "srtp" in words else {}
+        if words[0] == "baresip" and {"nat", "tls"} <= set(words):
+            options["regint"] = REGISTER_SECONDS
         server = f"{ADDRESS}:{5061 if 'tls' in words else 5060}"
         return phone.start(server, transport=words[1], **options)
 

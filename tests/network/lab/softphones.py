@@ -30,11 +30,11 @@ class Softphones:
             sender.do("sndcode", "5")
             wait_for(f"{kind} gets DTMF", lambda it=receiver, at=mark: "'5'" in it.log[at:], 5)
 
-    def hang_up(self, kind):
-        """Asserts that the callee learns of it."""
+    def hang_up(self, kind, seconds=10):
+        """Asserts that the callee learns of it in time."""
         caller, callee = self.pairs[kind]
         caller.do("hangup")
-        wait_for(f"{kind} gets the BYE", callee.is_idle, 10)
+        wait_for(f"{kind} gets the BYE", callee.is_idle, seconds)
 
     def close(self):
         for kind, pair in self.pairs.items():

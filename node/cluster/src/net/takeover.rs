@@ -53,14 +53,17 @@ pub fn announce(_: Ipv4Addr, _: i32, _: [u8; 6]) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }
 
-/// Sends an empty ACK on each TCP connection that the address had on another machine, given by its
-/// own port and the peer. The peer answers, this kernel resets the connection, and so a phone
+/// Sends an empty ACK on each TCP connection of a dead switch, given by its own port and the peer.
+/// The peer answers, the machine that has the address now resets the connection, and so a phone
 /// learns at once that it needs a new one.
 ///
 /// # Errors
 /// Without root.
 pub fn provoke_resets(own: Ipv4Addr, connections: &[(u16, SocketAddr)]) -> io::Result<()> {
     let socket = Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::TCP))?;
+    // The address may have left this machine.
+    #[cfg(target_os = "linux")]
+    socket.set_ip_transparent_v4(true)?;
     socket.bind(&SocketAddrV4::new(own, 0).into())?;
     for (port, peer) in connections {
         let SocketAddr::V4(peer) = *peer else { continue };

@@ -110,8 +110,7 @@ impl Keepalived {
     }
 }
 
-/// Without `nopreempt`, calls would move back by themselves. Without `garp_master_refresh`, a
-/// machine that returns with the address would keep drawing the audio to itself for seconds.
+/// Without `nopreempt`, calls would move back by themselves.
 fn configuration(interface: &str, address: Ipv4Addr, rank: &Path) -> String {
     let (id, rank) = (address.octets()[3].max(1), rank.display());
     format!(
@@ -119,7 +118,7 @@ fn configuration(interface: &str, address: Ipv4Addr, rank: &Path) -> String {
          track_file rank {{\n  file {rank}\n}}\n\
          vrrp_instance fipple {{\n  state BACKUP\n  nopreempt\n  interface {interface}\n  \
          virtual_router_id {id}\n  priority 1\n  advert_int 0.3\n  garp_master_delay 1\n  \
-         garp_master_refresh 1\n  virtual_ipaddress {{\n    {address}/32\n  }}\n  \
+         virtual_ipaddress {{\n    {address}/32\n  }}\n  \
          track_file {{\n    rank weight 1\n  }}\n}}\n"
     )
 }

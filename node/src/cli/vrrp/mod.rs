@@ -4,6 +4,7 @@
 //! router answers. The keeper's folder belongs to the user who runs FreeSWITCH, so nothing from
 //! there reaches a command line or keepalived's configuration.
 
+mod announcing;
 mod keepalived;
 pub(super) mod network;
 
@@ -23,6 +24,7 @@ use crate::config::Config;
 use crate::net::{Host, process, takeover};
 use crate::services::managed::folder::{Folder, Process};
 use crate::services::managed::pair::{Role, Vrrp};
+use announcing::Announcing;
 use keepalived::Keepalived;
 use network::Segment;
 
@@ -33,12 +35,6 @@ const ROUND: Duration = Duration::from_millis(40);
 
 /// How long a standby may rely on the router's answer.
 const CONFIRMED_MAX: Duration = Duration::from_millis(500);
-
-/// In a split, the other machine's keepalived claims the address once a second, and could draw
-/// every answer to a trunk's re-INVITE to itself. So a machine claims it more often while it
-/// restores calls. Ethernet switches can shut a port down at 15 ARP packets a second.
-const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
-const ANNOUNCE_TIME: Duration = Duration::from_secs(15);
 
 /// The pause after the network or keepalived has failed.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
@@ -107,8 +103,8 @@ async fn follow(
     takeover::allow_foreign_addresses().map_err(Error::io("change the kernel's settings"))?;
     let segment = Segment::of(address)?;
     keepalived.start(&segment, address).await?;
-    let (mut state, mut asked_at, mut reset_in) = (Address::Absent, Instant::now(), None);
-    let (mut serves_since, mut announced_at) = (None, Instant::now());
+    let (mut state, mut asked_at, mut was_reset) = (Address::Absent, Instant::now(), Vec::new());
+    let mut announcing = Announcing::default();
     while is_wanted(folder, address) {
         keepalived.check()?;
         let (role, has_address) = (role(folder), Interfaces::now().has(address.into()));
@@ -128,13 +124,10 @@ async fn follow(
             state =
                 if segment.has_router(host).await { Address::Confirmed } else { Address::CutOff };
         }
-        serves_since = serves_since.or(Some(Instant::now())).filter(|_| has_address && serves);
-        let is_new = serves_since.is_some_and(|since| since.elapsed() < ANNOUNCE_TIME);
-        let resets = has_address
-            && !role.resets.is_empty()
-            && reset_in.replace(role.term) != Some(role.term);
-        if resets || is_new && announced_at.elapsed() >= ANNOUNCE_INTERVAL {
-            announced_at = Instant::now();
+        let resets = !role.resets.is_empty() && role.resets != was_reset;
+        was_reset.clone_from(&role.resets);
+        let is_due = announcing.is_due(Instant::now(), has_address && serves, role.has_standby);
+        if is_due || resets && has_address {
             segment
                 .announce(address)
                 .unwrap_or_else(|error| tracing::debug!(%error, "cannot send ARP"));

@@ -160,12 +160,16 @@ impl Driver<'_> {
             half.0.locked().memory.pair.resume(term, self.role.rank);
             recovery.term.send_replace(Some(term));
         }
-        let mut took_over = self.began;
+        let (mut listed_at, mut abandoned) = (self.began, None);
         loop {
             let action = self.step();
+            let is_replaced = half.0.locked().sight.partner.is_some_and(|it| it.is_serving);
             if recovery.awaits_phones.swap(false, Relaxed) {
-                (took_over, self.role.resets) = (Instant::now(), self.connections());
-            } else if took_over.elapsed() > SETTLING {
+                (listed_at, self.role.resets) = (Instant::now(), self.connections());
+            } else if let Some(own) = abandoned.take_if(|_| is_replaced) {
+                // After a split, the winner does not know which phones have connected here.
+                (listed_at, self.role.resets) = (Instant::now(), own);
+            } else if listed_at.elapsed() > SETTLING {
                 self.role.resets.clear();
             }
             if let Err(error) = self.save() {
@@ -176,7 +180,10 @@ impl Driver<'_> {
                     tracing::warn!(term, address = %self.address, "taking over the switch");
                     recovery.term.send_replace(Some(term));
                 }
-                Some(Action::Fence) => self.fence().await,
+                Some(Action::Fence) => {
+                    abandoned = Some(self.connections());
+                    self.fence().await;
+                }
                 None => sleep(ROUND).await,
             }
         }

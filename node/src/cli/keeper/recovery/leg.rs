@@ -6,6 +6,8 @@ use std::net::{IpAddr, SocketAddr};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::variables::{PHONE_IP, SRTP_RECOVERIES, STANDS_IN};
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Leg {
     headers: BTreeMap<String, String>,
@@ -48,6 +50,20 @@ impl Leg {
     pub(crate) fn replace(&mut self, old: &str, new: &str) {
         let found = self.variables.values_mut().filter(|value| value.contains(old));
         found.for_each(|value| *value = value.replace(old, new));
+    }
+
+    /// A new leg in the same dialog that belongs to no call: it has no hooks, account or CDR.
+    pub(super) fn dialog_only(&self) -> Self {
+        const OF_THE_CALL: [&str; 5] = ["fipple_", "api_", "execute_on_", "exec_after_", "bridge_"];
+        let (mut leg, uuid) = (self.clone(), format!("bye-{}", self.uuid()));
+        leg.variables.retain(|name, _| {
+            [STANDS_IN, PHONE_IP, SRTP_RECOVERIES].contains(&name.as_str())
+                || !OF_THE_CALL.iter().any(|start| name.starts_with(start))
+        });
+        let own = [("uuid", &*uuid), ("call_uuid", &uuid), ("process_cdr", "false")];
+        leg.variables.extend(own.map(|(name, value)| (name.into(), value.into())));
+        leg.headers.insert("Unique-ID".into(), uuid);
+        leg
     }
 
     pub(super) fn uuid(&self) -> &str {

@@ -2,11 +2,12 @@
 //!
 //! `reading` keeps a `copy` of each `leg` in memory, because legs contain SRTP keys. When a new
 //! FreeSWITCH is ready, `restoring` gives it a `row` for each. `farewell` ends the legs that cannot
-//! be saved, and `stand_in` keeps the audio of phones that SIP no longer reaches. Nodes attach only
-//! after that, or they would take the calls for lost.
+//! be saved, and `stand_in` keeps the audio of phones that SIP no longer reaches, which get a
+//! `late_bye`. Nodes attach only after the restore, or they would take the calls for lost.
 
 pub(super) mod copy;
 pub(super) mod farewell;
+mod late_bye;
 pub(super) mod leg;
 mod reading;
 mod restoring;
@@ -128,13 +129,13 @@ async fn attend(keeper: &Keeper<'_>, control: &Arc<Control>, news: &News) -> Opt
         control.api(&format!("global_setvar {TERM}={term}")).await?;
         recovery.state.send_replace(State::Serving(term));
         let jobs = Control::open_for_changes(&keeper.host, &keeper.machine).await?;
-        stand_in = restoring::restore(keeper, &jobs, &plan, term).await?;
+        stand_in = restoring::restore(keeper, &jobs, &plan, term).await?.zip(Some(jobs));
     }
     control.api(&format!("global_setvar {RESTORED}=true")).await?;
     *recovery.control.locked() = Some(control.clone());
     let answering = async {
-        if let Some(stand_in) = stand_in {
-            stand_in.serve().await;
+        if let Some((stand_in, jobs)) = stand_in {
+            late_bye::serve(keeper, &jobs, stand_in).await;
         }
         std::future::pending().await
     };

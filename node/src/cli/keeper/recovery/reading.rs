@@ -101,19 +101,19 @@ impl News {
 }
 
 /// A list of `fipple_state.lua`, and when to read it again.
-struct List {
+pub(super) struct List {
     name: &'static str,
     not_before: Instant,
     due: Instant,
 }
 
 impl List {
-    fn new(name: &'static str) -> Self {
+    pub(super) fn new(name: &'static str) -> Self {
         Self { name, not_before: Instant::now(), due: Instant::now() }
     }
 
     /// None unless it was read.
-    async fn refresh(&mut self, control: &Control, has_changed: bool) -> Option<Lines> {
+    pub(super) async fn refresh(&mut self, control: &Control, has_changed: bool) -> Option<Lines> {
         let began = Instant::now();
         // A leg's hooks write to the hash just after its events.
         self.due = if has_changed { self.due.min(began + ANSWERED_DELAY) } else { self.due };

@@ -83,10 +83,7 @@ pub(super) async fn restore(
     if !copy.is_recent() {
         farewell::abandon(keeper, &std::mem::take(&mut copy.legs), &copy);
     }
-    let own = [plan.core.address].into_iter().chain(plan.public.map(Into::into));
-    let own = own.chain(plan.listeners.iter().map(|listener| listener.address)).collect();
-    let occasion = Occasion { own, now_ms: keeper.host.clock.unix_ms(), term };
-    let mut restoring = Restoring { keeper, control, occasion, stand_in: None };
+    let mut restoring = Restoring::new(keeper, control, plan, term);
     let (loaded, routes) =
         tokio::join!(restoring.load_state(&copy), Routes::find(&keeper.host, &copy));
     loaded?;
@@ -133,14 +130,26 @@ async fn start_trunks(keeper: &Keeper<'_>, control: &Control) {
     }
 }
 
-struct Restoring<'a> {
+pub(super) struct Restoring<'a> {
     keeper: &'a Keeper<'a>,
     control: &'a Control,
     occasion: Occasion,
     stand_in: Option<StandIn>,
 }
 
-impl Restoring<'_> {
+impl<'k> Restoring<'k> {
+    pub(super) fn new(
+        keeper: &'k Keeper<'k>,
+        control: &'k Control,
+        plan: &Plan,
+        term: u64,
+    ) -> Self {
+        let own = [plan.core.address].into_iter().chain(plan.public.map(Into::into));
+        let own = own.chain(plan.listeners.iter().map(|listener| listener.address)).collect();
+        let occasion = Occasion { own, now_ms: keeper.host.clock.unix_ms(), term };
+        Self { keeper, control, occasion, stand_in: None }
+    }
+
     /// Runs a script on some lines. They pass through the databases' folder, which is in memory.
     async fn run(&self, script: &str, lines: String, option: &str) -> Option<()> {
         const FILE: &str = "recovery.txt";
@@ -200,7 +209,7 @@ impl Restoring<'_> {
     }
 
     /// Returns the calls for which a route is missing.
-    async fn recover<'a>(
+    pub(super) async fn recover<'a>(
         &self,
         calls: Vec<Call<'a>>,
         route: impl Fn(&Leg) -> Option<Route>,

@@ -23,6 +23,7 @@ use crate::net::{BoxStream, Host};
 const KNOCK_TIMEOUT: Duration = Duration::from_millis(300);
 const KNOCKS_AT_ONCE: usize = 256;
 
+#[derive(Default)]
 pub(super) struct Routes {
     /// The Contacts of phones that have accepted a connection.
     listening: BTreeSet<SocketAddr>,

@@ -1,5 +1,5 @@
 //! Answers the re-INVITE for phones behind a NAT that have not opened a new connection. They keep
-//! sending RTP to the same address and port, so their audio comes back.
+//! sending RTP to the same address and port, so their audio comes back. It gets their BYE too.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -26,21 +26,21 @@ impl StandIn {
         Some(Self { address: socket.address().ok()?, socket, legs: legs.collect() })
     }
 
-    /// Returns once the switch has hung up all its legs.
-    pub(super) async fn serve(mut self) {
+    /// Returns once the switch has hung up all its legs, each of which goes to `ended`.
+    pub(super) async fn serve(mut self, ended: impl Fn(Leg)) {
         while !self.legs.is_empty()
             && let Ok((sender, request)) = self.socket.receive().await
         {
             let request = String::from_utf8_lossy(&request);
             if sender.ip() == self.address.ip()
-                && let Some(response) = self.respond(&request)
+                && let Some(response) = self.respond(&request, &ended)
             {
                 let _unsent = self.socket.send(sender, response.as_bytes()).await;
             }
         }
     }
 
-    fn respond(&mut self, request: &str) -> Option<String> {
+    fn respond(&mut self, request: &str, ended: impl Fn(Leg)) -> Option<String> {
         let (head, offer) = request.split_once("\r\n\r\n")?;
         let call = head.lines().find_map(|line| line.strip_prefix("Call-ID: "))?;
         let body = match head.split_once(' ')?.0 {
@@ -53,7 +53,11 @@ impl StandIn {
                 )
             }
             method => {
-                self.legs.retain(|id, _| method != "BYE" || id != call);
+                if method == "BYE"
+                    && let Some(leg) = self.legs.remove(call)
+                {
+                    ended(leg);
+                }
                 "Content-Length: 0\r\n\r\n".to_owned()
             }
         };
