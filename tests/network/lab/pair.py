@@ -18,14 +18,14 @@ OUTAGE_SECONDS = 10
 class Paired(Managed):
     """Root runs `fipple up`, on a data directory that belongs to the unprivileged user."""
 
-    def __init__(self, host):
+    def __init__(self, host, flags=""):
         super().__init__(host)
-        self.flags = f" --pair {ADDRESS} --name {host.name}"
+        self.flags = f" --name {host.name} {flags}"
         self.port = f"port{host.ip.rpartition('.')[2]}"
         self.sh(f"mkdir -m 700 {self.data}")
 
     def sh(self, script, check=True):
-        return self.host.sh(script, check, root=script.startswith("fipple up"))
+        return self.host.sh(script, check, root=script.startswith(("fipple up", "fipple down")))
 
     def power_off(self):
         """The kernel forgets what keepalived and fipple have set."""
@@ -47,7 +47,7 @@ class Pair(Firm):
     """`pbx` is the active machine. Each fault returns when its cause is over."""
 
     def __init__(self, internet):
-        super().__init__(internet, Paired(internet.host("first", 11)))
+        super().__init__(internet, Paired(internet.host("first", 11), f"--pair {ADDRESS}"))
         self.standby = Paired(internet.host("second", 12)).join(self.pbx)
         assert self.standby.name == self.pbx.name, "both machines have the first one's switch"
         self.term, self.took_over = 0, 0

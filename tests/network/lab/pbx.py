@@ -66,7 +66,7 @@ class Pbx:
     def join_line(self, seed, token_flags="", command="up"):
         """The printed line for the seed's own network if this host reaches that, or the other."""
         printed = seed.fipple(f"token create {token_flags}")
-        lines = re.findall(f"(?m)^  (fipple {command} .*)", printed)
+        lines = re.findall(f"(?m)^  (?:sudo )?(fipple {command} .*)", printed)
         with seed.host.inside():
             listener = socket.create_server((seed.host.ip, 0))
         with listener, self.host.inside(), socket.socket() as probe:

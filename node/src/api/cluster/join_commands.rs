@@ -54,6 +54,10 @@ pub(crate) fn all(state: &ApiState, token: &str, terms: &Terms) -> Vec<JoinComma
     let direct = direct.unwrap_or_else(|| local_seed(listen));
     let zone = members.all.get(&id).map_or(DEFAULT_ZONE, |own| &own.zone);
     let mut ways = vec![for_seeds(&direct.to_string(), token, terms, zone)];
+    let alone = own.and_then(|switch| switch.pair.as_ref()).filter(|pair| pair.standby.is_none());
+    if let Some(pair) = alone.filter(|_| terms.role == Role::Full) {
+        ways[0].up = format!("sudo {} --pair {}", ways[0].up, pair.active.address);
+    }
     if let Some(public) = sip.public.filter(|public| *public != direct.ip()) {
         let mut seeds = vec![at(public)];
         let others = switches

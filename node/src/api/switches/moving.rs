@@ -25,7 +25,7 @@ pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failu
         )
     })?;
     let not_ready = || {
-        let message = format!("Switch {name} has no standby that is ready. The notices say why.");
+        let message = format!("The standby of switch {name} is not ready. The notices say why.");
         refused("no_standby", message)
     };
     let standby = switch.ready_standby().ok_or_else(not_ready)?;

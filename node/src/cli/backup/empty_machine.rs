@@ -56,9 +56,10 @@ pub(super) async fn restore(data_dir: &Path, mut plan: Plan) -> Result<(), Error
         plan.warn_of_expiry(config.record_days, host.clock.unix_ms());
     }
     let reported = plan.report(done);
-    let start = match held_back.is_empty() {
-        true => start_command(&directory),
-        false => format!("fipple up --data-dir {directory}"),
+    let start = match (held_back.is_empty(), plan.machines.first().and_then(|it| it.pair)) {
+        (true, _) => start_command(&directory),
+        (false, None) => format!("fipple up --data-dir {directory}"),
+        (false, Some(pair)) => format!("sudo fipple up --data-dir {directory} --pair {pair}"),
     };
     plan.say(&format!("This is a new cluster, with a new admin key. To start it:  {start}"))?;
     reported

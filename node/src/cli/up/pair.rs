@@ -101,7 +101,8 @@ pub(super) async fn choose(
 pub(super) async fn existing_name(client: &Client, own: &Machine) -> Result<Option<String>, Error> {
     let Some(address) = own.pair else { return Ok(None) };
     let has_address = |it: &Switch| it.pair.as_ref().is_some_and(|pair| pair.address == address);
-    let all: Vec<_> = all_switches(client).await?.into_iter().filter(has_address).collect();
+    let (all, others): (Vec<_>, Vec<_>) =
+        all_switches(client).await?.into_iter().partition(has_address);
     match all.iter().find(|switch| switch.name != own.name) {
         Some(Switch { name, pair: Some(pair), .. }) if pair.standby.is_some() => {
             Err(failed(format!(
@@ -118,9 +119,23 @@ pub(super) async fn existing_name(client: &Client, own: &Machine) -> Result<Opti
                     "{address} is in use, but by no pair of this cluster. Run `fipple up --pair` \
                      again with an unused address"
                 ))),
-                false => Ok(None),
+                false => {
+                    others.iter().filter(|it| it.name != own.name).for_each(warn_of_half_pair);
+                    Ok(None)
+                }
             }
         }
+    }
+}
+
+/// For a machine that founds a pair: its address may be mistyped.
+fn warn_of_half_pair(Switch { name, pair, .. }: &Switch) {
+    if let Some(pair) = pair.as_ref().filter(|pair| pair.standby.is_none()) {
+        eprintln!(
+            "warning: this machine begins a new pair, although switch {name} at {} has no standby. \
+             To be that standby, remove this machine's switch, and run `fipple up --pair {0}`",
+            pair.address
+        );
     }
 }
 

@@ -3,13 +3,15 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Parser;
 use serde_json::json;
+use tokio::time::{sleep, timeout};
 
 use super::membership::{Member, Step, is_edge};
 use super::processes::Processes;
-use super::{Up, failed};
+use super::{POLL, Up, failed};
 use crate::Error;
 use crate::base::hex::to_hex;
 use crate::cli::client::Client;
@@ -25,6 +27,9 @@ use crate::services::managed::folder::{Desired, Machine, Process};
 /// The Event Socket and the directory relay take the first free ports here, on loopback. Nobody
 /// has to know which. 8021 is left to a FreeSWITCH that runs as its own service.
 const CONTROL_PORTS: Range<u16> = 8_022..8_080;
+
+/// How long an idle FreeSWITCH may take to stop.
+const REMOVAL_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) struct Prepared {
     pub(super) machine: Machine,
@@ -65,6 +70,13 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
     let pair = super::pair::choose(&host, &folder, up, known.as_ref()).await?;
     if known.is_none() {
+        // One that has just been removed stops by itself, unless it has calls.
+        let stopped = async {
+            while folder.removed().is_some() && matches!(folder.pid(Process::Switch), Ok(Some(_))) {
+                sleep(POLL).await;
+            }
+        };
+        let _elapsed = timeout(REMOVAL_TIMEOUT, stopped).await;
         if folder.pid(Process::Switch)?.is_some() {
             return Err(failed("an earlier switch is still running here: run `fipple down` first"));
         }

@@ -109,6 +109,9 @@ pub(crate) struct Machine {
     pub(crate) switch_settings: Map<String, Value>,
     /// Where that switch took SIP.
     pub(crate) address: Option<IpAddr>,
+    /// The address that it shared with another machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) pair: Option<IpAddr>,
     /// Its configuration files by name. They can have passwords, so they are sealed.
     pub(crate) files: Value,
 }

@@ -180,6 +180,7 @@ impl Engine {
             machine.switch_settings = settings.unwrap_or_default();
             machine.switch = Some(switch.name.clone());
             machine.address = switch.sip.phones.map(|address| address.ip());
+            machine.pair = switch.pair.as_ref().map(|pair| pair.active.address.into());
         }
         let mut items = Vec::new();
         if let Some(report) = self.machines.report_of(&self.cluster, node).await {

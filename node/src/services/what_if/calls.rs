@@ -39,7 +39,7 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
                      silence. Calls that still ring, faxes and browser calls end.",
                 ),
                 Some(false) => Calls.fails(
-                    "Its pair has no standby that is ready, so calls in progress end.",
+                    "Its standby is not ready, so calls in progress end.",
                     "`fipple notices` says what is wrong.",
                 ),
             })

@@ -1,0 +1,95 @@
+"""What an operator does to a pair while calls are up. Each test leaves it to the next."""
+
+import os
+import signal
+import time
+
+import pytest
+
+from lab import ears, processes
+from lab.books import Books, eventually_none
+from lab.firm import ADDRESS, MOBILE, connect
+from lab.pair import Pair
+from lab.pbx import Managed
+from waiting import wait_for
+
+
+@pytest.fixture(scope="module")
+def kind():
+    return Managed
+
+
+@pytest.fixture(scope="module")
+def pair(internet):
+    with Pair(internet) as pair:
+        yield pair.equip()
+
+
+@pytest.fixture(scope="module")
+def paid():
+    """The trunk's side of each prepaid call so far."""
+    return []
+
+
+def prepaid_call(pair, phone, paid):
+    sides = connect(phone.call(MOBILE), pair.carrier)
+    paid.append(sides[1])
+    ears.talk(*sides)
+    return sides
+
+
+def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
+    phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
+    sides = prepaid_call(pair, phone, paid)
+    books = Books(pair)
+    for leave in (pair.move, lambda: pair.pbx.sh("fipple down"), pair.plug):
+        time.sleep(4)
+        old = pair.pbx
+        leave()
+        time.sleep(4)
+        ears.talk(*sides)
+        if leave == pair.plug:
+            old.power_on()
+        else:
+            old.sh("fipple up")
+        pair.settle(pair.term + 1)
+    sides[0].hang_up()
+    eventually_none(lambda: books.of_recordings(4))
+    parts = pair.office.rest("GET", "recordings")
+    assert len(parts) == 4, parts
+    parties = {(one["caller_number"], one["dialled_number"]) for one in parts}
+    assert len(parties) == 1 and MOBILE in parties.pop()[1], parts
+    eventually_none(books.of_records)
+    eventually_none(lambda: books.of_money(paid))
+
+
+def test_what_if_does_not_count_on_a_dead_keeper(pair):
+    def survives():
+        answers = pair.standby.fipple(f"status --machine {pair.pbx.host.name}", check=False)
+        return "The standby takes over" in answers
+
+    wait_for("calls would survive", survives, 60, 1)
+    os.kill(processes.find(pair.pbx, "keeper"), signal.SIGKILL)
+    wait_for("calls would end", lambda: not survives(), 60, 1)
+    pair.pbx.sh("fipple up")
+    pair.settle()
+
+
+def test_a_restore_names_the_shared_address(pair):
+    pair.pbx.sh("fipple backup pair.backup --recovery-key recovery.key")
+    restore = "fipple restore pair.backup --recovery-key recovery.key --yes --data-dir restored"
+    assert f"--pair {ADDRESS}" in pair.pbx.sh(restore)
+
+
+def test_a_call_is_billed_as_it_went_if_the_pair_ends_meanwhile(pair, paid):
+    assert "--pair" not in pair.pbx.join_line(pair.pbx)
+    sides = prepaid_call(pair, pair.phone("103"), paid)
+    books = Books(pair)
+    pair.standby.fipple(f"switch remove {pair.pbx.name}")
+    time.sleep(5)
+    ears.talk(*sides)
+    sides[0].hang_up()
+    eventually_none(books.of_records)
+    assert pair.pbx.join_line(pair.pbx).endswith(f"--pair {ADDRESS}")
+    pair.pbx.sh("fipple up --pair none")
+    eventually_none(lambda: books.of_money(paid))
