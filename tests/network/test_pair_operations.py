@@ -3,15 +3,19 @@
 import os
 import signal
 import time
+from pathlib import Path
 
 import pytest
 
 from lab import ears, processes
 from lab.books import Books, eventually_none
 from lab.firm import ADDRESS, MOBILE, connect
+from lab.hosts import run
 from lab.pair import Pair
 from lab.pbx import Managed
 from waiting import wait_for
+
+CONSOLE = Path(__file__).parents[1] / "console"
 
 
 @pytest.fixture(scope="module")
@@ -61,6 +65,19 @@ def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     assert len(parties) == 1 and MOBILE in parties.pop()[1], parts
     eventually_none(books.of_records)
     eventually_none(lambda: books.of_money(paid))
+
+
+def test_the_consoles_button_moves_the_calls(pair, paid):
+    sides = prepaid_call(pair, pair.phone("104"), paid)
+    old, new = pair.pbx, pair.standby
+    run("bash", CONSOLE / "run", "install")
+    # The lab's certificate is only for SIP.
+    link = "http://127.0.0.1:8000/#" + new.json("console")["link"].partition("#")[2]
+    new.host.sh(f"node {CONSOLE}/move.mjs '{link}' {old.host.name} {new.host.name}")
+    pair.settle(pair.term + 1)
+    assert pair.pbx is new
+    ears.talk(*sides)
+    sides[0].hang_up()
 
 
 def test_what_if_does_not_count_on_a_dead_keeper(pair):

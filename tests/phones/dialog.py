@@ -20,7 +20,7 @@ class Dialog:
         self.route = []
         # Headers of the first request, and those requests themselves.
         self.headers, self.request = (), None
-        self.number, self.count, self.invite = "", 0, None
+        self.number, self.count, self.invite = "", 100, None
         # Every answer to the call with its SDP, the final one, and answers to other requests.
         self.progress, self.status, self.answers = [], 0, {}
         # When this side has answered the call, and the text if it is a message.

@@ -26,8 +26,8 @@ class StrictPeer(Peer):
 
     def __init__(self, machine, name, user, switch, **login):
         self.machine = machine
-        # The last status of each request that it has sent, or 0.
-        self.transactions = {}
+        # For each request that it has sent: the last status or 0, and the CSeq.
+        self.transactions, self.numbers = {}, {}
         # By Call-ID: the switch's last CSeq, and when its re-INVITEs came.
         self.sequences, self.reinvites = {}, {}
         with machine.inside():
@@ -42,6 +42,7 @@ class StrictPeer(Peer):
         message = Message(text)
         if not message.status and not message.start.startswith("ACK"):
             self.transactions[transaction(message)] = 0
+            self.numbers[transaction(message)] = message.header("CSeq")
             threading.Thread(target=self.retransmit, args=[text], daemon=True).start()
         super().post(text)
 
@@ -55,6 +56,9 @@ class StrictPeer(Peer):
     def answered(self, one, answer):
         before = self.transactions.get(transaction(answer))
         if before is None or before in (401, 407):
+            return
+        # Like FreeSWITCH, a carrier compares the number too.
+        if not self.realm and answer.header("CSeq") != self.numbers[transaction(answer)]:
             return
         self.transactions[transaction(answer)] = answer.status
         super().answered(one, answer)

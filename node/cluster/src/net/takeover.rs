@@ -76,6 +76,24 @@ pub fn provoke_resets(own: Ipv4Addr, connections: &[(u16, SocketAddr)]) -> io::R
     Ok(())
 }
 
+/// Sends a UDP datagram from a port that another process holds.
+///
+/// # Errors
+/// Without root, or for a privileged port, which that process could not have bound either.
+pub fn send_from(own: SocketAddrV4, to: SocketAddr, payload: &[u8]) -> io::Result<()> {
+    const UDP_HEADER_BYTES: usize = 8;
+    let length = u16::try_from(UDP_HEADER_BYTES + payload.len()).map_err(io::Error::other)?;
+    if own.port() < 1_024 {
+        return Err(io::ErrorKind::PermissionDenied.into());
+    }
+    let socket = Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::UDP))?;
+    socket.bind(&SocketAddrV4::new(*own.ip(), 0).into())?;
+    // IPv4 allows a checksum of zero.
+    let header = [own.port(), to.port(), length, 0].map(u16::to_be_bytes);
+    let datagram = [header.as_flattened(), payload].concat();
+    socket.send_to(&datagram, &SocketAddr::new(to.ip(), 0).into()).map(drop)
+}
+
 fn empty_ack(from: SocketAddrV4, to: SocketAddrV4, numbers: [u32; 2]) -> Vec<u8> {
     const ACK: u8 = 0x10;
     let ports = [from.port(), to.port()].map(u16::to_be_bytes);

@@ -192,6 +192,9 @@ fn profile(plan: &Plan, listener: Listener) -> String {
             ("inbound-reg-force-matching-username", &true),
         ]);
         settings.extend(plan.settings.proxies.iter().map(|it| params(&[("apply-proxy-acl", it)])));
+    } else {
+        // For the CSeq of the 503 after a crash. A carrier that runs FreeSWITCH compares it.
+        settings += &params(&[("parse-all-invite-headers", &true)]);
     }
     if let Some(port) = tls_port.filter(|_| profile != Profile::Trunks) {
         // This is the lowest version.

@@ -12,7 +12,7 @@ use super::freeswitch::{self, CONSOLE_LOG, Control};
 use super::installation::Installation;
 use super::plan::{self, Core, Plan};
 use super::public::{Lookup, Public};
-use super::recovery::farewell::RECORDS;
+use super::recovery::farewell::{self, RECORDS};
 use super::{Keeper, configuration, databases, hang, overrides, ports, recordings};
 use crate::Error;
 use crate::net::Disk;
@@ -172,6 +172,9 @@ impl<'a> Supervisor<'a> {
         }
         folder.create(RECORDS)?;
         recordings::finish(folder, &*host.disk);
+        if !self.keeper.is_paired(&plan) {
+            farewell::stop_ringing(self.keeper, &plan).await;
+        }
         self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
         self.child.start(&mut freeswitch::command(folder, machine, &plan.core.installation)?);
         self.heard = Instant::now();

@@ -8,7 +8,7 @@ mod announcing;
 mod keepalived;
 pub(super) mod network;
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::Error;
 use crate::config::Config;
 use crate::net::{Host, process, takeover};
 use crate::services::managed::folder::{Folder, Process};
-use crate::services::managed::pair::{Role, Vrrp};
+use crate::services::managed::pair::{Datagram, Role, Vrrp};
 use announcing::Announcing;
 use keepalived::Keepalived;
 use network::Segment;
@@ -104,7 +104,7 @@ async fn follow(
     let segment = Segment::of(address)?;
     keepalived.start(&segment, address).await?;
     let (mut state, mut asked_at, mut was_reset) = (Address::Absent, Instant::now(), Vec::new());
-    let mut announcing = Announcing::default();
+    let (mut announcing, mut were_sent) = (Announcing::default(), Vec::new());
     while is_wanted(folder, address) {
         keepalived.check()?;
         let (role, has_address) = (role(folder), Interfaces::now().has(address.into()));
@@ -135,6 +135,13 @@ async fn follow(
         if resets {
             let sent = takeover::provoke_resets(address, &role.resets);
             sent.unwrap_or_else(|error| tracing::warn!(%error, "cannot reset the old connections"));
+        }
+        if has_address && role.farewells != were_sent {
+            for Datagram { from, to, text } in &role.farewells {
+                takeover::send_from(SocketAddrV4::new(address, from.port()), *to, text.as_bytes())
+                    .unwrap_or_else(|error| tracing::warn!(%error, "cannot end a ringing call"));
+            }
+            were_sent = role.farewells;
         }
         // On a full disk the address stays where it is.
         let _full = folder.write(&Vrrp { address: state, failure: None });

@@ -38,6 +38,16 @@ pub(crate) struct Role {
     pub(crate) has_standby: bool,
     /// Just after a takeover: the other machine's TCP connections, by its port and the peer.
     pub(crate) resets: Vec<(u16, SocketAddr)>,
+    /// Just after a takeover: what ends the calls that were ringing.
+    pub(crate) farewells: Vec<Datagram>,
+}
+
+/// A SIP message that the keeper sends for a dead switch.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Datagram {
+    pub(crate) from: SocketAddr,
+    pub(crate) to: SocketAddr,
+    pub(crate) text: String,
 }
 
 impl File for Role {

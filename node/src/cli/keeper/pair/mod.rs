@@ -166,11 +166,13 @@ impl Driver<'_> {
             let is_replaced = half.0.locked().sight.partner.is_some_and(|it| it.is_serving);
             if recovery.awaits_phones.swap(false, Relaxed) {
                 (listed_at, self.role.resets) = (Instant::now(), self.connections());
+                self.role.farewells = std::mem::take(&mut recovery.farewells.locked());
             } else if let Some(own) = abandoned.take_if(|_| is_replaced) {
                 // After a split, the winner does not know which phones have connected here.
                 (listed_at, self.role.resets) = (Instant::now(), own);
             } else if listed_at.elapsed() > SETTLING {
                 self.role.resets.clear();
+                self.role.farewells.clear();
             }
             if let Err(error) = self.save() {
                 half.0.locked().problems.push(Problem::not_applied(error));

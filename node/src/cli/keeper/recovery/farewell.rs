@@ -1,14 +1,14 @@
 //! Ends the legs that no switch can continue: they get a CDR, and phones stop ringing.
 
-use std::net::IpAddr;
-
 use super::copy::{Copy, Legs};
 use super::leg::Leg;
 use super::row;
 use crate::base::udp::Socket;
 use crate::cli::keeper::Keeper;
-use crate::net::Host;
+use crate::cli::keeper::plan::Plan;
+use crate::net::Locked;
 use crate::services::managed::folder::Folder;
+use crate::services::managed::pair::Datagram;
 
 /// Where nodes collect CDRs.
 pub(crate) const RECORDS: &str = "log/fipple_records";
@@ -44,14 +44,26 @@ pub(crate) fn abandon(keeper: &Keeper<'_>, legs: &Legs, copy: &Copy) {
     }
 }
 
-/// Tells peers that ring, or hear ringback, that the call is over. The switch has the SIP port, so
-/// this comes from another one, and may not pass a NAT. A TCP peer loses its connection instead.
-pub(super) async fn stop_ringing(host: &Host, own: IpAddr, legs: &[&Leg]) {
-    let Ok(socket) = Socket::bind(host, (own, 0).into()) else { return };
-    for leg in legs.iter().filter(|leg| !leg.is_answered() && leg.transport() == "udp") {
-        if let Some((peer, message)) = leg.peer().zip(last_words(leg)) {
-            let _unsent = socket.send(peer, message.as_bytes()).await;
-        }
+/// What tells UDP peers that ring, or hear ringback, that the call is over. A NAT passes it only
+/// from the switch's own SIP port.
+pub(super) fn for_ringing(legs: &Legs, plan: &Plan) -> Vec<Datagram> {
+    let datagram = |leg: &Leg| {
+        let profile = leg.sofia_profile_name()?;
+        let own = plan.listeners.iter().find(|listener| listener.profile.name() == profile)?;
+        let from = (own.address, own.sip_port).into();
+        Some(Datagram { from, to: leg.peer()?, text: last_words(leg)? })
+    };
+    let ringing = legs.values().filter(|leg| !leg.is_answered() && leg.transport() == "udp");
+    ringing.filter_map(|leg| datagram(leg)).collect()
+}
+
+/// Sends those while no switch holds the ports. A standby's always does, so in a pair the VRRP
+/// process sends them.
+pub(crate) async fn stop_ringing(keeper: &Keeper<'_>, plan: &Plan) {
+    let all = for_ringing(&keeper.recovery.copy.locked().legs, plan);
+    for Datagram { from, to, text } in all {
+        let sent = async { Socket::bind(&keeper.host, from)?.send(to, text.as_bytes()).await };
+        sent.await.unwrap_or_else(|error| tracing::warn!(%error, %to, "cannot end a ringing call"));
     }
 }
 
@@ -59,20 +71,19 @@ pub(super) async fn stop_ringing(host: &Host, own: IpAddr, legs: &[&Leg]) {
 pub(super) fn last_words(leg: &Leg) -> Option<String> {
     let to = leg.sip_full_to()?;
     let to = to.split_once(";tag=").map_or(to, |(bare, _)| bare);
-    let (start, to, method) = if leg.is_outbound() {
+    let (start, to, cseq) = if leg.is_outbound() {
         let start = format!("CANCEL sip:{} SIP/2.0\r\nMax-Forwards: 70", leg.sip_req_uri()?);
-        (start, to.to_owned(), "CANCEL")
+        (start, to.to_owned(), format!("{} CANCEL", leg.sip_cseq()?))
     } else {
-        ("SIP/2.0 503 Service Unavailable".to_owned(), format!("{to};tag=lost"), "INVITE")
+        // Only trunks' calls reveal it. Phones match by branch and method (RFC 3261, 17.1.3).
+        let cseq = leg.sip_i_cseq().unwrap_or("1 INVITE").to_owned();
+        ("SIP/2.0 503 Service Unavailable".to_owned(), format!("{to};tag=lost"), cseq)
     };
     Some(format!(
-        "{start}\r\nVia: {}\r\nFrom: {}\r\nTo: {to}\r\nCall-ID: {}\r\nCSeq: {} {method}\r\n\
+        "{start}\r\nVia: {}\r\nFrom: {}\r\nTo: {to}\r\nCall-ID: {}\r\nCSeq: {cseq}\r\n\
          Content-Length: 0\r\n\r\n",
         leg.sip_full_via()?,
         leg.sip_full_from()?,
         leg.sip_call_id()?,
-        // The switch does not reveal a caller's. Branch and method match a response (RFC 3261,
-        // 17.1.3).
-        leg.sip_cseq().or((!leg.is_outbound()).then_some("1"))?,
     ))
 }

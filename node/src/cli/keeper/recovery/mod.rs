@@ -32,6 +32,7 @@ use super::plan::Plan;
 use crate::control::switch::variables::{RESTORED, TERM};
 use crate::net::Locked;
 use crate::services::managed::folder::Process;
+use crate::services::managed::pair::Datagram;
 use crate::services::managed::report::Profile;
 use copy::Copy;
 use reading::News;
@@ -70,6 +71,8 @@ pub(super) struct Recovery {
     pub(super) is_hung: AtomicBool,
     /// Set when it has loaded the partner's registrations, which would replace newer ones.
     pub(super) awaits_phones: AtomicBool,
+    /// What the VRRP process is to send then.
+    pub(super) farewells: Mutex<Vec<Datagram>>,
     /// Whether the partner has sent files that the switch has not read.
     pub(super) has_new_files: AtomicBool,
     control: Mutex<Option<Arc<Control>>>,

@@ -83,6 +83,7 @@ pub(super) async fn restore(
     if !copy.is_recent() {
         farewell::abandon(keeper, &std::mem::take(&mut copy.legs), &copy);
     }
+    *keeper.recovery.farewells.locked() = farewell::for_ringing(&copy.legs, plan);
     let mut restoring = Restoring::new(keeper, control, plan, term);
     let (loaded, routes) =
         tokio::join!(restoring.load_state(&copy), Routes::find(&keeper.host, &copy));
@@ -101,7 +102,6 @@ pub(super) async fn restore(
         }
     };
     let (done, ()) = tokio::join!(restoring.recover_all(calls, routes, plan), trunks);
-    farewell::stop_ringing(&keeper.host, plan.core.address, &lost).await;
     let ended_ms = copy.read_at_ms(keeper.host.clock.unix_ms());
     lost.iter().for_each(|leg| farewell::write_record(keeper.folder, leg, ended_ms, term));
     if hangs_up {

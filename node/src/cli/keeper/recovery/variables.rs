@@ -36,7 +36,7 @@ variables! {
     bridge_to, current_application, fipple_emergency_number, fipple_epoch, fipple_leg_term,
     fipple_payers, remote_media_ip, remote_media_port, rtp_has_crypto, rtp_local_sdp_str,
     rtp_secure_media_negotiated, sip_call_id, sip_contact_user, sip_cseq, sip_force_full_from,
-    sip_force_full_to, sip_full_from, sip_full_to, sip_full_via, sip_invite_cseq,
+    sip_force_full_to, sip_full_from, sip_full_to, sip_full_via, sip_i_cseq, sip_invite_cseq,
     sip_invite_record_route, sip_req_uri, sofia_profile_name, srtp_remote_audio_crypto_key,
     switch_r_sdp,
 }
