@@ -133,6 +133,12 @@ impl Keeper<'_> {
         self.machine.pair.is_some_and(|address| plan.core.address == address)
     }
 
+    /// False once its switch is removed, even if `fipple up` has set up the next one since.
+    fn is_in_charge(&self) -> bool {
+        let is_own = |machine: Machine| machine.password == self.machine.password;
+        self.folder.removed().is_none() && self.folder.read().ok().flatten().is_none_or(is_own)
+    }
+
     fn recovers_calls(&self) -> bool {
         self.machine.pair.is_some()
             || self.desired.borrow().as_ref().is_none_or(|desired| desired.settings.call_recovery)
@@ -154,7 +160,7 @@ impl Keeper<'_> {
                 Err(error) => report.status.problems.push(Problem::not_applied(error)),
             }
             let (desired, lookup) = (self.desired.borrow().clone(), lookup.borrow().clone());
-            if let Some(desired) = desired.filter(|_| self.folder.removed().is_none()) {
+            if let Some(desired) = desired.filter(|_| self.is_in_charge()) {
                 tokio::select! {
                     biased;
                     // A command that it will never answer must not delay its restart.

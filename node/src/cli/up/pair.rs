@@ -133,7 +133,8 @@ fn warn_of_half_pair(Switch { name, pair, .. }: &Switch) {
     if let Some(pair) = pair.as_ref().filter(|pair| pair.standby.is_none()) {
         eprintln!(
             "warning: this machine begins a new pair, although switch {name} at {} has no standby. \
-             To be that standby, remove this machine's switch, and run `fipple up --pair {0}`",
+             To be that standby, run `fipple switch remove` for this machine's switch, and then \
+             `fipple up --pair {0}`",
             pair.address
         );
     }

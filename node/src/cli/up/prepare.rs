@@ -104,7 +104,6 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     let name = choose_name(up, known.as_ref(), &config, &member)?;
     if known.is_none() {
         check_unconfigured(&name, processes, &config)?;
-        folder.start_over()?;
     }
     let is_edited = remember(&host, up, &config).map_err(named)?;
     let password = match &known {
@@ -116,9 +115,14 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         }
     };
     let machine = Machine { name, password, event_socket, directory, freeswitch, sounds, pair };
+    // The VRRP process of a removed switch may be about to end, and must not count as running.
+    let former_pair = folder.read::<Machine>()?.and_then(|former| former.pair);
+    let former_pair = former_pair.filter(|it| known.is_none() || Some(*it) != pair);
     folder.write(&machine)?;
+    if known.is_none() {
+        folder.start_over()?;
+    }
     let is_keeper_outdated = known.as_ref() != Some(&machine);
-    let former_pair = known.as_ref().and_then(|known| known.pair).filter(|it| Some(*it) != pair);
     let is_node_outdated =
         is_edited || known.is_none_or(|it| (it.event_socket, it.pair) != (event_socket, pair));
     Ok(Prepared {

@@ -32,6 +32,7 @@ use crate::services::managed::folder::{File, Process};
 use crate::services::managed::pair::{PairReport, Readiness, Role, Vrrp};
 use crate::services::managed::problem::Problem;
 use crate::services::managed::report::Profile;
+use crate::store::retention::fingerprint;
 
 /// Each of these delays a takeover.
 const ROUND: Duration = Duration::from_millis(40);
@@ -52,6 +53,9 @@ const SETTLING: Duration = Duration::from_secs(3);
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Memory {
+    /// Identifies the switch that it is about. The terms of one that this machine had before would
+    /// outrank its new partner's.
+    switch: Option<String>,
     pair: Pair,
     custody: Custody,
     /// The last of its terms whose balances have been set aside.
@@ -125,7 +129,10 @@ pub(super) async fn run(keeper: &Keeper<'_>) -> Infallible {
         sleep(super::ROUND).await;
     };
     // Terms start anew if the file is damaged, and the partner's claim corrects that.
-    keeper.half.0.locked().memory = keeper.folder.read().ok().flatten().unwrap_or_default();
+    let known = keeper.folder.read::<Memory>().ok().flatten();
+    let switch = Some(fingerprint(&[&keeper.machine.password]));
+    let known = known.filter(|known| known.switch.is_none() || known.switch == switch);
+    keeper.half.0.locked().memory = Memory { switch, ..known.unwrap_or_default() };
     let role = keeper.folder.read().ok().flatten().unwrap_or_default();
     let (began, certificate) = (Instant::now(), identity.certificate_pem.clone());
     let mut driver =
