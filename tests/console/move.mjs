@@ -8,6 +8,7 @@ browserTest("the Move button", async ({ open }) => {
   await page.goto(link);
   await sees(page, "Welcome to fipple");
   await typeIn(page, "ada", "a long password");
+  await sees(page, "answered calls continue");
   await visit(page, "Machines");
   await press(page, `Move to ${standby}`);
   await audit(page);

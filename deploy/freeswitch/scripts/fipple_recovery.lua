@@ -54,6 +54,11 @@ local function corrected(row)
     add(("fipple_first_%s_%s"):format(part, own), old("sip_" .. part .. "_uri"))
   end
   add("fipple_first_created_" .. own, after:match("<created_time>(%d+)<"))
+  -- The next row would have the profile of the restored bridge. The oldest one comes last.
+  local profile = after:match(".*<caller_profile>(.*)") or ""
+  add("fipple_first_caller_" .. own, profile:match("<caller_id_number>([^<]*)"))
+  add("fipple_first_called_" .. own, profile:match("<destination_number>([^<]*)"))
+  add("fipple_first_dialed_" .. own, profile:match("<originator>.-<destination_number>([^<]*)"))
   -- The switch offers telephone-event/0, and phones then send no more DTMF.
   local payload = (old("rtp_2833_send_payload") or ""):match("^%d+$")
   if payload then

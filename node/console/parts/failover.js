@@ -45,6 +45,9 @@ export function summaryOf(machines) {
   if (down) return t`Down or cut off: ${down}.`;
   if (fails) return t`Single point of failure: ${fails}.`;
   if (unknown) return t`Failover is not confirmed for ${unknown}.`;
+  const calls = machines.flatMap(({ answers }) => answers).filter(({ topic }) => topic === "calls");
+  if (calls.every(({ verdict }) => verdict === "ok"))
+    return t`Any one machine can fail, and answered calls continue.`;
   return t`Any one machine can fail. Calls in progress on its switch end.`;
 }
 

@@ -131,7 +131,12 @@ impl Table {
 
     fn describe(&self, channel: &Channel) -> ChannelInfo {
         let call = self.call_of(channel).to_owned();
-        ChannelInfo { call, owner: self.owner(channel), ..channel.info.clone() }
+        let mut info = ChannelInfo { call, owner: self.owner(channel), ..channel.info.clone() };
+        // FreeSWITCH leaves a recovered callee in its first state.
+        if info.state == "down" && info.bridged_to.is_some() && info.answered_at_ms.is_some() {
+            "active".clone_into(&mut info.state);
+        }
+        info
     }
 
     /// Channels in the order of their uuids.

@@ -21,14 +21,23 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let (variables, profile) = (cdr.variables(), cdr.first_profile());
     let time_ms = |us: u64| Some(us / 1_000).filter(|ms| *ms > 0);
 
+    let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
+    // `fipple_recovery.lua` has kept what the recovery of the leg overwrote.
+    let first = |part: &str| {
+        let end = end.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
+        Some(variables.named(&format!("fipple_first_{part}_{end}"))).filter(|it| !it.is_empty())
+    };
+    let created_us = first("created").and_then(|us| us.parse().ok());
+
     let is_outbound = variables.direction() == "outbound";
     // Between switches, a phone goes by the name of its registration.
     let remote_phone = variables.remote_phone().and_then(|login| Some(login.split_once('@')?.0));
-    let destination = remote_phone.or(profile.destination()).unwrap_or_default();
+    let destination =
+        remote_phone.or(first("called")).or(profile.destination()).unwrap_or_default();
     // The switch calls a phone by the name in its registration, which tells people nothing.
     let called = variables.dialed_user().filter(|_| is_outbound).unwrap_or(destination);
     let dialed = profile.originators().next().and_then(|caller| caller.destination());
-    let dialed = dialed.filter(|_| !variables.is_for_another_switch());
+    let dialed = first("dialed").or(dialed).filter(|_| !variables.is_for_another_switch());
     // The leg of a called phone has the name with which that phone would call others.
     let is_called_phone = is_outbound && !variables.device_id().is_empty();
     let own_name = variables.own_name().filter(|_| is_called_phone);
@@ -39,14 +48,6 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         _ => uri.to_owned(),
     };
 
-    let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
-    // `fipple_recovery.lua` has kept what the recovery of the leg overwrote.
-    let first = |part: &str| {
-        let end = end.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
-        Some(variables.named(&format!("fipple_first_{part}_{end}"))).filter(|it| !it.is_empty())
-    };
-    let created_us = first("created").and_then(|us| us.parse().ok());
-
     let from = first("from").unwrap_or(variables.sip_from());
     let to = first("to").unwrap_or(variables.sip_to());
     // Any re-INVITE from the switch to a caller swaps them. The channel keeps the first From.
@@ -54,9 +55,9 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let is_reversed = !is_outbound && is_named(to) && !is_named(from);
     let (from, to) = if is_reversed { (to, from) } else { (from, to) };
 
+    let caller = first("caller").unwrap_or(profile.caller_number());
     // A transfer or a queue makes a called party the caller in its own profile.
-    let is_swapped =
-        is_outbound && [called, variables.party_number()].contains(&profile.caller_number());
+    let is_swapped = is_outbound && [called, variables.party_number()].contains(&caller);
     // `fipple_privacy.lua` has taken a withheld caller ID out of the profile.
     let caller_id = |part: &str, shown: &str| {
         if is_swapped {
@@ -82,7 +83,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         switch: switch.to_owned(),
         direction: variables.direction().to_owned(),
         caller_id_name: caller_id("name", profile.caller_name()),
-        caller_id_number: caller_id("number", profile.caller_number()),
+        caller_id_number: caller_id("number", caller),
         callee_id_name: variables.callee_name().or(own_name).unwrap_or_default().to_owned(),
         destination_number: dialed.unwrap_or(called).to_owned(),
         callee_id_number: called.to_owned(),
