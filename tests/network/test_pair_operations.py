@@ -9,7 +9,7 @@ import pytest
 
 from lab import ears, processes
 from lab.books import Books, eventually_none
-from lab.firm import ADDRESS, MOBILE, connect
+from lab.firm import ADDRESS, MOBILE, answered, connect
 from lab.hosts import run
 from lab.pair import Pair
 from lab.pbx import Managed
@@ -42,6 +42,18 @@ def prepaid_call(pair, phone, paid):
     return sides
 
 
+def test_a_machine_that_has_founded_a_pair_by_mistake_becomes_the_standby(pair):
+    other, typo = pair.standby, ADDRESS.removesuffix("10") + "99"
+    other.fipple(f"switch remove {pair.pbx.name}")
+    assert "begins a new pair" in other.sh(f"fipple up --pair {typo} --name typo")
+    other.fipple("switch remove typo")
+    other.sh(f"fipple up --pair {ADDRESS} --name {other.host.name}")
+    term = pair.term
+    pair.settle()
+    time.sleep(8)
+    assert (pair.pbx.pair_status()["standby"], pair.term) == ("ready", term)
+
+
 def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
     sides = prepaid_call(pair, phone, paid)
@@ -64,7 +76,24 @@ def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     parties = {(one["caller_number"], one["dialled_number"]) for one in parts}
     assert len(parties) == 1 and MOBILE in parties.pop()[1], parts
     eventually_none(books.of_records)
+    [trunk] = [one for one in books.records() if one["direction"] == "outbound"]
+    assert f":{trunk['caller_id_number']}@" in sides[1].remote, trunk
     eventually_none(lambda: books.of_money(paid))
+
+
+def test_a_caller_who_was_leaving_a_voicemail_records_again(pair):
+    box = pair.add("vmboxes", mailbox="900", skip_greeting=True, skip_instructions=True)
+    pair.flow(["900"], "voicemail", box)
+    call = answered(pair.phone("106").call("900"))
+    time.sleep(3)
+    pair.move()
+    pair.settle(pair.term + 1)
+    time.sleep(12)
+    assert call.is_up()
+    call.hang_up()
+    path = f"vmboxes/{box['id']}/messages"
+    [message] = wait_for("the message arrives", lambda: pair.office.rest("GET", path), 60, 1)
+    assert message["length"] > 9000, message
 
 
 def test_the_consoles_button_moves_the_calls(pair, paid):

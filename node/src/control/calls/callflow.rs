@@ -15,6 +15,7 @@ use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
 use serde_json::{Map, Value};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::cluster::SwitchLink;
 use crate::control::attached::claims::Deciders;
 use crate::control::switch::Fallback;
 use crate::control::switch::stored::CALLFLOWS_REALM;
@@ -119,6 +120,15 @@ impl SwitchStore<'_> {
     pub async fn get(&self, name: &str) -> Result<Option<String>, Refusal> {
         let text = self.api(format!("hash select/{}/{name}", Self::CALLFLOWS)).await?;
         Ok(Some(text.trim().to_owned()).filter(|text| !text.is_empty() && !text.starts_with('-')))
+    }
+
+    /// Identifies the switch's process, for caches: the next one may be on another machine. None
+    /// until the attached node has announced it.
+    pub(crate) fn run(&self) -> Option<u64> {
+        let (switch, attached) = self.owned.way_to(self.call)?;
+        let members = self.owned.peers().members().borrow().clone();
+        let mut facts = members.all.get(&attached)?.switches.iter();
+        facts.find(|fact| fact.name == switch && fact.link == SwitchLink::Attached)?.run
     }
 
     /// A global variable of the switch.

@@ -86,8 +86,8 @@ pub(crate) struct Router {
     routings: PerAccount<(String, Arc<Routing>)>,
     emergency_callers: PerAccount<Arc<[EmergencyCaller]>>,
     starts: Starts,
-    /// The folder for recordings on each switch. A cluster has a few switches.
-    folders: Mutex<BTreeMap<String, String>>,
+    /// The folder for recordings on each switch, and the run of the switch that has named it.
+    folders: Mutex<BTreeMap<String, (u64, String)>>,
     voices: Voices,
     #[cfg(feature = "webhooks")]
     pivots: pivot::Pivots,
@@ -362,13 +362,13 @@ impl Router {
 
     /// The folder for fipple's recordings on the call's switch.
     async fn folder(&self, call: &AccountCall<'_>) -> Result<String, Error> {
-        let switch = &call.channel.switch;
+        let (switch, run) = (&call.channel.switch, call.switch.run());
         let known = self.folders.locked().get(switch).cloned();
-        if let Some(folder) = known {
+        if let Some((_, folder)) = known.filter(|(known, _)| Some(*known) == run) {
             return Ok(folder);
         }
         let folder = format!("{}/fipple", call.switch.global("recordings_dir").await?);
-        self.folders.locked().insert(switch.clone(), folder.clone());
+        self.folders.locked().extend(run.map(|run| (switch.clone(), (run, folder.clone()))));
         Ok(folder)
     }
 

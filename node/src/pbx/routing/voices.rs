@@ -29,8 +29,8 @@ const REMEMBERED: Duration = Duration::from_secs(600);
 /// Accounts can name any language. Real ones name a few.
 const REMEMBERED_MAX: usize = 1_000;
 
-/// A switch and a language.
-type Key = (String, String);
+/// A switch, its run and a language.
+type Key = (String, Option<u64>, String);
 
 /// The folders with the sounds of each language, as far as somebody has asked.
 #[derive(Debug, Default)]
@@ -49,7 +49,7 @@ impl Voices {
         if folders.is_empty() {
             return Ok(None);
         }
-        let key = (switch.to_owned(), folders[0].clone());
+        let key = (switch.to_owned(), store.run(), folders[0].clone());
         let known = self.known().get(&key).cloned();
         if let Some((_, folder)) = known.filter(|(since, _)| since.elapsed() < REMEMBERED) {
             return Ok(folder);

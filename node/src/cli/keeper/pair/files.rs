@@ -27,6 +27,8 @@ const MIRRORED: [(&str, &str); 4] =
 /// These are named by their hash.
 const PROMPTS: &str = "recordings";
 
+const RECORDINGS: &str = "recordings/fipple/";
+
 const SPOOLS: [&str; 4] =
     [RECORDS, OLD_BALANCES, "storage/fipple_messages", "storage/fipple_alerts"];
 
@@ -80,7 +82,7 @@ fn is_mirrored(name: &str) -> bool {
 }
 
 fn is_spooled(name: &str) -> bool {
-    let is_recording = name.starts_with("recordings/fipple/") && name.split('/').count() == 5;
+    let is_recording = name.starts_with(RECORDINGS) && name.split('/').count() == 5;
     name.split('/').all(is_finished)
         && (is_recording || name.rsplit_once('/').is_some_and(|it| SPOOLS.contains(&it.0)))
 }
@@ -167,6 +169,10 @@ pub(super) fn spooled(folder: &Folder) -> Vec<String> {
 pub(super) fn keep_spooled(folder: &Folder, name: &str, content: &Content) -> Result<(), Error> {
     if !is_spooled(name) {
         return Err(Error::Usage(format!("the other machine has sent an unknown file: {name}")));
+    }
+    // The caller has begun this message again since the takeover.
+    if name.starts_with(RECORDINGS) && folder.path().join(name).exists() {
+        return Ok(());
     }
     folder.put_bytes(name, &content.bytes(name)?)
 }
