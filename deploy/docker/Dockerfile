@@ -1,4 +1,4 @@
-# Two images; docs/install.md shows how to run them. In the root of the repository:
+# Two images; docs/operator/install.md shows how to run them. In the root of the repository:
 #   docker build --file deploy/docker/Dockerfile --target pbx --tag fipple-pbx .
 #   docker build --file deploy/docker/Dockerfile --tag fipple .
 FROM rust:1-alpine AS build

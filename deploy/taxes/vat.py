@@ -3,7 +3,7 @@
 
     TAX_SECRET=KEY deploy/taxes/vat.py --listen 127.0.0.1:8300 DE=19 AT=20
 
-docs/taxes.md says how to connect it. It needs only Python's standard library.
+docs/provider/taxes.md says how to connect it. It needs only Python's standard library.
 """
 
 import argparse

@@ -236,7 +236,7 @@ end
 #[test]
 fn the_rule_in_the_manual_holds_and_can_fail() {
     let example = include_str!("../scenarios/own-rule.toml");
-    assert!(include_str!("../../docs/simulator.md").contains(example));
+    assert!(include_str!("../../docs/developer/simulator.md").contains(example));
     assert!(example.lines().count() <= 30);
     // On a fast network, hardly any caller is still waiting when the rule looks, once a second.
     let slow = "[network]\nlatency_min_ms = 100\nlatency_max_ms = 120\n";

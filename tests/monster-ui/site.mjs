@@ -1,4 +1,4 @@
-// A web server with Monster UI, set up as docs/monster-ui.md says.
+// A web server with Monster UI, set up as docs/provider/monster-ui.md says.
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";

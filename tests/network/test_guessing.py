@@ -126,7 +126,7 @@ def test_guessing_is_reported_and_fail2ban_spares_the_office(office, site):
     pbx = office.pbx
     assert "203.0.113." in notices.raised(pbx, "password_guessing")["title"]
     assert metric(pbx, "fipple_sip_auth_throttled") > 100
-    manual = (Path(__file__).parents[2] / "docs/security.md").read_text()
+    manual = (Path(__file__).parents[2] / "docs/operator/security.md").read_text()
     pattern = re.search("failregex = (.*)", manual)[1].replace("<ADDR>", r"(\S+)")
     banned = set(re.findall(pattern, str(pbx.rest("GET", "support")["log"])))
     assert len(banned) == 4 and site.ip not in banned

@@ -1,4 +1,4 @@
-// The kinds of steps, in plain words. docs/callflows.md describes their modules.
+// The kinds of steps, in plain words. docs/office/callflows.md describes their modules.
 import { aboutTimes } from "../hours.js";
 import { list, t } from "../words.js";
 

@@ -1,5 +1,5 @@
 // Turns each <button data-fipple-call="URL"> of a web page into a call button: see
-// docs/browsers.md. Other sites load this file, so it imports nothing from outside its folder.
+// docs/office/browsers.md. Other sites load this file, so it imports only from its own folder.
 import { Call } from "./call.js";
 import { Connection } from "./connection.js";
 

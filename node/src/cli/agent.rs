@@ -17,7 +17,8 @@ use crate::services::streams::relay;
 pub(super) const HELP: &str = "\
 Run it on the program's machine, and give its address to the stream instead of the program's. When a
 node dies, the program keeps its connection, and the caller hears the rest of the sentence. It needs
-no data directory and no key. SIGHUP makes it read its certificate again. See docs/agents.md.
+no data directory and no key. SIGHUP makes it read its certificate again.
+See docs/developer/agents.md.
 
 Examples:
   fipple agent --to ws://127.0.0.1:8765/ws

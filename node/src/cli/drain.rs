@@ -13,7 +13,7 @@ use crate::Error;
 
 pub(super) const HELP: &str = "\
 Calls on the switch go on. Phones move when they register again, and only if they come through a SIP
-proxy: see docs/proxy.md. Repeat the command to see what is left.";
+proxy: see docs/operator/proxy.md. Repeat the command to see what is left.";
 
 #[derive(Args)]
 pub(super) struct Drain {

@@ -25,7 +25,7 @@ pub(super) struct Options {
     call: Option<String>,
     /// Only these events: channel_create, channel_answer, channel_bridge, channel_unbridge,
     /// channel_park, dtmf, channel_destroy, device_registered, device_unregistered, and others that
-    /// docs/rest.md lists
+    /// docs/developer/rest.md lists
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     event: Vec<String>,
     /// Share the events with all programs that name the same group: each event goes to one of them

@@ -15,7 +15,7 @@ use crate::Error;
 pub(super) const MOVE_HELP: &str = "\
 Answered calls continue after a second or two of silence. The move waits up to 15 s until nothing
 rings, and is refused during an emergency call. Afterward you can upgrade or reboot the machine that
-had the switch. See docs/pair.md.";
+had the switch. See docs/operator/pair.md.";
 
 /// Longer than the node waits for the move.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(45);

@@ -20,7 +20,7 @@ Examples:
   fipple probes add sydney --from london --delay-ms 800
   fipple probes results probe-switches london~sydney
 
-The far end has to send the sound back: see docs/probes.md.";
+The far end has to send the sound back: see docs/operator/probes.md.";
 
 #[derive(Args)]
 pub(super) struct Options {

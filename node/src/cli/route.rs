@@ -16,7 +16,7 @@ Examples:
   fipple route Bakery 'Ada Lovelace' 112
   fipple route Bakery +447700900123 +442079460100     an inbound call
 
-No call is placed. See docs/outbound.md.";
+No call is placed. See docs/office/outbound.md.";
 
 #[derive(Args)]
 pub(super) struct Options {

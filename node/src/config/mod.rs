@@ -1,7 +1,8 @@
 //! A node's configuration: from flags, from `FIPPLE_*` variables and from a TOML file. A flag wins
 //! over a variable, and a variable over the file.
 //!
-//! [`Settings`] defines every setting once. `--help` and `docs/configuration.md` are made from it.
+//! [`Settings`] defines every setting once. `--help` and `docs/operator/configuration.md` are made
+//! from it.
 
 mod complete;
 mod parse;
@@ -211,9 +212,9 @@ mod tests {
 
     #[test]
     fn the_example_in_the_guide_to_flows_is_valid() {
-        let guide = include_str!("../../../docs/flows.md");
+        let guide = include_str!("../../../docs/developer/flows.md");
         let example = guide.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next());
-        let settings = Settings::parse(example.unwrap(), "docs/flows.md").unwrap();
+        let settings = Settings::parse(example.unwrap(), "docs/developer/flows.md").unwrap();
         let [flow] = &settings.complete().unwrap().flows[..] else { panic!("one flow") };
         let applications: Vec<_> =
             flow.steps.iter().map(|step| step.application.as_str()).collect();

@@ -1,7 +1,5 @@
-//! Writes `docs/configuration.md` from the definition of the settings, and checks that the file in
-//! the repository is up to date. To write it again, run:
-//!
-//!     UPDATE_DOCS=1 cargo test --package fipple --lib config::reference
+//! Writes `docs/operator/configuration.md` from the definition of the settings, and checks that the
+//! committed file is current.
 
 use std::fmt::Write;
 
@@ -12,7 +10,7 @@ use super::settings::place;
 use super::{Config, Settings, SwitchSettings};
 use crate::control::switch::fallback::{FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/configuration.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operator/configuration.md");
 
 const INTRODUCTION: &str = r#"<!--
 This page is generated. Edit node/src/config/settings.rs or reference.rs, and then run:
@@ -144,7 +142,7 @@ fence = "strict"
     ),
     (
         "Flows",
-        "[flows.md](flows.md) lists the steps. Define the same flows on every node.",
+        "[flows.md](../developer/flows.md) lists the steps. Define the same flows on every node.",
         r#"[[flow]]
 name = "busy"
 steps = [{ do = "hangup", cause = "USER_BUSY" }]
@@ -210,7 +208,7 @@ fn row(arg: &Arg, key: &str, example: &Value) -> String {
     };
     let (mut meaning, mut default) = described(arg);
     // What is true for flags, or would link to this folder.
-    for only_in_help in [", separated by commas", ": see docs/flows.md"] {
+    for only_in_help in [", separated by commas", ": see docs/developer/flows.md"] {
         meaning = meaning.replace(only_in_help, "");
     }
     let choices = arg.get_possible_values();
@@ -260,7 +258,7 @@ fn the_page_describes_every_setting() {
     let current = std::fs::read_to_string(PAGE).unwrap_or_default();
     assert!(
         current.replace("\r\n", "\n") == page,
-        "docs/configuration.md is out of date. Write it again with:  \
+        "docs/operator/configuration.md is out of date. Write it again with:  \
          UPDATE_DOCS=1 cargo test --package fipple --lib config::reference"
     );
 }

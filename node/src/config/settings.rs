@@ -1,5 +1,5 @@
 //! Every setting of a node, defined once: its flag, its variable, its key in the file, and the text
-//! that describes it in `--help` and in `docs/configuration.md`.
+//! that describes it in `--help` and in `docs/operator/configuration.md`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use super::ignore_empty_variables;
 use super::values::{self, file};
 use crate::control::switch::Fence;
 
-// The groups of `fipple node --help`, and the sections of `docs/configuration.md`.
+// The groups of `fipple node --help`, and the sections of `docs/operator/configuration.md`.
 const NODE: &str = "Node";
 const CLUSTER: &str = "Connections to other nodes";
 const REST: &str = "REST";
@@ -29,7 +29,7 @@ const LOG: &str = "Log";
 #[allow(
     rustdoc::bare_urls,
     rustdoc::broken_intra_doc_links,
-    reason = "--help and docs/configuration.md print these texts as they are"
+    reason = "--help and docs/operator/configuration.md print these texts as they are"
 )]
 pub struct Settings {
     /// The node's name in lists [default: the name from `fipple init`, or part of the node's ID]
@@ -265,7 +265,7 @@ pub struct Settings {
     pub fallback_seconds: Option<u64>,
 
     /// Flows in addition to the built-in ones, as a TOML array. In the file each flow is a
-    /// table `[[flow]]`: see docs/flows.md [default: none]
+    /// table `[[flow]]`: see docs/developer/flows.md [default: none]
     #[arg(
         long,
         value_name = "TOML",
@@ -295,10 +295,11 @@ pub struct SwitchSettings {
     /// The zone that the switch is in [default: the node's zone]
     pub zone: Option<String>,
     /// The `IP:PORT` of its SIP profile `external`, where the other switches send calls for its
-    /// phones: see docs/tie-lines.md [default: discovered, unless all switches are configured]
+    /// phones: see docs/operator/tie-lines.md [default: discovered, unless all switches are
+    /// configured]
     pub sip: Option<String>,
     /// The `IP:PORT` of its SIP profile `internal`, where a SIP proxy sends phones: see
-    /// docs/proxy.md [default: the IP address of `sip`, and port 5060]
+    /// docs/operator/proxy.md [default: the IP address of `sip`, and port 5060]
     pub sip_internal: Option<String>,
     /// The extension for calls that no node controls [default: `fallback_extension` of the node]
     pub fallback_extension: Option<String>,

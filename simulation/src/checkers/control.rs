@@ -26,7 +26,7 @@ use crate::scenario::{Fault, Scenario};
 /// again twice, after 2 s each.
 const STEP: Duration = Duration::from_secs(4);
 
-/// How long the takeover from a dead or frozen node takes, as docs/failover.md promises.
+/// How long the takeover from a dead or frozen node takes, as docs/operator/failover.md promises.
 const TAKEOVER: Duration = Duration::from_secs(3);
 
 /// How long a takeover takes if the gate holder lives but has lost the switch, or if a second fault

@@ -29,7 +29,7 @@ const EVENTS_MAX: usize = 200_000;
 /// The longest text of an event, in bytes.
 const TEXT_MAX_BYTES: usize = 400;
 
-/// What an event is about. docs/simulator.md describes each kind.
+/// What an event is about. docs/developer/simulator.md describes each kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Kind {

@@ -160,8 +160,8 @@ fn blackout(draw: &mut Stream, nodes: usize, switches: usize) -> Vec<Fault> {
 /// Of a million seeds with enough nodes, how many have edges among them.
 const EDGES_PPM: u32 = 400_000;
 
-/// Of a million seeds with edges, in how many they keep the office's account, as docs/phones.md
-/// tells operators to.
+/// Of a million seeds with edges, in how many they keep the office's account, as
+/// docs/office/phones.md tells operators to.
 const EDGES_KEEP_OFFICE_PPM: u32 = 700_000;
 
 /// Draws which nodes are edges, and when their routers are started again. Two full members are

@@ -120,7 +120,7 @@ class Managed(Pbx):
 
 
 class Stock(Pbx):
-    """`fipple switch install` on FreeSWITCH's untouched configuration, as in docs/freeswitch.md."""
+    """`fipple switch install` on FreeSWITCH's untouched configuration, as in the manual."""
 
     def install(self):
         """Returns what the commands printed."""
@@ -128,7 +128,8 @@ class Stock(Pbx):
         shutil.copytree(stock_configuration(freeswitch.BINARY), self.conf)
         self.data.mkdir(mode=0o700)
         freeswitch.prepare(self.host)
-        script = "\n".join(manual.commands("freeswitch.md", "## Phones on your own FreeSWITCH"))
+        steps = manual.commands("operator/freeswitch.md", "## Phones on your own FreeSWITCH")
+        script = "\n".join(steps)
         before, after = script.split("sudo systemctl restart freeswitch fipple\n", 1)
         printed = [self.sh(before.replace("switch install", "switch install" + self.flags))]
         self.power_on()

@@ -105,7 +105,7 @@ class Survivors:
         self.hangs_up("emergency")
 
     def renew_srtp_call(self, kind="baresip tls srtp"):
-        """In baresip, one lasts for ten minutes and seven recoveries: see docs/pair.md."""
+        """In baresip, one lasts for ten minutes and seven recoveries: see docs/operator/pair.md."""
         self.softphones.hang_up(kind)
         self.softphones.dial(kind)
         assert not ears.deaf({kind: self.talking[kind]}, 10)

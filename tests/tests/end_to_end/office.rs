@@ -45,7 +45,7 @@ pub(crate) struct Office {
 }
 
 impl Office {
-    /// Sets the account up as docs/phones.md describes it.
+    /// Sets the account up as docs/office/phones.md describes it.
     pub(crate) fn found(node: &NodeProcess, name: &str, port: u16) -> Self {
         let run = |arguments: &[&str]| NodeProcess::run(node.data_directory(), arguments);
         let realm = format!("{name}.example");

@@ -211,7 +211,7 @@ mod tests {
 
     #[test]
     fn the_manual_describes_every_module_and_setting() {
-        let manual = include_str!("../../../../docs/callflows.md");
+        let manual = include_str!("../../../../docs/office/callflows.md");
         let rows: Vec<_> = manual.lines().filter(|line| line.starts_with("| `")).collect();
         for module in MODULES {
             let name = format!("`{}`", module.name());

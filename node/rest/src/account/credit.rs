@@ -4,7 +4,7 @@ use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// An account's prepaid credit. See docs/credit.md.
+/// An account's prepaid credit. See docs/provider/credit.md.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Credit {
@@ -61,7 +61,7 @@ impl SwitchBalance {
     }
 }
 
-/// A payment, or the charge for a call or a text message. See docs/credit.md.
+/// A payment, or the charge for a call or a text message. See docs/provider/credit.md.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LedgerEntry {

@@ -3,7 +3,7 @@
 use fipple_rates::Money;
 use serde::{Deserialize, Serialize};
 
-/// Scheduled test calls. See docs/probes.md.
+/// Scheduled test calls. See docs/operator/probes.md.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Probe {

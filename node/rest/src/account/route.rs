@@ -71,7 +71,7 @@ impl RouteRule {
 #[derive(Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct RouteRefusal {
-    /// The reason as a keyword. docs/outbound.md lists them.
+    /// The reason as a keyword. docs/office/outbound.md lists them.
     pub code: String,
     /// The reason as a sentence.
     pub message: String,

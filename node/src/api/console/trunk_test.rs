@@ -192,7 +192,9 @@ impl Test<'_> {
             check = Check::of(&self.ask(self.switch, trunk_tls::QUESTION.into()).await?);
             if check.is_none() {
                 let switch = self.switch;
-                return Ok(Failed(format!("{switch} has no TLS for trunks: see docs/carriers.md")));
+                return Ok(Failed(format!(
+"{switch} has no TLS for trunks: see docs/office/carriers.md"
+)));
             }
         }
         let (id, how) = (state.accounts.new_id()?, transport.word().to_uppercase());
@@ -200,7 +202,7 @@ impl Test<'_> {
             Err(error) => Failed(format!("no {how} connection to {address}: {error}")),
             Ok(reply) if reply.has_only_wildcard && check == Some(Check::Name) => Failed(format!(
                 "the certificate covers {} only by a wildcard, which the switch refuses: see \
-                 docs/carriers.md",
+                 docs/office/carriers.md",
                 server.name()
             )),
             Ok(Reply { response: Some(response), .. }) => {

@@ -25,7 +25,7 @@ impl SpareCpu {
                 switch,
                 idle_percent,
                 "the switch has little CPU time left. If this node dies, another one may not be \
-                 able to take over the calls: limit them, as docs/sizing.md describes"
+                 able to take over the calls: limit them, as docs/operator/sizing.md describes"
             );
         }
     }

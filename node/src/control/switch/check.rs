@@ -28,7 +28,7 @@ pub const SWITCH_CHECK_EVENT_MS: u64 = 2_000;
 pub const SWITCH_SESSIONS_PER_SECOND_SHIPPED: u64 = 30;
 
 /// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs. That suits two cores
-/// (`docs/sizing.md`).
+/// (`docs/operator/sizing.md`).
 pub const SWITCH_SESSIONS_MAX_SHIPPED: u64 = 1_000;
 
 /// The event that tests a subscription.

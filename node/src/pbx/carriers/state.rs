@@ -18,7 +18,7 @@ pub(crate) const FAILURES: &str = "hash_dump db fipple_failures";
 
 /// Why a gateway with TLS may be missing, or down. To the switch, a refused certificate is a 503.
 const NO_TLS: &str = "the switch does not have it yet. If it stays so, the switch has no TLS for \
-                      trunks: see docs/carriers.md";
+                      trunks: see docs/office/carriers.md";
 const CERTIFICATE: &str = "The switch may also have refused its certificate: test the trunk";
 
 /// A switch with the gateways that it has, by their names.

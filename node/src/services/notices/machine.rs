@@ -86,7 +86,8 @@ impl Notices {
                 format!("switch_busy/{switch}"),
                 format!("Switch {switch} is short of CPU time: {shortage}"),
                 "Audio may break up, and new calls wait or go to the fallback.",
-                "Stop other programs on its machine, or limit its calls: see docs/sizing.md.",
+                "Stop other programs on its machine, or limit its calls: see \
+                 docs/operator/sizing.md.",
             ));
         }
         #[cfg(feature = "console")]

@@ -64,7 +64,8 @@ impl Notices {
                 format!("SIP passwords are being guessed from {addresses}"),
                 "The attempts are throttled. Registered phones and emergency calls keep working.",
                 "If the address is one of your sites, `fipple phones` shows which phone has a \
-                 wrong password. Otherwise block it in the firewall: see docs/security.md.",
+                 wrong password. Otherwise block it in the firewall: see \
+                 docs/operator/security.md.",
             )
         })
     }

@@ -14,7 +14,7 @@ use crate::pbx::stream_ticket::Ticket;
 use crate::services::outbox::Outbox;
 
 /// The most streams of a node, of which one account can have half. One thread carries all of them:
-/// see docs/sizing.md.
+/// see docs/operator/sizing.md.
 pub(super) const STREAMS_MAX: usize = 1_024;
 
 pub(super) struct Admission {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// By collection. docs/accounts.md has the same list.
+/// By collection. docs/provider/accounts.md has the same list.
 const STORED_ONLY: [(&str, &[&str]); 9] = [
     ("accounts", &["org", "preflow"]),
     ("conferences", &["play_name"]),
@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn the_schema_and_the_manual_name_each_of_them() {
-        let manual = include_str!("../../../../../docs/accounts.md");
+        let manual = include_str!("../../../../../docs/provider/accounts.md");
         for (collection, paths) in STORED_ONLY {
             let schema = type_of_collection(collection).unwrap().schema().to_string();
             assert_eq!(schema.matches("x-stored-only").count(), paths.len(), "{collection}");
