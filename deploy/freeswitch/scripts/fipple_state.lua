@@ -21,6 +21,9 @@ local TABLES = {
   "sofia_reg_internal.sip_subscriptions",
 }
 
+-- A phone whose REGISTER has met the outage backs off for minutes (RFC 5626, 4.5).
+local GRACE_SECONDS = 300
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local quoted = Common.sql_string
@@ -83,6 +86,19 @@ local function forget_connections()
   database:release()
 end
 
+local function extend_registrations()
+  local now = Common.now()
+  for _, path in ipairs(TABLES) do
+    local name, own = path:match("^(.*)%.(.*registrations)$")
+    if name then
+      local database = freeswitch.Dbh(name)
+      database:query(("update %s set expires = %.0f where expires between %.0f and %.0f")
+        :format(own, now + GRACE_SECONDS, now, now + GRACE_SECONDS))
+      database:release()
+    end
+  end
+end
+
 local function load_file(path, has_tables)
   local rows, is_whole = {}, true
   for line in io.lines(path) do
@@ -109,6 +125,7 @@ local function load_file(path, has_tables)
     database:release()
   end
   forget_connections()
+  extend_registrations()
   return is_whole and "+OK\n" or "-ERR some registrations were not restored\n"
 end
 
