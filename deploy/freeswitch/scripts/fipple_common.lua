@@ -150,15 +150,22 @@ function Common.unescape(word)
 end
 
 function Common.sql_string(text)
-  return "'" .. text:gsub("'", "''") .. "'"
+  return "'" .. (text:find("'", 1, true) and text:gsub("'", "''") or text) .. "'"
 end
 
 function Common.to_hex(text)
   return (text:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end))
 end
 
+local BYTES = setmetatable({}, {
+  __index = function(known, pair)
+    known[pair] = string.char(tonumber(pair, 16))
+    return known[pair]
+  end,
+})
+
 function Common.from_hex(hex)
-  return (hex:gsub("%x%x", function(pair) return string.char(tonumber(pair, 16)) end))
+  return (hex:gsub("%x%x", BYTES))
 end
 
 return Common

@@ -31,23 +31,33 @@ local function encoded(text)
   return (text:gsub("[^%w._-]", function(byte) return ("%%%02X"):format(byte:byte()) end))
 end
 
+-- Where an element's content begins and ends. A row has 12 KB, on which patterns are slow.
+local function find_element(text, name)
+  local _, opened = text:find("<" .. name .. ">", 1, true)
+  local closed = opened and text:find("</" .. name .. ">", opened, true)
+  return closed and opened + 1, closed and closed - 1
+end
+
 -- Adds the variables that a leg needs to work, and for its CDR, after a recovery.
 local function corrected(row)
-  local before, variables, after = row:match("^(.-<variables>)(.-)(</variables>.*)$")
-  if not before then
+  local first, last = find_element(row, "variables")
+  if not first then
     return row
   end
+  local before, variables, after = row:sub(1, first - 1), row:sub(first, last), row:sub(last + 1)
   local function old(name)
-    local value = variables:match("<" .. name:gsub("%-", "%%-") .. ">(.-)</")
-    return value and (value:gsub("%%(%x%x)", Common.from_hex))
+    local from, to = find_element(variables, name)
+    return from and (variables:sub(from, to):gsub("%%(%x%x)", Common.from_hex))
   end
   local function add(name, value)
     if value and not old(name) then
-      variables = ("%s<%s>%s</%s>"):format(variables, name, encoded(value), name)
+      variables = variables .. ("<%s>%s</%s>"):format(name, encoded(value), name)
     end
   end
   -- To a phone, the old SSRC with new sequence numbers can look like a replay.
-  variables = variables:gsub("<rtp_use_ssrc>%d*</rtp_use_ssrc>", "")
+  local from, to = variables:find("<rtp_use_ssrc>" .. (old("rtp_use_ssrc") or "")
+    .. "</rtp_use_ssrc>", 1, true)
+  variables = from and variables:sub(1, from - 1) .. variables:sub(to + 1) or variables
   -- The re-INVITE overwrites these. A transfer copies variables, so the names end like the UUID.
   local own = (old("uuid") or ""):sub(-8):gsub("[^%w]", "_")
   for _, part in ipairs({ "from", "to", "req" }) do
@@ -55,7 +65,7 @@ local function corrected(row)
   end
   add("fipple_first_created_" .. own, after:match("<created_time>(%d+)<"))
   -- The next row would have the profile of the restored bridge. The oldest one comes last.
-  local profile = after:match(".*<caller_profile>(.*)") or ""
+  local profile = after:match("^.*<caller_profile>(.*)") or ""
   add("fipple_first_caller_" .. own, profile:match("<caller_id_number>([^<]*)"))
   add("fipple_first_called_" .. own, profile:match("<destination_number>([^<]*)"))
   add("fipple_first_dialed_" .. own, profile:match("<originator>.-<destination_number>([^<]*)"))
