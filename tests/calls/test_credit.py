@@ -1,6 +1,8 @@
 """Prepaid credit is shared fairly, and never overspent."""
 
+import re
 import time
+from pathlib import Path
 
 from company import hears, talk
 from tenant import MOBILE, step
@@ -55,3 +57,22 @@ def test_call_waits_for_a_slow_node_to_open_the_balance(tenant, provider):
     assert not provider.trunk.received
     switch.ask(f"hash delete/{lock}")
     talk(caller, provider.trunk.gets_call())
+
+
+def test_restored_leg_keeps_no_timer_from_before_its_renewal(tenant, provider):
+    """A standby sets timers when it starts, and gets later balances as files."""
+    office, switch = tenant(cents=500), provider.switch
+    office.connect("101", MOBILE)
+    file = Path(switch.ask("global_getvar storage_dir"), "fipple_credit", office.id)
+    leg = re.search(r"hold (\S+)", file.read_text())[1]
+
+    def timers():
+        return set(re.findall(rf"{office.id}-{leg}-(\d+)", switch.ask("show tasks")))
+
+    wait_for("the leg has its timers", lambda: timers() == {"60"})
+    # Until the nodes have their copy.
+    time.sleep(3)
+    switch.ask(f"uuid_setvar {leg} recovered true")
+    file.write_text(re.sub(r"(hold \S+ \S+) 60 ", r"\1 120 ", file.read_text()))
+    switch.ask("lua fipple_credit.lua sweep")
+    wait_for("only the later ones are left", lambda: timers() == {"120"}, 5)

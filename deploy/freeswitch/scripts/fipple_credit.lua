@@ -154,10 +154,11 @@ local function has_ended(leg)
 end
 
 -- `action` gets the pot and whether it is open. It can open the pot by returning the one that
--- counts from then on.
-local function change_locked(account, action)
-  local before = load_text(account)
-  local on_disk, is_open = Pot.read(before), hash("select/fipple_open/" .. account) ~= ""
+-- counts from then on. With `only`, it concerns that leg alone: see `Pot.read_for`.
+local function change_locked(account, action, only, new)
+  local before, is_open = load_text(account), hash("select/fipple_open/" .. account) ~= ""
+  local term = tonumber(api:execute("global_getvar", "fipple_term")) or 0
+  local on_disk = is_open and only and Pot.read_for(before, only, term, new) or Pot.read(before)
   if is_open and not on_disk then
     is_open = false
     hash("delete/fipple_open/" .. account)
@@ -167,7 +168,7 @@ local function change_locked(account, action)
   for _, hold in ipairs(pot.holds) do
     paid_seconds[hold.leg] = hold.answered > 0 and hold.seconds or nil
   end
-  local term = tonumber(api:execute("global_getvar", "fipple_term")) or 0
+  local had_legs = pot:legs() > 0
   if on_disk then
     pot:enter(term)
     pot:find_restored(exists)
@@ -181,8 +182,9 @@ local function change_locked(account, action)
     pot:serve(now(), function(leg) return exists(leg) and not has_ended(leg) end)
     pot.serial = pot.serial + (pot:text() ~= copied and 1 or 0)
   end
-  if (on_disk or reopened) and pot:text() ~= before then
-    save_text(account, pot:text())
+  local text = (on_disk or reopened) and pot:text() or before
+  if text ~= before then
+    save_text(account, text)
   end
   if reopened then
     hash("insert/fipple_open/" .. account .. "/1")
@@ -199,11 +201,11 @@ local function change_locked(account, action)
   for leg, seconds in pairs(paid_seconds) do
     disarm(account, leg, seconds)
   end
-  if pot.holds[1] then
+  if pot:legs() == 0 then
+    hash("delete/fipple_busy/" .. account)
+  elseif not (had_legs and only and is_open) then
     hash("insert/fipple_busy/" .. account .. "/1")
     keep_sweeping()
-  else
-    hash("delete/fipple_busy/" .. account)
   end
   if is_open then
     ask_for_attention(account, pot.need > 0 and "need" or pot.serial > pot.stored and "copy")
@@ -215,9 +217,9 @@ end
 
 -- Changes a pot, one script at a time. Returns the pot, if there is one, and whether it is open; or
 -- nil, nil and the error.
-local function change(account, action)
+local function change(account, action, only, new)
   local ran, pot, is_open = Common.with_lock("fipplelock/credit." .. account,
-    function() return change_locked(account, action) end, LOCK_WAIT_MS)
+    function() return change_locked(account, action, only, new) end, LOCK_WAIT_MS)
   if ran then
     return pot, is_open
   elseif ran == false then
@@ -228,7 +230,7 @@ end
 
 local function settle(accounts, leg, seconds)
   for account in accounts:gmatch("[%w_-]+") do
-    change(account, function(pot) pot:settle(leg, seconds, "call", now()) end)
+    change(account, function(pot) pot:settle(leg, seconds, "call", now()) end, leg)
   end
 end
 
@@ -244,7 +246,7 @@ local function settle_released(leg, agreed)
       change(account, function(pot)
         pot:agree(tonumber(agreed or "") or 0)
         pot:settle(leg, tonumber(seconds), "call", now(), true)
-      end)
+      end, leg)
     end
     hash("delete/fipple_ended/" .. leg)
   end
@@ -269,7 +271,7 @@ local function reserve(account, hold, waiting)
         if is_open then
           opened:admit(hold, now())
         end
-      end)
+      end, hold.leg, hold)
     end
     local own = pot and pot:hold_of(hold.leg)
     if own and own.seconds > 0 then
@@ -316,7 +318,7 @@ function Credit.release(leg, accounts)
       if hold and hold.answered == 0 and not exists(leg) then
         pot:settle(leg, 0, "call", now())
       end
-    end)
+    end, leg)
   end
 end
 
@@ -330,8 +332,9 @@ local function answered(leg, accounts)
       if hold and hold.answered == 0 then
         hold.answered = since
       end
-    end)
+    end, leg)
     if not (pot and pot:hold_of(leg)) then
+      pot = Pot.read(load_text(account))
       local booking = pot and pot:booking(leg)
       if booking then
         local paid = string.format("%s fipple_paid_%s %d", leg, account, booking.seconds)
@@ -353,7 +356,7 @@ local function ended(leg, accounts, place)
   if is_shared(leg) then
     hash(("insert/fipple_ended/%s/%s %d"):format(leg, accounts, seconds))
     for account in accounts:gmatch("[%w_-]+") do
-      change(account, function(pot) pot:shorten(leg, seconds) end)
+      change(account, function(pot) pot:shorten(leg, seconds) end, leg)
     end
     -- The keeper may have released it just now.
     settle_released(leg)
@@ -363,7 +366,7 @@ local function ended(leg, accounts, place)
 end
 
 local function warn(account, leg)
-  local pot = change(account, function() end)
+  local pot = change(account, function() end, leg)
   local hold = pot and pot:hold_of(leg)
   if hold and hold.answered + hold.seconds - Pot.GUARD - now() <= Pot.LEAD and pot.need > 0 then
     local function variable(name)
@@ -402,7 +405,11 @@ local function sweep_recovered()
     local accounts = api:execute("eval", "uuid:" .. leg .. " " .. variables):match("^true:(%S+)")
     if accounts and is_ok(hash("insert_ifempty/fipple_recovered/" .. leg .. "/1")) then
       for account in accounts:gmatch("[%w_-]+") do
-        hash(string.format("delete/fipple_armed/%s.%s", account, leg))
+        -- A standby's timers can be from before the leg's last renewal.
+        local armed = tonumber(hash(string.format("select/fipple_armed/%s.%s", account, leg)))
+        if armed then
+          disarm(account, leg, armed)
+        end
       end
       answered(leg, accounts)
     end
@@ -502,7 +509,7 @@ end
 
 local OWN = {
   answered = answered, ended = ended, warn = warn, sweep = sweep, start = start,
-  renew = function(account) change(account, function() end) end,
+  renew = function(account, leg) change(account, function() end, leg) end,
   release = function(leg, agreed)
     hash("delete/fipple_shared/" .. leg)
     settle_released(leg, agreed)

@@ -105,6 +105,8 @@ Pot.__index = Pot
 
 function Pot.new()
   local pot = { taken = {}, given = {}, holds = {}, booked = {}, need = 0 }
+  -- The lines that `Pot.read_for` has left as they are, and the number and sum of those holds.
+  pot.unread = { earlier = "", later = "", holds = 0, held = 0 }
   return setmetatable(with_numbers(pot, TOTALS, { 0, 0, 0, 0, 0, 0 }, 1), Pot)
 end
 
@@ -137,6 +139,39 @@ function Pot.read(text)
   return is_whole and is_valid and pot or nil
 end
 
+local function count_lines(text, from, to)
+  local count, find = 0, string.find
+  while from < to do
+    count, from = count + 1, find(text, "\n", from + 1, true)
+  end
+  return count
+end
+
+-- Reads only the totals and one leg's hold, so that a change costs the same however many calls the
+-- account has. `new` is that hold if it is yet to be admitted. Returns nil if the change can affect
+-- other legs: money is short, a term begins, or the oldest booking has to go.
+function Pot.read_for(text, leg, term, new)
+  local held, need = text:match("^pot %d+ %d+ %d+ %d+ %d+ %d+ (%d+) (%d+)\n")
+  if need ~= "0" or text:sub(-5) ~= "\nend\n" then
+    return nil
+  end
+  -- Each position is that of the line break before a part.
+  local last = #text - 4
+  local booked = text:find("\nbooked ", 1, true) or last
+  local holds = text:find("\nhold ", 1, true) or booked
+  local from = text:find("\nhold " .. leg .. " ", holds, true) or booked
+  local to = from < booked and text:find("\n", from + 1, true) or from
+  local pot = Pot.read(text:sub(1, holds) .. text:sub(from + 1, to) .. "end\n")
+  if not pot or pot:term() < term or count_lines(text, booked, last) >= BOOKED_MAX then
+    return nil
+  end
+  pot.unread = {
+    earlier = text:sub(holds + 1, from), later = text:sub(to + 1, last),
+    holds = count_lines(text, holds, booked) - #pot.holds, held = tonumber(held) - pot:held(),
+  }
+  return (not new or pot:free() >= price(new, charged(new, SLICE))) and pot or nil
+end
+
 function Pot:text()
   local derived = string.format(" %.0f %.0f", self:held() + 0, self.need + 0)
   local lines = {}
@@ -147,18 +182,25 @@ function Pot:text()
   end
   table.sort(lines)
   table.insert(lines, 1, "pot " .. numbers_of(self, TOTALS) .. derived)
-  for _, hold in ipairs(self.holds) do
-    lines[#lines + 1] = table.concat({ "hold", hold.leg, hold.number, numbers_of(hold, HOLD) }, " ")
+  local holds, booked = {}, {}
+  for index, hold in ipairs(self.holds) do
+    holds[index] = ("hold %s %s %s\n"):format(hold.leg, hold.number, numbers_of(hold, HOLD))
   end
-  for _, one in ipairs(self.booked) do
+  for index, one in ipairs(self.booked) do
     local words = { "booked", one.id, one.number, one.kind, numbers_of(one, BOOKED) }
-    lines[#lines + 1] = table.concat(words, " ")
+    booked[index] = table.concat(words, " ") .. "\n"
   end
-  return table.concat(lines, "\n") .. "\nend\n"
+  return table.concat(lines, "\n") .. "\n" .. self.unread.earlier .. table.concat(holds)
+    .. self.unread.later .. table.concat(booked) .. "end\n"
+end
+
+-- How many legs hold money.
+function Pot:legs()
+  return #self.holds + self.unread.holds
 end
 
 function Pot:held()
-  local held = 0
+  local held = self.unread.held
   for _, hold in ipairs(self.holds) do
     held = held + price(hold, hold.seconds)
   end
@@ -277,7 +319,7 @@ function Pot:extend(hold)
     return price(hold, least) - before - free
   end
   local best = math.max(least, charged(hold, hold.seconds + SLICE))
-  while best > least and price(hold, best) - before > free / #self.holds do
+  while best > least and price(hold, best) - before > free / self:legs() do
     best = best - math.max(1, hold.increment)
   end
   hold.seconds = best

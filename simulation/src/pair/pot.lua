@@ -2,15 +2,20 @@
 
 local Pot = ...
 local CHANGES = {}
+local OF_ONE_LEG = { admit = true, answer = true, settle = true, shorten = true }
 
 function CHANGES.renew() end
 
 -- One unit a second, so that amounts are easy to follow.
-function CHANGES.admit(pot, now, leg)
-  pot:admit({
+local function hold_for(leg, now)
+  return {
     leg = leg, number = "1", seconds = 0, created = now, answered = 0,
     per_minute = 60, fee = 0, minimum = 1, increment = 1, free_seconds = 0,
-  }, now)
+  }
+end
+
+function CHANGES.admit(pot, now, leg)
+  pot:admit(hold_for(leg, now), now)
 end
 
 function CHANGES.answer(pot, now, leg)
@@ -47,8 +52,10 @@ end
 
 -- Returns the new text, and the bookings that it replaces.
 return function(text, term, now, is_open, legs, command, ...)
-  local pot = Pot.read(text)
-  local function exists(leg) return legs[leg] end
+  local leg = is_open and OF_ONE_LEG[command] and ...
+  local new = command == "admit" and hold_for(leg, now)
+  local pot = leg and Pot.read_for(text, leg, term, new) or Pot.read(text)
+  local function exists(one) return legs[one] end
   pot:enter(term)
   pot:find_restored(exists)
   local reopened, corrections = CHANGES[command](pot, now, ...)

@@ -125,6 +125,15 @@ impl Rules {
 mod tests {
     use super::*;
 
+    #[test]
+    fn a_change_to_one_leg_gives_the_same_text_without_reading_the_others() {
+        let lua = Lua::new();
+        let rules: Table = lua.load(RULES).eval().unwrap();
+        let (partial, whole): (u32, u32) =
+            lua.load(include_str!("pot_test.lua")).call(rules).unwrap();
+        assert!(partial > 500 && whole > 100, "{partial} and {whole}");
+    }
+
     /// Both machines have a hold for a call. One books its end, and the other one returns later.
     #[test]
     fn a_machine_that_returns_alone_does_not_overrule_the_real_end_of_a_call() {
