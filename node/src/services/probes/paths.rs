@@ -1,4 +1,4 @@
-//! The paths of probes: one to a number, or one for each pair of switches.
+//! The paths of probes: one to a number, or some between switches.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +7,10 @@ use super::definition::{EVERY_SWITCH, Stored};
 use crate::Error;
 use crate::pbx::catalog::choices::drained_switches;
 use crate::pbx::tie_lines::are_tied;
+
+/// How many others each switch calls for a probe from `*` to `*`. That is every pair of up to seven
+/// switches. A hundred have 300 paths instead of 4,950.
+const PARTNERS: usize = 3;
 
 /// A way that calls take, with a history of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +66,20 @@ fn paths_of(probes: &[Stored], switches: &[&str], drained: &BTreeSet<String>) ->
     paths
 }
 
+/// Pairs each of these sorted switches with the next ones that it may call, in a ring.
+fn neighbors<'a>(
+    switches: &[&'a str],
+    may_call: impl Fn(&str, &str) -> bool,
+) -> BTreeSet<[&'a str; 2]> {
+    let mut pairs = BTreeSet::new();
+    for (place, &one) in switches.iter().enumerate() {
+        let others = switches[place + 1..].iter().chain(&switches[..place]);
+        let next = others.filter(|other| may_call(one, other)).take(PARTNERS);
+        pairs.extend(next.map(|&other| [one.min(other), one.max(other)]));
+    }
+    pairs
+}
+
 impl Probes {
     /// The paths of some probes. Give it all of the cluster's own, or none.
     ///
@@ -75,14 +93,15 @@ impl Probes {
         let switches = all.iter().filter(|it| it.sip.trunks.is_some());
         let switches: Vec<_> = switches.map(|it| it.name.as_str()).collect();
         let mut paths = paths_of(probes, &switches, &drained_switches(&self.documents).await?);
-        // Branches call each other over lines that have paths of their own, and a hundred of them
-        // would make 4,950 pairs.
-        let branch = |name: &String| all.get(name).filter(|it| it.edge.is_some());
-        let is_relayed = |[one, other]: &[String; 2]| {
+        let branch = |name: &str| all.get(name).filter(|it| it.edge.is_some());
+        let mut chosen = neighbors(&switches, |_, other| branch(other).is_none());
+        // Other branches call each other over lines that have paths of their own.
+        chosen.extend(neighbors(&switches, |one, other| {
             let pair = branch(one).zip(branch(other));
-            pair.is_some_and(|(one, other)| one.zone != other.zone && are_tied(&all, [one, other]))
-        };
-        paths.retain(|it| narrowness(&it.of) > 0 || !it.switches.as_ref().is_some_and(is_relayed));
+            pair.is_some_and(|(one, other)| one.zone == other.zone || !are_tied(&all, [one, other]))
+        }));
+        let is_chosen = |[one, other]: &[String; 2]| chosen.contains(&[one.as_str(), other]);
+        paths.retain(|it| narrowness(&it.of) > 0 || it.switches.as_ref().is_none_or(is_chosen));
         Ok(paths)
     }
 }
@@ -108,6 +127,18 @@ mod tests {
         let all = [("", "c", "a"), ("", "*", "*"), ("", "c", "*")];
         assert_eq!(paths(&all, &[]), ["/*>*/a~b", "/c>a/a~c", "/c>*/b~c"]);
         assert_eq!(paths(&all, &["c"]), ["/*>*/a~b"]);
+    }
+
+    #[test]
+    fn a_switch_has_six_paths_however_many_there_are() {
+        for (count, each) in [(2, 1), (7, 6), (100, 6)] {
+            let names: Vec<_> = (0..count).map(|number| format!("{number:02}")).collect();
+            let names: Vec<_> = names.iter().map(String::as_str).collect();
+            let pairs = neighbors(&names, |_, _| true);
+            for name in &names {
+                assert_eq!(pairs.iter().filter(|pair| pair.contains(name)).count(), each);
+            }
+        }
     }
 
     #[test]
