@@ -22,6 +22,8 @@ const QUIET_TIME: Duration = Duration::from_secs(10);
 pub(super) struct Announcing {
     serves_since: Option<Instant>,
     alone_since: Option<Instant>,
+    /// Whether it has had a standby since it took over, and so has no rival left.
+    has_won: bool,
     last: Option<Instant>,
 }
 
@@ -30,8 +32,9 @@ impl Announcing {
     pub(super) fn is_due(&mut self, now: Instant, serves: bool, has_standby: bool) -> bool {
         self.serves_since = self.serves_since.or(Some(now)).filter(|_| serves);
         self.alone_since = self.alone_since.or(Some(now)).filter(|_| !has_standby);
+        self.has_won = serves && (self.has_won || has_standby);
         let interval = match (self.serves_since, self.alone_since) {
-            (Some(since), _) if now - since < RESTORING_TIME => OFTEN,
+            (Some(since), _) if !self.has_won && now - since < RESTORING_TIME => OFTEN,
             (Some(_), Some(since)) if now - since >= QUIET_TIME => STEADILY,
             _ => return false,
         };
@@ -61,5 +64,8 @@ mod tests {
         assert_eq!(count(60, true, true), 0);
         assert_eq!(count(10, true, false), 0);
         assert_eq!(count(5, true, false), 5);
+        // The next split follows at once.
+        assert_eq!(count(1, false, false) + count(2, true, false), 10);
+        assert_eq!(count(1, true, true) + count(10, true, false), 0);
     }
 }
