@@ -214,24 +214,39 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
     let path = format!("/v2/records?limit={limit}&since_ms={since}{until}{query}");
     #[cfg(feature = "rates")]
     if !wanted.by.is_empty() {
-        let mut adder = super::totals::Adder::new(&wanted.by, &wanted.timezone);
-        let add = |records: &[Value]| {
-            for record in records {
-                adder.add(read(record)?);
-            }
-            Ok(true)
-        };
-        pages(client, &path, usize::MAX, wanted.partial, add).await?;
-        let filters = [&wanted.user, &wanted.number, &wanted.find, &wanted.call];
-        if !wanted.missed && filters.into_iter().all(Option::is_none) {
-            adder.add_stored(client, &format!("since_ms={since}{until}{query}")).await?;
-        }
+        let adder = add_up(client, &wanted, &format!("since_ms={since}{until}{query}")).await?;
         return adder.print(client, json, wanted.csv).await;
     }
     let most = if since_ms.is_some() { usize::MAX } else { limit };
     // A table is for looking something up, and a warning will do.
     let is_export = wanted.csv || json && since_ms.is_some();
     pages(client, &path, most, wanted.partial || !is_export, |records| printer.print(records)).await
+}
+
+/// `fipple records --by`
+#[cfg(feature = "rates")]
+async fn add_up<'a>(
+    client: &Client,
+    wanted: &'a Options,
+    query: &str,
+) -> Result<super::totals::Adder<'a>, Error> {
+    let mut adder = super::totals::Adder::new(&wanted.by, &wanted.timezone);
+    let filters = [&wanted.user, &wanted.number, &wanted.find, &wanted.call];
+    let is_whole = !wanted.missed && filters.into_iter().all(Option::is_none);
+    // Earlier releases lack the route.
+    let has_sums = is_whole && client.get("/v2/records/sums?until_ms=0").await.is_ok();
+    let list = if has_sums { "/v2/records/sums?" } else { "/v2/records?limit=1000&" };
+    let add = |entries: &[Value]| {
+        for entry in entries {
+            if has_sums { adder.add_sum(read(entry)?) } else { adder.add(read(entry)?) }
+        }
+        Ok(true)
+    };
+    pages(client, &format!("{list}{query}"), usize::MAX, wanted.partial, add).await?;
+    if is_whole {
+        adder.add_stored(client, query).await?;
+    }
+    Ok(adder)
 }
 
 /// Hands over the pages of a list until it has had `most` records, or `take` returns false.

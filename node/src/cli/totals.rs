@@ -59,10 +59,13 @@ impl<'a> Adder<'a> {
             let at = time_text(record.ended_at_ms);
             eprintln!("read {} records, back to {at}", self.read);
         }
-        if record.is_charged() {
-            // Each call counts once, at the price of the account that has made it.
-            self.listed.add(&Record { resale: Vec::new(), ..record });
-        }
+        // Each call counts once, at the price of the account that has made it.
+        self.listed.add(&Record { resale: Vec::new(), ..record });
+    }
+
+    /// Adds records that the node has added up.
+    pub(super) fn add_sum(&mut self, sum: StoredTotal) {
+        self.listed.extend([sum.into()]);
     }
 
     /// Adds the totals of expired CDRs.

@@ -14,13 +14,14 @@ use serde_json::Value;
 use crate::api::accounts::request::AccountRequest;
 use crate::api::calls::history::{search_of, until_ms};
 use crate::api::data::documents::Parameters;
-use crate::api::http::outcome::{Failure, Success};
-use crate::api::http::paging::log_page;
+use crate::api::http::outcome::{Failure, Gaps, Success};
+use crate::api::http::paging::{log_page, place};
 use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::Content::List;
 use crate::api::http::route::{Route, account_route, route};
 use crate::api::state::ApiState;
-use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals, stored};
+use crate::pbx::records::daily::Added;
+use crate::pbx::records::totals::{Group, Subtotal, Totals, stored};
 use crate::pbx::records::words;
 use crate::store::documents::database_of;
 use crate::store::journal::{Key, PAGE_MAX, Search};
@@ -45,6 +46,10 @@ pub(crate) fn routes() -> Vec<Route> {
             )
             .parameters(&["RecordAccount", "RecordSince", "RecordUntil"])
             .returns(List("StoredTotal")),
+        route(Method::GET, "/v2/records/sums", of_listed, "Add up the CDRs that are still listed")
+            .describe("Add the sums of all pages. Past days come from stored totals.")
+            .parameters(&["RecordAccount", "RecordSince", "RecordUntil", "RecordAfter"])
+            .returns(List("StoredTotal")),
     ]
 }
 
@@ -53,17 +58,40 @@ struct Wanted {
     account: Option<String>,
     since_ms: Option<u64>,
     until_ms: Option<u64>,
+    after: Option<String>,
+}
+
+impl Wanted {
+    fn times(&self) -> Range<u64> {
+        self.since_ms.unwrap_or(0)..self.until_ms.unwrap_or(u64::MAX)
+    }
+
+    /// Each call counts once, at the price of the account that has made it.
+    fn answer(&self, mut all: Vec<Subtotal>) -> Result<Success, Failure> {
+        all.retain(|one| one.slot.item.caller.is_empty());
+        all.retain(|one| self.account.as_ref().is_none_or(|account| *account == one.slot.account));
+        Success::ok(&all.into_iter().map(StoredTotal::from).collect::<Vec<_>>())
+    }
 }
 
 async fn of_expired(
     State(state): State<Arc<ApiState>>,
-    Parameters(Wanted { account, since_ms, until_ms }): Parameters<Wanted>,
+    Parameters(wanted): Parameters<Wanted>,
 ) -> Result<Success, Failure> {
-    let times = since_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX);
-    let mut all = stored(&state.documents, account.as_deref(), times).await?;
-    all.retain(|one| one.slot.item.caller.is_empty());
-    all.retain(|one| account.as_ref().is_none_or(|account| *account == one.slot.account));
-    Success::ok(&all.into_iter().map(StoredTotal::from).collect::<Vec<_>>())
+    wanted.answer(stored(&state.documents, wanted.account.as_deref(), wanted.times()).await?)
+}
+
+async fn of_listed(
+    State(state): State<Arc<ApiState>>,
+    Parameters(wanted): Parameters<Wanted>,
+) -> Result<Success, Failure> {
+    let Range { start: since_ms, end } = wanted.times();
+    let before = place("after", wanted.after.as_deref())?.min(Key { at_ms: end, ..Key::end() });
+    let search = Search { since_ms, before, ..Search::all(None) };
+    let added = state.records.add_up(search, wanted.account.as_deref(), PAGES_MAX).await?;
+    let gaps = Gaps { unanswered: state.with_names(&added.unanswered), truncated: false };
+    let next = added.next.map(|next| next.to_string());
+    Ok(wanted.answer(added.subtotals.except(&[]))?.gaps(gaps).next(next))
 }
 
 /// The sums of what an account has bought and sold.
@@ -81,21 +109,10 @@ pub(super) async fn add_up(
     pages: usize,
 ) -> Result<Sums, Failure> {
     let (own, is_filtered) = (request.account(), !search.terms.is_empty());
-    let mut search =
-        Search { account: None, asker: Some(own.to_owned()), limit: PAGE_MAX, ..search };
-    search.terms.insert(0, words::charged(own));
+    let search = Search { account: None, asker: Some(own.to_owned()), limit: PAGE_MAX, ..search };
     let timezone = field(request, own, own, "timezone").await;
-    let (mut listed, mut next, mut unanswered) = (Subtotals::default(), None, Vec::new());
-    for _ in 0..pages {
-        let page = request.state.records.page(search.clone()).await?;
-        page.records.iter().for_each(|record| listed.add(record));
-        unanswered.extend(page.unanswered);
-        next = page.next;
-        let Some(before) = next.clone() else { break };
-        search.before = before;
-    }
-    unanswered.sort_unstable();
-    unanswered.dedup();
+    let Added { subtotals: listed, next, unanswered } =
+        request.state.records.add_up(search, Some(own), pages).await?;
     let documents = &request.state.documents;
     let closed = if is_filtered { Vec::new() } else { stored(documents, Some(own), times).await? };
     let (open, mut totals) = (listed.except(&closed), Totals::default());

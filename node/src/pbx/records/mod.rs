@@ -5,13 +5,15 @@
 //! the log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost`
 //! has the legs that died with their switch. `steps` reads from the same files what a call went
 //! through, and `facts` how its legs belong together. `charges` has their prices, `taxes` what a
-//! tax engine adds, and `totals` the sums.
+//! tax engine adds, `totals` the sums, and `daily` those of past days.
 
 mod cdr;
 mod charges;
 pub(crate) mod closed;
 mod collecting;
 pub(crate) mod csv;
+#[cfg(feature = "rates")]
+pub(crate) mod daily;
 mod damaged;
 mod events;
 pub(crate) mod export;
@@ -170,9 +172,16 @@ impl Records {
         let _ = self.inner.corrections.set((catalog, retention));
     }
 
-    /// Writes the records of legs that were lost with their switches, until
+    /// Writes the records of legs that were lost with their switches, and daily totals, until
     /// [`Records::shutdown`].
     pub(crate) fn run(&self, watchdog: Watchdog) {
+        #[cfg(feature = "rates")]
+        {
+            let records = self.clone();
+            let add = move || records.clone().keep_daily_totals();
+            let adding = crate::spawn(watchdog.clone().restarting("daily totals", add));
+            self.inner.tasks.locked().push(adding.abort_handle());
+        }
         let records = self.clone();
         let settle = move || records.clone().settle_all_lost();
         let settling = crate::spawn(watchdog.restarting("lost calls", settle));

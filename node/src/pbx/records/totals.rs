@@ -6,7 +6,7 @@ use std::ops::Range;
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 use fipple_rates::Money;
 use fipple_rest::account::StoredTotal;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::Record;
@@ -100,15 +100,15 @@ impl Totals {
 }
 
 /// The calls of one [`closed::slot`] with the same parties and carrier.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Slot {
-    at_ms: u64,
+    pub(super) at_ms: u64,
     pub(crate) account: String,
     pub(crate) seller: String,
     pub(crate) item: Item,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Subtotal {
     pub(crate) slot: Slot,
     pub(crate) amounts: Amounts,
@@ -149,10 +149,17 @@ pub(crate) struct Subtotals(BTreeMap<Slot, Amounts>);
 
 impl Subtotals {
     pub(crate) fn add(&mut self, record: &Record) {
+        if !record.is_charged() {
+            return;
+        }
         let at_ms = closed::slot(record.ended_at_ms).start;
         for ((account, seller), item, amounts) in record.charges() {
             self.0.entry(Slot { at_ms, account, seller, item }).or_default().include(amounts);
         }
+    }
+
+    pub(crate) fn extend(&mut self, more: impl IntoIterator<Item = Subtotal>) {
+        more.into_iter().for_each(|one| self.0.entry(one.slot).or_default().include(one.amounts));
     }
 
     /// Those that are not stored. Read the stored ones last: CDRs may expire while they are added.

@@ -225,8 +225,7 @@ impl Log {
 
     /// Adds to the members that did not answer a search those that are down, if it needs them.
     pub(super) fn with_missing(&self, search: &Search, mut silent: Vec<NodeId>) -> Vec<NodeId> {
-        let is_full = self.others().is_some_and(|others| others.is_full(self.inner.node));
-        if !is_full || self.inner.host.bugs().has(Planted::HidesMissing) {
+        if !self.is_on_full_member() || self.inner.host.bugs().has(Planted::HidesMissing) {
             return silent;
         }
         let down: Vec<_> = self.holders().into_iter().filter(|holder| !holder.is_up).collect();

@@ -38,6 +38,8 @@ mod repair_tests;
 mod search;
 mod series;
 mod sieve;
+#[cfg(feature = "rates")]
+mod stamps;
 mod terms;
 #[cfg(test)]
 pub(crate) mod testing;
@@ -84,6 +86,8 @@ pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use series::Series;
 pub(crate) use sieve::Sieve;
+#[cfg(feature = "rates")]
+pub(crate) use stamps::Stamp;
 pub(crate) use terms::{CallTerms, Term};
 
 /// Questions of other nodes that are answered at a time. Each can hold a megabyte.
@@ -229,18 +233,38 @@ impl Log {
     ///
     /// # Errors
     /// If the disk does not take it.
-    pub(crate) async fn save(&self, name: &'static str, bytes: Vec<u8>) -> Result<(), Error> {
-        let disk = self.inner.host.disk.clone();
-        self.on_disk(Series::Calls, move |_| disk.replace(name, &bytes)).await
+    pub(crate) async fn save(&self, name: impl Into<String>, bytes: Vec<u8>) -> Result<(), Error> {
+        let (name, disk) = (name.into(), self.inner.host.disk.clone());
+        self.on_disk(Series::Calls, move |_| disk.replace(&name, &bytes)).await
     }
 
     /// Reads a small file beside the log; none if there is none.
     ///
     /// # Errors
     /// If the disk cannot be read.
-    pub(crate) async fn load(&self, name: &'static str) -> Result<Option<Vec<u8>>, Error> {
+    pub(crate) async fn load(&self, name: impl Into<String>) -> Result<Option<Vec<u8>>, Error> {
+        let (name, disk) = (name.into(), self.inner.host.disk.clone());
+        self.on_disk(Series::Calls, move |_| disk.read(&name)).await
+    }
+
+    /// Deletes some of those files.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    #[cfg(feature = "rates")]
+    pub(crate) async fn discard(
+        &self,
+        is_old: impl Fn(&str) -> bool + Send + 'static,
+    ) -> Result<(), Error> {
         let disk = self.inner.host.disk.clone();
-        self.on_disk(Series::Calls, move |_| disk.read(name)).await
+        self.on_disk(Series::Calls, move |_| {
+            disk.list("")?.iter().filter(|name| is_old(name)).try_for_each(|it| disk.remove(it))
+        })
+        .await
+    }
+
+    pub(crate) fn is_on_full_member(&self) -> bool {
+        self.others().is_some_and(|others| others.is_full(self.inner.node))
     }
 
     /// What time it is for most members, in Unix milliseconds. A clock that runs years ahead must

@@ -88,6 +88,12 @@ impl Rules {
         &self.orders.all
     }
 
+    /// How many legs have CDRs that a later term has replaced.
+    #[cfg(feature = "rates")]
+    pub(crate) fn hidden_cdrs(&self) -> usize {
+        self.superseded.cdrs.len()
+    }
+
     /// Changes with the periods.
     pub(crate) fn version(&self) -> String {
         fingerprint(&[&json!([self.record_days, self.periods.set]).to_string()])

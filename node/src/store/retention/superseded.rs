@@ -35,7 +35,7 @@ pub(crate) enum Replaced {
 /// The term whose lines count, by leg.
 #[derive(Debug, Default)]
 pub(super) struct Superseded {
-    cdrs: BTreeMap<String, u64>,
+    pub(super) cdrs: BTreeMap<String, u64>,
     bookings: BTreeMap<String, u64>,
     guesses: BTreeSet<String>,
 }

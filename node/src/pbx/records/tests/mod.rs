@@ -17,6 +17,8 @@ use crate::base::testing::TestDirectory;
 use crate::net::Locked;
 use crate::store::journal::testing::host_at;
 
+#[cfg(feature = "rates")]
+mod daily;
 mod lists;
 mod lost;
 mod nodes;

@@ -4,7 +4,7 @@ use super::lists::made_up;
 use super::*;
 use crate::store::journal::testing::Wires;
 
-fn join(wires: &Arc<Wires>, directory: &TestDirectory, number: u8) -> Records {
+pub(super) fn join(wires: &Arc<Wires>, directory: &TestDirectory, number: u8) -> Records {
     let host = host_at(directory, NOW_MS);
     let log = wires.join(host.clone(), number, words::of_call);
     Records::new(host, log)
