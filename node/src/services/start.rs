@@ -312,7 +312,8 @@ fn start_stewards(
         catalog: pbx.catalog.clone(),
         bells: inboxes.bells.clone(),
     };
-    let credit = Credit::new(log.clone(), stewards.clone(), tasks.host.bugs());
+    let record_days = pbx.store.retention.rules().record_days;
+    let credit = Credit::new(log.clone(), record_days, stewards.clone(), tasks.host.bugs());
     tasks.start("credit", credit.clone(), Credit::run);
     let sms = Sms::new(
         (outbox(pbx, tasks), stewards.clone()),

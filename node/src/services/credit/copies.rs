@@ -5,7 +5,8 @@ use fipple_rates::Money;
 use serde_json::{Map, Value, json};
 
 use super::Credit;
-use super::books::{AboutSwitch, Books, CHECKPOINT};
+use super::books::Books;
+use super::checkpoints::CHECKPOINT_AGE_MS;
 use super::pot::{Booking, Pot};
 use crate::Error;
 use crate::cluster::{MemberState, Role};
@@ -14,9 +15,6 @@ use crate::store::journal::{Entry, Kind, Search, Term};
 /// How many of the latest copies are compared. The clocks of nodes differ, so the last one that was
 /// stored need not be the latest.
 const COPIES_COMPARED: u32 = 20;
-
-/// How old a checkpoint may be while its pot changes, in milliseconds.
-const CHECKPOINT_AGE_MS: u64 = 3_600_000;
 
 /// The last that nodes know of a pot.
 #[derive(Debug, Default)]
@@ -98,27 +96,5 @@ impl Credit {
         let is_doubtful = full().filter(|member| member.state == MemberState::Down).count() > 1
             || full().any(|it| it.state != MemberState::Down && page.unanswered.contains(&it.id));
         Ok(Copy { pot, at_ms, is_doubtful })
-    }
-
-    /// Writes a pot into its checkpoint, if that is missing or old.
-    ///
-    /// # Errors
-    /// If the document cannot be written.
-    pub(super) async fn keep_checkpoint(
-        &self,
-        (account, switch): (&str, &str),
-        pot: &Pot,
-        books: &Books,
-    ) -> Result<(), Error> {
-        let is_current = |checkpoint: &AboutSwitch| {
-            checkpoint.pot().version >= pot.version
-                || self.log.now_ms() < checkpoint.at_ms + CHECKPOINT_AGE_MS
-        };
-        if books.checkpoints.get(switch).is_some_and(is_current) {
-            return Ok(());
-        }
-        let about =
-            AboutSwitch { switch: switch.to_owned(), pot: pot.text(), ..Default::default() };
-        self.note(account, CHECKPOINT, about).await
     }
 }

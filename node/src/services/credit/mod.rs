@@ -9,6 +9,7 @@
 mod backup;
 mod books;
 mod carried;
+mod checkpoints;
 mod copies;
 mod ledger;
 mod moves;
@@ -42,17 +43,20 @@ pub(crate) struct Credit {
     bugs: Bugs,
     documents: Documents,
     log: Log,
+    /// How long the log keeps the copies of pots.
+    record_days: u16,
     stewards: Stewards,
     /// The accounts that have had a payment, as far as this node keeps them.
     accounts: Arc<Mutex<BTreeSet<String>>>,
 }
 
 impl Credit {
-    pub(crate) fn new(log: Log, stewards: Stewards, bugs: Bugs) -> Self {
+    pub(crate) fn new(log: Log, record_days: u16, stewards: Stewards, bugs: Bugs) -> Self {
         Self {
             bugs,
             documents: stewards.documents.clone(),
             log,
+            record_days,
             stewards,
             accounts: Arc::default(),
         }

@@ -71,6 +71,11 @@ impl Credit {
             self.store((account, switch), pot).await?;
             self.keep_checkpoint((account, switch), pot, &round.books).await?;
         }
+        for (switch, checkpoint) in round.books.checkpoints.iter().filter(|_| asker.is_none()) {
+            if !round.pots.contains_key(switch) && !round.books.is_written_off(switch) {
+                self.keep_last_copy(account, checkpoint, &round.books).await?;
+            }
+        }
         Ok(round)
     }
 }

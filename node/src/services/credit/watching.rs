@@ -28,6 +28,9 @@ const ATTENDING_MAX: usize = 64;
 const COPIED_BYTES_PER_S: f64 = 4_000.0;
 const COPY_PAUSE_MAX: Duration = Duration::from_secs(10);
 
+/// A copy costs the switch two scripts, and each call changes its pot three times.
+const COPY_PAUSE_MIN: Duration = Duration::from_secs(1);
+
 /// How often all accounts are reconciled that nobody asks for, and the pause after each.
 const ROUND_INTERVAL: Duration = Duration::from_secs(30);
 const ROUND_PAUSE: Duration = Duration::from_millis(100);
@@ -105,7 +108,7 @@ impl Credit {
         };
         self.store((account, switch), &pot).await?;
         let pause = Duration::from_secs_f64(pot.text().len() as f64 / COPIED_BYTES_PER_S);
-        Ok(pause.min(COPY_PAUSE_MAX))
+        Ok(pause.clamp(COPY_PAUSE_MIN, COPY_PAUSE_MAX))
     }
 
     /// Reconciles an account as soon as it has a payment or a write-off, if that is up to this
