@@ -25,9 +25,9 @@ Examples:
 
 #[derive(Subcommand)]
 pub(super) enum Operators {
-    /// Remove an operator, and end his sessions
+    /// Remove an operator, and end their sessions
     Remove {
-        /// The name that he logs in with
+        /// The name that they log in with
         name: String,
     },
 }

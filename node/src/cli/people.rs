@@ -35,7 +35,7 @@ pub(super) enum Person {
         account: String,
         /// Such as 'Ada Lovelace', 'van Gogh, Vincent' or Kitchen
         name: String,
-        /// Give him no phone
+        /// Add no phone
         #[arg(long)]
         no_phone: bool,
         #[command(flatten)]
@@ -55,7 +55,7 @@ pub(super) enum Person {
     Import(super::people_import::Options),
     /// Give a person another phone, and print what to enter on it
     Phone(Who),
-    /// Remove a person with his phones, mailbox and messages, and take him out of groups
+    /// Remove a person with their phones, mailbox and messages, and take them out of groups
     Remove(Who),
 }
 
@@ -75,13 +75,13 @@ pub(super) struct Settings {
     /// A number in the public telephone network, or `none`. Repeat it for more
     #[arg(long)]
     number: Option<Vec<String>>,
-    /// The address that gets his voicemail
+    /// The address that gets their voicemail
     #[arg(long)]
     email: Option<String>,
-    /// Whether a mailbox takes the calls that he does not answer [default for a new person: true]
+    /// Whether a mailbox takes unanswered calls [default for a new person: true]
     #[arg(long, value_name = "true|false")]
     voicemail: Option<bool>,
-    /// Whom he may call. Emergency calls always work
+    /// Whom they may call. Emergency calls always work
     #[arg(long, value_parser = ["inside", "national", "everywhere"])]
     may_call: Option<String>,
     /// Let them log in to the console with this name, and print a new password

@@ -1,5 +1,7 @@
 //! Writes `docs/operator/configuration.md` from the definition of the settings, and checks that the
-//! committed file is current.
+//! committed file is current. To write it again, run:
+//!
+//!     UPDATE_DOCS=1 cargo test --package fipple --lib config::reference
 
 use std::fmt::Write;
 

@@ -193,8 +193,8 @@ impl Test<'_> {
             if check.is_none() {
                 let switch = self.switch;
                 return Ok(Failed(format!(
-"{switch} has no TLS for trunks: see docs/office/carriers.md"
-)));
+                    "{switch} has no TLS for trunks: see docs/office/carriers.md"
+                )));
             }
         }
         let (id, how) = (state.accounts.new_id()?, transport.word().to_uppercase());

@@ -77,7 +77,7 @@ pub(in crate::cli) struct Add {
     /// except for switches named with --switch or in a node's settings]
     #[arg(long, value_name = "MODE", value_parser = ["single", "every"], requires = "username")]
     registration: Option<String>,
-    /// Do not ask the server for a sign of life. For carriers that ignore OPTIONS requests
+    /// Send no OPTIONS pings, for a carrier that ignores them
     #[arg(long)]
     no_ping: bool,
     /// The order in which carriers are tried, from 0 to 100

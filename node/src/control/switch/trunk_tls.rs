@@ -56,7 +56,9 @@ pub(crate) fn fragment(check: Option<Check>) -> String {
     for (name, value) in params.into_iter().flatten() {
         let _ = writeln!(lines, "  <param name=\"{name}\" value=\"{value}\"/>");
     }
-    format!("<!-- Written by fipple: see docs/office/carriers.md. -->\n<include>\n{lines}</include>\n")
+    format!(
+        "<!-- Written by fipple: see docs/office/carriers.md. -->\n<include>\n{lines}</include>\n"
+    )
 }
 
 /// The authorities that this machine trusts, as PEM.

@@ -55,7 +55,7 @@ const EXCEPTIONS: &[&str] = &[
     // Keys of a free-form map.
     "webhooks.custom_data.action is not declared",
     "webhooks.custom_data.type is not declared",
-    // Unset is a third mode: see docs/office/features.md.
+    // Unset is a third mode: see docs/office/queues.md.
     "queues.enter_when_empty has another default",
 ];
 
