@@ -252,7 +252,11 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
     for (script, present, older) in [
         ("fipple_fence.lua", r#"verb == "takeover""#, r#"verb == "none""#),
         ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
-        ("fipple_step.lua", r#"legs run stream plan quiet ties homes tie_tls""#, r#"legs""#),
+        (
+            "fipple_step.lua",
+            r#"legs run stream plan quiet ties homes tie_tls digests""#,
+            r#"legs""#,
+        ),
     ] {
         let text = scripts.get_mut(script).filter(|text| text.contains(present));
         let missing = || Error::Scenario { problem: format!("{script} has no {present}") };

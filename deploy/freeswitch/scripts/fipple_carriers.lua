@@ -3,6 +3,8 @@
 --
 --   API: lua fipple_carriers.lua list [txt]
 --          Answers +OK, then a line with the name of each XML file, or of each text file.
+--   API: lua fipple_carriers.lua digests [txt]
+--          The same with digests: see fipple_files.lua.
 --   API: lua fipple_carriers.lua put <name> <text in hexadecimal>
 --          Writes a file. Answers "+OK unchanged" if it has this text already.
 --   API: lua fipple_carriers.lua delete <name>...
@@ -66,6 +68,11 @@ if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
 elseif command == "list" then
   reply = list(name == "txt" and "txt" or "xml")
+elseif command == "digests" then
+  reply = Files.digests(function(file)
+    local own = file:match(name == "txt" and "^fipple_(.+)%.txt$" or "^fipple_(.+)%.xml$")
+    return path_of(own) and Common.hash("select/fipple_unwritten", own) == "" and own
+  end)
 elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:match("^%x+$") then
   reply = Files.replace(path_of(name), Common.from_hex(hex))
   keep_in_memory(name, reply:find("^%-") and hex)

@@ -6,6 +6,8 @@
 --          Replaces the file STORAGE_DIR/fipple_features.<account>.txt, or deletes it.
 --   API: lua fipple_features.lua list
 --          Answers +OK, then the accounts that have a file.
+--   API: lua fipple_features.lua digests
+--          The digests of the files that were put since the switch started: see fipple_files.lua.
 --   API: lua fipple_features.lua version
 --
 -- Each line is a key and words:
@@ -116,6 +118,8 @@ local function put(account, hex)
     apply_logins(account, old, new)
   end
   -- The hash is lost in a restart, after which a node sends all files again.
+  Common.hash(hex and "insert/fipplefeatures/" .. account .. "/1"
+    or "delete/fipplefeatures/" .. account)
   for gateway in pairs(new.trunk) do
     Common.hash("insert", "fippletrunks", gateway, account)
   end
@@ -131,6 +135,11 @@ elseif argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 elseif argv[1] == "list" then
   stream:write("+OK " .. table.concat(Features.accounts(), " ") .. "\n")
+elseif argv[1] == "digests" then
+  stream:write(Files.digests(function(file)
+    local account = file:match("^fipple_features%.(.+)%.txt$")
+    return account and Common.hash("select/fipplefeatures", account) ~= "" and account
+  end))
 elseif argv[1] == "put" and (argv[2] or ""):find("^[%w_-]+$") then
   stream:write(put(argv[2], argv[3]))
 else

@@ -40,9 +40,11 @@ function Files.replace(path, text)
   -- It contains passwords. FreeSWITCH also copies its whole configuration into a file in its log
   -- folder. On Windows, the permissions of the folders count.
   if not Files.is_windows then
-    os.execute("chmod 600 " .. Files.quoted(new_path))
-    local logs = freeswitch.API():execute("global_getvar", "log_dir")
-    os.execute("chmod o-rwx " .. Files.quoted(logs))
+    local api = freeswitch.API()
+    os.execute("exec chmod 600 " .. Files.quoted(new_path))
+    if api:execute("hash", "insert_ifempty/fipple/private_logs/1"):find("^%+OK") then
+      os.execute("chmod o-rwx " .. Files.quoted(api:execute("global_getvar", "log_dir")))
+    end
   end
   local done
   done, problem = file:write(text)
@@ -60,6 +62,23 @@ end
 -- ls does not sort, which takes long for many files.
 function Files.listing(path)
   return io.popen((Files.is_windows and "dir /b " or "ls -f ") .. Files.quoted(path))
+end
+
+-- The reply to `digests`: +OK, then "<name> <MD5>" for each file in the storage folder that
+-- `name_of` names. The brackets keep the switch from trimming the text.
+function Files.digests(name_of)
+  local api = freeswitch.API()
+  local folder = api:execute("global_getvar", "storage_dir")
+  local lines, listing = { "+OK\n" }, Files.listing(folder)
+  for file in listing:lines() do
+    local name = name_of(file)
+    local text = name and Files.read(folder .. "/" .. file)
+    if text then
+      lines[#lines + 1] = name .. " " .. api:execute("md5", "<" .. text .. ">") .. "\n"
+    end
+  end
+  listing:close()
+  return table.concat(lines)
 end
 
 return Files

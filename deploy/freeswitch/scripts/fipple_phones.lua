@@ -6,6 +6,8 @@
 --   API: lua fipple_phones.lua end <account> <length>
 --          Replaces the old copy with the new one. Answers "+OK unchanged" if both are the same.
 --          With the length 0, there is no copy any more.
+--   API: lua fipple_phones.lua digests
+--          The digest of each account's copy: see fipple_files.lua.
 --   API: lua fipple_phones.lua registered <account>
 --          Answers like `show registrations as json`, but only with the account's rows.
 --   API: lua fipple_phones.lua addresses
@@ -115,6 +117,8 @@ local command, account, number, hex = argv[1], argv[2], tonumber(argv[3]), argv[
 local reply = USAGE
 if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
+elseif command == "digests" then
+  reply = Files.digests(function(file) return file:match("^fipple_phones%.(.+)%.xml$") end)
 elseif command == "addresses" then
   reply = addresses()
 elseif command == "registered" and account then

@@ -14,6 +14,7 @@ pub(crate) mod commands;
 mod config;
 pub(crate) mod connection;
 pub(crate) mod detection;
+pub(crate) mod digests;
 pub(crate) mod dump;
 pub(crate) mod fallback;
 mod features;

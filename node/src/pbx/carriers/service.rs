@@ -11,6 +11,7 @@ use async_trait::async_trait;
 use fipple_callflow::gateway_name;
 use fipple_model::Trunk;
 use fipple_protocol::peer::Refusal;
+use futures_util::future::join_all;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
@@ -23,6 +24,7 @@ use super::lifeline::Resolved;
 use super::trunk::is_for;
 use crate::Error;
 use crate::base::hex::to_hex;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE};
 use crate::store::documents::database_of;
@@ -44,6 +46,13 @@ const GONE_LOOKS: usize = 40;
 /// How long a node leaves carriers alone of which it has never heard. A node that has just joined
 /// the cluster gets its documents within seconds.
 const UNKNOWN_FOR: Duration = Duration::from_secs(600);
+
+/// More gateways start with one command, because the switch reads its whole configuration for each.
+/// That command logs a warning for every gateway that runs already.
+const STARTED_SINGLY_MAX: usize = 6;
+
+/// A switch sends the results of commands every 20 ms. The commands of calls wait behind these.
+pub(super) const COMMANDS_AT_ONCE: usize = 8;
 
 /// What a switch says if it has no such script.
 const NO_SCRIPT: &str = "-ERR Cannot execute script";
@@ -103,6 +112,7 @@ pub(super) struct Keeper<'a, A> {
     /// The files on the switch, with their texts as far as this node has written them; none until
     /// the switch has been asked.
     files: Option<BTreeMap<String, Option<String>>>,
+    digests: Digests,
     /// The accounts' gateways that run there, with their marks.
     running: BTreeMap<String, String>,
     /// Those that the switch did not take, with their marks.
@@ -268,6 +278,7 @@ where
             api,
             since,
             files: None,
+            digests: Digests::default(),
             running,
             refused,
             unusable,
@@ -312,16 +323,7 @@ where
             self.done = Some(changes);
             return Ok(());
         };
-        let mut is_stale = false;
-        for (name, text) in &wanted.files {
-            if files.get(name).and_then(Option::as_ref) != Some(text) {
-                let hex = to_hex(text.as_bytes());
-                let answer = self.run(format!("lua fipple_carriers.lua put {name} {hex}")).await?;
-                let unchanged = succeeded(&answer)?.contains("unchanged");
-                is_stale |= !unchanged;
-                files.insert(name.clone(), Some(text.clone()));
-            }
-        }
+        let mut is_stale = self.put_files(&wanted, &mut files).await?;
         let extra: Vec<_> =
             files.keys().filter(|name| !wanted.files.contains_key(*name)).cloned().collect();
         for name in extra {
@@ -352,6 +354,28 @@ where
         Ok(())
     }
 
+    /// Returns whether a file has changed.
+    async fn put_files(
+        &mut self,
+        wanted: &Configuration,
+        files: &mut BTreeMap<String, Option<String>>,
+    ) -> Result<bool, Error> {
+        let (mut commands, mut has_changed) = (Vec::new(), false);
+        for (name, text) in &wanted.files {
+            let is_there = self.digests.had(name, text);
+            let known = files.insert(name.clone(), Some(text.clone()));
+            if known.is_none_or(|known| !is_there && known.as_ref() != Some(text)) {
+                commands.push(put(name, text));
+            }
+        }
+        for some in commands.chunks(COMMANDS_AT_ONCE) {
+            for answer in join_all(some.iter().map(|command| self.run(command.clone()))).await {
+                has_changed |= !succeeded(&answer?)?.contains("unchanged");
+            }
+        }
+        Ok(has_changed)
+    }
+
     async fn emergency(&self) -> Result<Emergency, Error> {
         let mut found = Emergency::default();
         for variable in EMERGENCY_GATEWAYS {
@@ -379,6 +403,7 @@ where
         }
         let names = succeeded(&answer)?.lines().skip(1).filter(|name| id_of(name).is_some());
         let files: BTreeMap<_, _> = names.map(|name| (name.to_owned(), None)).collect();
+        self.digests = Digests::read(&self.run("lua fipple_carriers.lua digests").await?);
         self.running.clear();
         for name in self.gateways_there().await? {
             let mark = self.mark(&name).await?;
@@ -436,7 +461,7 @@ where
         wanted: &Configuration,
         known: &BTreeSet<Id>,
     ) -> Result<usize, Error> {
-        let mut stale = Vec::new();
+        let mut stale = BTreeSet::new();
         for (name, mark) in &self.running {
             let is_stale = match wanted.gateways.get(name) {
                 Some(gateway) => {
@@ -451,7 +476,7 @@ where
         }
         // A new gateway would register before the old one has unregistered, and be unregistered.
         for _ in 0..GONE_LOOKS {
-            if stale.is_empty() || self.gateways_there().await?.is_disjoint(&set_of(&stale)) {
+            if stale.is_empty() || self.gateways_there().await?.is_disjoint(&stale) {
                 break;
             }
             sleep(GONE_PAUSE).await;
@@ -463,17 +488,26 @@ where
     /// Starts what does not run yet. A gateway that the switch refuses keeps no other from
     /// starting.
     async fn start_gateways(&mut self, wanted: &Configuration) -> Result<usize, Error> {
-        let mut count = 0;
-        for Gateway { name, mark, .. } in wanted.gateways.values() {
-            if [&self.running, &self.refused].iter().any(|all| all.get(name) == Some(mark)) {
-                continue;
-            }
+        let is_tried = |Gateway { name, mark, .. }: &Gateway| {
+            [&self.running, &self.refused].iter().any(|all| all.get(name) == Some(mark))
+        };
+        let new: Vec<_> = wanted.gateways.values().filter(|gateway| !is_tried(gateway)).collect();
+        let (is_batch, mut count) = (new.len() > STARTED_SINGLY_MAX, 0);
+        for Gateway { name, .. } in &new {
             // Only its duty has changed. Just one of the two registers, so there is no need to
             // wait for the old one to go, while calls would fail.
             if self.running.remove(name).is_some() {
                 self.run(format!("sofia profile {PROFILE} killgw {name}")).await?;
             }
-            self.run(format!("sofia profile {PROFILE} startgw {name}")).await?;
+            if !is_batch {
+                self.run(format!("sofia profile {PROFILE} startgw {name}")).await?;
+            }
+        }
+        if is_batch {
+            // `startgw _all_` would add the gateways of other profiles too.
+            self.run(format!("sofia profile {PROFILE} rescan")).await?;
+        }
+        for Gateway { name, mark, .. } in new {
             let list = if self.mark(name).await? == *mark {
                 count += 1;
                 &mut self.running
@@ -492,8 +526,9 @@ where
     }
 }
 
-fn set_of(names: &[String]) -> BTreeSet<String> {
-    names.iter().cloned().collect()
+/// The command that writes a file.
+pub(super) fn put(name: &str, text: &str) -> String {
+    format!("lua fipple_carriers.lua put {name} {}", to_hex(text.as_bytes()))
 }
 
 /// The answer of the script, unless it reports an error.

@@ -14,6 +14,7 @@ use super::service::{Duty, Keeper};
 use super::*;
 use crate::base::testing::{TestDirectory, api};
 use crate::cluster::found;
+use crate::control::switch::digests::Digests;
 
 /// Carriers, and the data directory that their documents are in.
 struct Lab {
@@ -89,14 +90,16 @@ impl Switch {
             ["lua", "fipple_carriers.lua", "list"] => {
                 return format!("+OK\n{}\n", files.keys().cloned().collect::<Vec<_>>().join("\n"));
             }
+            ["lua", "fipple_carriers.lua", "digests"] => {
+                let line = |(name, text): (_, &String)| format!("{name} {}\n", Digests::of(text));
+                return format!("+OK\n{}", files.iter().map(line).collect::<String>());
+            }
             ["lua", "fipple_carriers.lua", "put", name, hex] => {
                 let bytes = (0..hex.len()).step_by(2);
                 let bytes =
                     bytes.map(|place| u8::from_str_radix(&hex[place..place + 2], 16).unwrap());
                 let text = String::from_utf8(bytes.collect()).unwrap();
-                if files.get(name) == Some(&text) {
-                    return "+OK unchanged\n".to_owned();
-                }
+                assert_ne!(files.get(name), Some(&text), "{name} is sent again");
                 files.insert(name.to_owned(), text);
                 "+OK\n".to_owned()
             }

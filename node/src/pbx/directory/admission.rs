@@ -9,6 +9,7 @@ use super::changes::FLUSH_ALL;
 use super::{Routes, tickets};
 use crate::Error;
 use crate::base::hex::to_hex;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::SwitchApi;
 use crate::pbx::catalog::{Listed, Switches};
 use crate::pbx::tie_lines::are_tied;
@@ -187,6 +188,10 @@ pub(super) async fn keep_open(routes: &Routes, switch: &str, api: &SwitchApi) {
 }
 
 async fn put(api: &SwitchApi, dialplan: &str) -> Result<(), Error> {
+    let digests = api.run("lua fipple_carriers.lua digests").await?;
+    if Digests::read(&digests).had("addresses.switches", dialplan) {
+        return Ok(());
+    }
     let text = to_hex(dialplan.as_bytes());
     let answer = api.run(&format!("lua fipple_carriers.lua put addresses.switches {text}")).await?;
     if !answer.starts_with("+OK") {

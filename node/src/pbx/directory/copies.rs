@@ -9,6 +9,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::{Directory, offline, shared_logins};
 use crate::Error;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::SwitchApi;
 
 /// How often changed accounts are copied while changes keep coming. The switch then reads its whole
@@ -45,6 +46,7 @@ pub(super) struct Copies {
     sending: Option<(String, VecDeque<String>)>,
     /// The shared logins that it has; none until this node has written them.
     shared_logins: Option<String>,
+    digests: Digests,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
     /// When the round that is under way has begun.
@@ -63,6 +65,7 @@ impl Copies {
             locked: BTreeSet::new(),
             sending: None,
             shared_logins: None,
+            digests: Digests::default(),
             is_unread: false,
             round: None,
             regular_round: Instant::now(),
@@ -137,6 +140,7 @@ impl Directory {
         copies: &mut Copies,
     ) -> Result<(), Error> {
         *copies = Copies::new();
+        copies.digests = Digests::read(&api.run("lua fipple_phones.lua digests").await?);
         let until = Instant::now() + COPYING_FIRST;
         while Instant::now() < until && self.copy_one(switch, api, copies).await? {}
         copies.read_by(api).await
@@ -176,7 +180,9 @@ impl Directory {
             return Ok(());
         }
         let text = self.shared_logins(switch).await?;
-        if copies.shared_logins.as_ref() != Some(&text) {
+        if copies.digests.had(shared_logins::COPY, &text) {
+            copies.shared_logins = Some(text);
+        } else if copies.shared_logins.as_ref() != Some(&text) {
             let commands = offline::commands(shared_logins::COPY, &text);
             let answer = store(switch, api, shared_logins::COPY, commands).await?;
             copies.shared_logins = answer.starts_with("+OK").then_some(text);
@@ -210,7 +216,8 @@ impl Directory {
             copies.locked.insert(account);
             return Ok(true);
         }
-        let commands = copy?.unwrap_or_else(|| {
+        let copy = copy?;
+        if copy.is_none() {
             tracing::warn!(
                 switch,
                 account,
@@ -218,10 +225,11 @@ impl Directory {
                  the account and reach a node that has it, or new phones cannot register or call \
                  911 while no node answers"
             );
-            Vec::new()
-        });
+        }
         copies.accounts.insert(account.clone());
-        copies.sending = Some((account, commands.into()));
+        let new = copy.filter(|text| !copies.digests.had(&account, text));
+        copies.sending =
+            new.map(|text| (account.clone(), offline::commands(&account, &text).into()));
         Ok(true)
     }
 }

@@ -12,10 +12,8 @@ use crate::store::documents::database_of;
 const PART_BYTES: usize = 4 * 1024;
 
 impl Directory {
-    /// The API commands that store the phones of an account on a switch. Run them in order, and
-    /// stop if one does not answer `+OK`: another node may be doing the same. FreeSWITCH reads the
-    /// file when it starts, and with `reloadxml`. None if this node lacks the account: it would
-    /// replace the switch's copy with an empty one.
+    /// The file with an account's phones. FreeSWITCH reads it when it starts, and with `reloadxml`.
+    /// None if this node lacks the account: it would replace the switch's copy with an empty one.
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
@@ -23,9 +21,9 @@ impl Directory {
         &self,
         switch: &str,
         account: &str,
-    ) -> Result<Option<Vec<String>>, Error> {
+    ) -> Result<Option<String>, Error> {
         if self.routes.catalog.has_withdrawn(switch, account) {
-            return Ok(Some(commands(account, "")));
+            return Ok(Some(String::new()));
         }
         if !self.may_serve(switch, account) || !self.knows(account).await? {
             return Ok(None);
@@ -53,7 +51,7 @@ impl Directory {
             // FreeSWITCH ignores everything else in the line with this tag.
             format!("<include>\n{}</include>\n", domain(realm, users))
         });
-        Ok(Some(commands(account, text.as_deref().unwrap_or_default())))
+        Ok(Some(text.unwrap_or_default()))
     }
 
     /// False if the account is on other nodes, or was created while this node was away.
@@ -64,6 +62,8 @@ impl Directory {
     }
 }
 
+/// The API commands that store such a file. Run them in order, and stop if one does not answer
+/// `+OK`: another node may be doing the same.
 pub(super) fn commands(account: &str, text: &str) -> Vec<String> {
     let parts = text.as_bytes().chunks(PART_BYTES).enumerate().map(|(number, part)| {
         format!("lua fipple_phones.lua add {account} {} {}", number * PART_BYTES, to_hex(part))

@@ -208,7 +208,8 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
 async fn the_switchs_own_copy_has_every_phone_that_may_register() {
     let lab = Lab::new("directory-offline", &["acme.example"]).await;
     lab.patch("a0", "phone102", json!({ "enabled": false })).await;
-    let commands = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
+    let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
+    let commands = super::offline::commands("a0", &copy);
     let [part, end] = &commands[..] else { panic!("{commands:?}") };
     let hex = part.strip_prefix("lua fipple_phones.lua add a0 0 ").unwrap();
     let bytes = hex.as_bytes().chunks(2);
@@ -229,7 +230,7 @@ async fn only_a_deleted_account_loses_its_copy() {
     assert_eq!(lab.offline_copy("fs1", "unknown").await.unwrap(), None);
     lab.edit("a0", "a0", Edit::Delete).await;
     assert_eq!(
-        lab.offline_copy("fs1", "a0").await.unwrap().unwrap(),
+        super::offline::commands("a0", &lab.offline_copy("fs1", "a0").await.unwrap().unwrap()),
         ["lua fipple_phones.lua end a0 0"]
     );
     let logouts = lab.logouts("fs1", ["phone101*a0"].into_iter()).await.unwrap();
@@ -265,11 +266,8 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     );
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|1298|2611|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");
-    let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap().concat();
-    assert!(
-        copy.contains(&crate::base::hex::to_hex(b"value=\"100|102|108|1298|2611|112|911\"")),
-        "{copy}"
-    );
+    let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
+    assert!(copy.contains("value=\"100|102|108|1298|2611|112|911\""), "{copy}");
 
     lab.edit("a0", "desk", Edit::Delete).await;
     assert_eq!(next().await.commands, flushes);

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::Error;
 use crate::base::hex::to_hex;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::net::Clock;
 use crate::pbx::directory::Routes;
@@ -45,6 +46,7 @@ struct Attached<'a> {
     sounds: String,
     /// The digests of its files, by account. An empty one is unknown.
     files: BTreeMap<String, Vec<u8>>,
+    digests: Digests,
 }
 
 #[async_trait]
@@ -97,13 +99,16 @@ impl Features {
         let file =
             if is_served { self.file(switch, account).await? } else { file::File::default() };
         let digest = ring::digest::digest(&ring::digest::SHA256, file.text.as_bytes());
+        let is_there = switch.digests.had(account, &file.text);
         if file.text.is_empty() {
             if switch.files.contains_key(account) {
                 switch.script(&format!("put {account}")).await?;
                 switch.files.remove(account);
             }
         } else if switch.files.get(account).is_none_or(|known| known != digest.as_ref()) {
-            switch.script(&format!("put {account} {}", to_hex(file.text.as_bytes()))).await?;
+            if !is_there {
+                switch.script(&format!("put {account} {}", to_hex(file.text.as_bytes()))).await?;
+            }
             switch.files.insert(account.to_owned(), digest.as_ref().to_vec());
         }
         Ok(file.needs_review.then_some(REVIEW_INTERVAL))
@@ -118,7 +123,8 @@ impl<'a> Attached<'a> {
             return Ok(None);
         }
         let sounds = format!("{}/fipple", api.run("global_getvar recordings_dir").await?.trim());
-        let mut switch = Self { name, api: api.clone(), sounds, files: BTreeMap::new() };
+        let digests = Digests::read(&api.run("lua fipple_features.lua digests").await?);
+        let mut switch = Self { name, api: api.clone(), sounds, digests, files: BTreeMap::new() };
         let listed = switch.script("list").await?;
         switch.files = listed.split_whitespace().map(|it| (it.to_owned(), Vec::new())).collect();
         Ok(Some(switch))

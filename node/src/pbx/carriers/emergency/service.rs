@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::files::Files;
 use super::{HAS_FILES, HAS_SCRIPT};
 use crate::Error;
-use crate::base::hex::to_hex;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::pbx::carriers::Carriers;
-use crate::pbx::carriers::service::{PROFILE, SETTLE_PAUSE, succeeded};
+use crate::pbx::carriers::service::{COMMANDS_AT_ONCE, PROFILE, SETTLE_PAUSE, put, succeeded};
 use crate::pbx::catalog::Catalog;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
@@ -38,6 +39,7 @@ pub(crate) struct EmergencyService {
 #[derive(Default)]
 struct Known {
     files: Files,
+    digests: Digests,
     /// Up to which change of the carriers the files are current.
     changes: Option<u64>,
     variables: String,
@@ -103,6 +105,9 @@ impl EmergencyService {
         let wanted = self.carriers.book.lock().await.files(may_serve);
         let listed = api.run("lua fipple_carriers.lua list txt").await?;
         let present: BTreeSet<_> = succeeded(&listed)?.lines().collect();
+        if known.files.is_empty() && !wanted.is_empty() {
+            known.digests = Digests::read(&api.run("lua fipple_carriers.lua digests txt").await?);
+        }
         // Files that this node has never heard of stay: it may lack their documents.
         for name in &present {
             if wanted.get(*name).map_or(known.files.contains_key(*name), String::is_empty) {
@@ -113,19 +118,24 @@ impl EmergencyService {
                 known.files.remove(*name);
             }
         }
-        let mut result = Ok(());
+        let (mut result, mut new) = (Ok(()), Vec::new());
         // In reverse, so that a trunk's settings arrive before the routes that use it.
         for (name, text) in wanted.into_iter().rev().filter(|(_, text)| !text.is_empty()) {
-            if !present.contains(&*name) || known.files.get(&name) != Some(&text) {
-                let put = format!("lua fipple_carriers.lua put {name} {}", to_hex(text.as_bytes()));
-                match succeeded(&api.run(&put).await?) {
-                    Ok(_) => drop(known.files.insert(name, text)),
-                    // One account's file must not hold up those of the others.
-                    Err(error) => {
-                        known.files.insert(name, String::new());
-                        result = Err(error);
-                    }
-                }
+            if known.digests.had(&name, &text) && present.contains(&*name) {
+                known.files.insert(name, text);
+            } else if !present.contains(&*name) || known.files.get(&name) != Some(&text) {
+                new.push((put(&name, &text), name, text));
+            }
+        }
+        let (trunks, routes) = new.split_at(new.partition_point(|it| it.1.starts_with("trunk.")));
+        for some in trunks.chunks(COMMANDS_AT_ONCE).chain(routes.chunks(COMMANDS_AT_ONCE)) {
+            let answers = join_all(some.iter().map(|(command, ..)| api.run(command))).await;
+            for ((_, name, text), answer) in some.iter().zip(answers) {
+                // One account's file must not hold up those of the others.
+                let written = succeeded(&answer?).map(drop);
+                let text = if written.is_ok() { text.clone() } else { String::new() };
+                known.files.insert(name.clone(), text);
+                result = result.and(written);
             }
         }
         api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
