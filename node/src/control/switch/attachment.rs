@@ -477,6 +477,10 @@ impl Attachment {
         if self.stored.has(command) {
             return Ok("+OK\n".to_owned());
         }
+        // These never block. A job's result is an event, which the switch sends up to 20 ms late.
+        if command.starts_with("uuid_dump ") || command.starts_with("sofia_gateway_data ") {
+            return self.connection.api(command).await;
+        }
         let result = self.connection.background(command, job_timeout(SWITCH_JOB_TIMEOUT_MS)).await;
         self.stored.note(command, &result);
         result
