@@ -35,18 +35,19 @@ def install(fipple, data, conf, scripts, nodes):
 
 
 class StockSwitch(Switch):
-    """Prepared with `fipple switch install`."""
+    """Prepared with `fipple switch install`, unless `fipple` is None."""
 
-    def __init__(self, fipple, folder, nodes):
+    def __init__(self, fipple, folder, nodes, host=HOST):
         super().__init__(f"{free_address()}:{secrets.token_hex(16)}", folder.name)
         self.folder, self.conf, self.child = folder, folder / "conf", None
         shutil.copytree(stock_configuration(binary()), self.conf)
         for name in FOLDERS:
             (folder / name).mkdir(exist_ok=True)
-        self.confine()
-        install(fipple, folder, self.conf, folder / "scripts", nodes)
+        self.confine(host)
+        if fipple:
+            install(fipple, folder, self.conf, folder / "scripts", nodes)
 
-    def confine(self):
+    def confine(self, host):
         """Moves it to free loopback ports, and removes what would reach the network."""
         for file in [
             *self.conf.glob("sip_profiles/*-ipv6.xml"),
@@ -58,10 +59,10 @@ class StockSwitch(Switch):
         )
         self.edit("sip_profiles/internal.xml", '<param name="wss?-binding".*?/>')
         for name in ["local_ip_v4", "force_local_ip_v4"]:
-            line = f'<X-PRE-PROCESS cmd="set" data="{name}={HOST}"/>'
+            line = f'<X-PRE-PROCESS cmd="set" data="{name}={host}"/>'
             self.edit("vars.xml", "<include>", f"<include>\n{line}")
         self.edit(
-            "vars.xml", r'cmd="\S+" (data="external_(rtp|sip)_ip)=.*"', rf'cmd="set" \1={HOST}"'
+            "vars.xml", r'cmd="\S+" (data="external_(rtp|sip)_ip)=.*"', rf'cmd="set" \1={host}"'
         )
         self.edit("vars.xml", r"(?<=ternal_sip_port=)\d+", lambda _: str(free_port()))
         port = self.address.rpartition(":")[2]

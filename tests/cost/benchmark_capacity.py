@@ -1,0 +1,67 @@
+"""How many conversations and new calls a switch carries. The phones share its machine."""
+
+import itertools
+import statistics
+from collections import Counter
+
+import pytest
+from benchmark_calls import used, warm_up
+from traffic import LOOP, PACKET_SECONDS
+
+# A call fails unless it is answered this soon, and audio if less than this share of it arrives.
+ANSWERED_MS, HEARD_SHARE = 2000, 0.99
+
+STEP_SECONDS, FOREVER = 8, 3600
+
+
+def heard(switch, calls, seconds):
+    """Runs the traffic. Returns the share of these calls' audio that arrives, and the CPU load."""
+    switch.phones.packets.clear()
+    [busy] = used([switch], seconds)
+    packets = statistics.mean(switch.phones.packets[call.port] for call in calls)
+    return packets * PACKET_SECONDS / seconds, busy["switch"]
+
+
+def is_prompt(call):
+    return call.status == 200 and call.final_ms < ANSWERED_MS
+
+
+@pytest.mark.parametrize("name", ["fipple", "stock"])
+def test_conversations(start, name):
+    [switch] = start(name)
+    warm_up([switch])
+    listeners = switch.phones.offer("phone", 20, 10, FOREVER, "heard")
+    for count in itertools.count(50, 50):
+        calls = switch.phones.offer("phone", 12.5, min(50, count - 10), FOREVER)
+        LOOP.run(5)
+        share, cores = heard(switch, listeners, 4)
+        print(f"\n{name}: {count} conversations take {cores:.2f} cores, {share:.1%} heard", end="")
+        if share < HEARD_SHARE or any(call.status != 200 for call in calls):
+            break
+
+
+@pytest.mark.parametrize("name", ["fipple", "stock"])
+def test_calls_per_second(start, name):
+    [switch] = start(name)
+    warm_up([switch])
+    talkers = switch.phones.offer("phone", 20, 10, FOREVER, "heard")
+    for rate in itertools.count(20, 5):
+        calls = switch.phones.offer("phone", rate, rate * STEP_SECONDS)
+        LOOP.run(STEP_SECONDS + ANSWERED_MS / 1000)
+        if not all(map(is_prompt, calls)):
+            break
+    print(f"\n{name}: the first call fails at {rate} calls/s")
+    LOOP.run(10)
+    calls = switch.phones.offer("phone", 2 * rate, 2 * rate * 20)
+    urgent = switch.phones.offer("911", 0.5, 10 * (name == "fipple"))
+    share, _ = heard(switch, talkers, 20)
+    LOOP.run(10)
+    print(f"  at {2 * rate} calls/s, calls in progress hear {share:.1%}")
+    for status, count in sorted(Counter(call.status for call in calls).items()):
+        times = sorted(call.final_ms or 0 for call in calls if call.status == status)
+        median, most = statistics.median(times), times[-1]
+        print(f"  {count} get {status or 'nothing'} after {median:.0f} ms, {most:.0f} at most")
+    if name == "fipple":
+        assert all(call.status == 200 and not call.was_dropped for call in talkers)
+        assert all(call.status == 200 for call in urgent)
+        assert {call.status for call in calls} <= {200, 503}

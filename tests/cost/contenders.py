@@ -1,0 +1,138 @@
+"""The switches that are compared. Each has twenty phones and a trunk."""
+
+import ctypes
+import json
+import os
+import re
+import shutil
+import subprocess
+import time
+import urllib.request
+from pathlib import Path
+
+from traffic import USERS, Phones
+
+from stock_switch import StockSwitch
+from switch import Switch, environment
+from waiting import wait_for
+
+PASSWORD = "only-in-this-benchmark"
+
+# Above what two cores can carry, so that no limit hides the capacity.
+SESSIONS = 5000
+
+EXTENSION = """<extension name="{0}"><condition field="destination_number" expression="{1}">
+<action application="bridge" data="{2}"/></condition></extension>
+"""
+TO_TRUNK = EXTENSION.format("trunk", r"^(\d{10})$", "sofia/gateway/telco/$1")
+TO_PHONE = EXTENSION.format("phone", r"^(\d{4})$", "${sofia_contact(internal/$1@${domain})}")
+
+
+def cpu_seconds(process):
+    """With its children, because scripts run `ls`."""
+    clock = ctypes.c_int()
+    assert ctypes.CDLL(None).clock_getcpuclockid(process, ctypes.byref(clock)) == 0
+    children = Path(f"/proc/{process}/stat").read_text().split()[15:17]
+    return time.clock_gettime(clock.value) + sum(map(int, children)) / os.sysconf("SC_CLK_TCK")
+
+
+class Stock:
+    """FreeSWITCH's own configuration and dialplan."""
+
+    def __init__(self, name, folder, address):
+        self.name, self.switch = name, StockSwitch(None, folder, [], address)
+        self.phones = Phones(address, realm=address, passwords=dict.fromkeys(USERS, PASSWORD))
+
+    def configure(self):
+        edit, conf = self.switch.edit, self.switch.conf
+        # With the sample password, the dialplan would sleep for ten seconds.
+        edit("vars.xml", "password=1234", f"password={PASSWORD}")
+        edit("vars.xml", r"(?<=internal_sip_port=)\d+", "5060")
+        settings = {"proxy": self.phones.address, "register": "false"}
+        lines = "".join(f'<param name="{name}" value="{it}"/>' for name, it in settings.items())
+        gateway = f'<gateway name="telco">{lines}</gateway>\n'
+        (conf / "sip_profiles/external/telco.xml").write_text(gateway)
+        (conf / "dialplan/default/01_telco.xml").write_text(TO_TRUNK)
+
+    def start(self):
+        self.configure()
+        for key in self.switch.folder.parent.glob("*/**/certs/dtls-srtp.pem"):
+            # A new one takes ten seconds.
+            shutil.copy(key, self.switch.folder / "certs")
+            break
+        self.switch.start()
+        wait_for("the trunk starts", lambda: "telco" in self.switch.ask("sofia status"))
+        self.switch.ask(f"fsctl sps {SESSIONS}")
+        self.switch.ask(f"fsctl max_sessions {SESSIONS}")
+        self.processes = {"switch": self.switch.process}
+
+    def stop(self):
+        self.switch.stop()
+
+
+class Quiet(Stock):
+    """The same without its debug log."""
+
+    def configure(self):
+        super().configure()
+        self.switch.edit(
+            "autoload_configs/switch.conf.xml", '(?<="loglevel" value=")debug', "warning"
+        )
+
+
+class Bare(Quiet):
+    """A dialplan that only bridges, and no CDRs."""
+
+    def configure(self):
+        super().configure()
+        self.switch.edit("autoload_configs/modules.conf.xml", '<load module="mod_cdr_csv"/>')
+        dialplan = f'<context name="default">\n{TO_TRUNK}{TO_PHONE}</context>\n'
+        (self.switch.conf / "dialplan/default.xml").write_text(dialplan)
+
+
+class Fipple:
+    """`fipple up` with its default settings. Trunk calls are priced and prepaid."""
+
+    def __init__(self, name, folder, address):
+        self.name, self.folder, self.address = name, folder, address
+        self.phones = Phones(address, realm="office.example", passwords={})
+
+    def run(self, line):
+        command = [os.environ["FIPPLE"], "--json", "--data-dir", self.folder, *line.split()]
+        done = subprocess.run(command, capture_output=True, text=True, env=environment())
+        assert done.returncode == 0, f"{line}: {done.stderr}"
+        return json.loads(done.stdout) if re.match(r"[{\[]", done.stdout) else None
+
+    def put(self, path, data):
+        url, body = f"http://{self.address}:8000/v2/{path}", json.dumps({"data": data}).encode()
+        key = {"X-Auth-Token": (self.folder / "admin.key").read_text().strip()}
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(urllib.request.Request(url, body, key, method="PUT")) as response:
+            return json.load(response)["data"]
+
+    def up(self):
+        own = f"--address {self.address} --api {self.address}:8000 --listen {self.address}:7400"
+        started = self.run(f"up --name pbx {own} --max-sessions {SESSIONS}")
+        self.processes = {name: started[f"{name}_pid"] for name in ("switch", "node", "keeper")}
+        machine = json.loads((self.folder / "switch/machine.json").read_text())
+        self.switch = Switch(f"{machine['event_socket']}:{machine['password']}")
+
+    def start(self):
+        self.up()
+        self.run(f"account create Office --realm {self.phones.realm} --timezone America/Chicago")
+        for user in USERS:
+            self.phones.passwords[user] = self.run(f"phone add Office {user}")["password"]
+        self.run(f"carrier add Office telco --server {self.phones.address}")
+        self.run("switch set --emergency-gateway telco")
+        rates = self.folder.with_suffix(".csv")
+        rates.write_text("Prefix,Rate USD,Increment\n1312,0.60,60/60\n")
+        self.run(f"rates import {rates} --deck retail --for Office --yes")
+        self.run("credit enable Office")
+        self.run("credit pay Office 100000 --id first")
+        wait_for("the trunk starts", lambda: self.phones.address in self.switch.ask("sofia status"))
+
+    def stop(self):
+        self.run("down")
+
+
+KINDS = {"fipple": Fipple, "stock": Stock, "quiet": Quiet, "bare": Bare}
