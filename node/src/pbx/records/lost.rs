@@ -11,7 +11,7 @@ use fipple_protocol::peer::ChannelInfo;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use super::Records;
-use super::record::Record;
+use super::record::{Record, source};
 use crate::Error;
 use crate::net::Locked;
 use crate::store::journal::Leg;
@@ -95,7 +95,8 @@ impl Records {
             let legs: Vec<_> = some.iter().map(leg_of).collect();
             let known = self.inner.log.known_legs(legs).await?;
             let missing = some.iter().filter(|record| !known.contains(&record.uuid));
-            let missing: Vec<_> = missing.cloned().collect();
+            let missing: Vec<_> =
+                missing.map(|it| Record { provisional: switch.is_none(), ..it.clone() }).collect();
             // First, because a leg that has a record is not looked at again.
             self.announce(&missing, missing.iter().map(|leg| leg.call.clone()).collect()).await?;
             self.keep(missing).await?;
@@ -111,12 +112,13 @@ impl Records {
         switches.is_some_and(|all| all.get(switch).is_some_and(|it| it.standby().is_some()))
     }
 
-    /// Hides what nodes have written for these legs. Call it before their own records are stored.
+    /// Hides the provisional records of these legs. Call it before their own records are stored.
     pub(super) async fn replace_guesses(&self, records: &[Record]) -> Result<(), Error> {
         let Some((_, retention)) = self.inner.corrections.get() else { return Ok(()) };
         // Half of the wait, because the end is by the switch's clock.
         let before_ms = self.inner.host.clock.unix_ms().saturating_sub(SWITCH_RETURNS_MS / 2);
-        let late = records.iter().filter(|record| record.ended_at_ms < before_ms);
+        let late =
+            records.iter().filter(|it| it.ended_at_ms < before_ms && it.source == source::SWITCH);
         for some in late.map(leg_of).collect::<Vec<_>>().chunks(LEGS_PER_QUESTION) {
             let legs = Vec::from_iter(self.inner.log.known_legs(some.to_vec()).await?);
             if !legs.is_empty() {

@@ -138,6 +138,9 @@ pub(crate) struct Record {
     /// and a lower term.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) term: Option<u64>,
+    /// A node wrote it without having seen the switch's files. The switch's own record replaces it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) provisional: bool,
     /// Who wrote the record: see [`source`].
     pub(crate) source: String,
     /// The ID of the node that got the record from the switch.

@@ -13,7 +13,7 @@ use serde_json::{Map, Value};
 use super::audit::Audits;
 use super::calendar::day_of;
 use super::day_file::{self, Backwards};
-use super::head::{Head, Identity};
+use super::head::{Head, Identity, PROVISIONAL};
 use super::index::{DayIndex, Row};
 use super::listing::Listing;
 use super::series::Series;
@@ -474,7 +474,7 @@ impl Days {
         for day in days {
             while !self.learn(day)? {}
             let latest = self.latest_of(day, &identity);
-            if latest.is_some_and(|(_, ended_ms)| ended_ms >= created_at_ms) {
+            if latest.is_some_and(|(_, mark)| mark >= created_at_ms || mark == PROVISIONAL) {
                 return Ok(true);
             }
         }

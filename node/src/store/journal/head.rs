@@ -57,10 +57,14 @@ struct Fields<'a> {
     ended_at_ms: u64,
     stored_at_ms: u64,
     term: u64,
+    provisional: bool,
 }
 
 /// The source of a call record that was made from a damaged file.
 pub(crate) const DAMAGED: &str = "damaged";
+
+/// The mark of a provisional call record. It is below any other, so the switch's own is stored too.
+pub(super) const PROVISIONAL: u64 = 1;
 
 /// In the mark of a call record, the term comes before a time of so many bits.
 const TIME_BITS: u32 = 44;
@@ -94,12 +98,17 @@ impl Head {
         // A leg ends before it starts if the switch's clock is set back meanwhile.
         let earliest_ms = fields.created_at_ms.min(fields.ended_at_ms);
         let term = fields.term << TIME_BITS;
-        Self {
-            identity: md5::compute(&*uuid).0,
-            mark: term | fields.ended_at_ms,
+        let (mark, known_from) = if fields.provisional {
+            (PROVISIONAL, PROVISIONAL)
+        } else {
             // Clients may use a UUID again for a later call. A damaged file may not say when the
             // leg started.
-            known_from: if source == DAMAGED { 0 } else { term | earliest_ms },
+            (term | fields.ended_at_ms, if source == DAMAGED { 0 } else { term | earliest_ms })
+        };
+        Self {
+            identity: md5::compute(&*uuid).0,
+            mark,
+            known_from,
             is_call: call == uuid,
             key: Key { at_ms: fields.ended_at_ms, id: uuid.into_owned() },
             number: fields.stored_at_ms,
@@ -123,6 +132,7 @@ mod tests {
             r#"{"uuid":"a","created_at_ms":9,"ended_at_ms":5}"#,
             r#"{"uuid":"a","created_at_ms":9}"#,
             r#"{"uuid":"a","created_at_ms":5,"ended_at_ms":9,"term":2}"#,
+            r#"{"uuid":"a","created_at_ms":5,"ended_at_ms":9,"provisional":true}"#,
             r#"{"kind":"event","id":"a","revision":3}"#,
         ] {
             let head = Head::read(line).unwrap();

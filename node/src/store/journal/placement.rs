@@ -213,7 +213,7 @@ impl Log {
             let legs = items.iter().map(|item| Leg {
                 uuid: item.head.key.id.clone(),
                 created_at_ms: item.head.known_from,
-                ended_at_ms: item.head.mark,
+                ended_at_ms: item.head.key.at_ms,
             });
             let question = Question::Know(legs.collect());
             let Answer::Known(uuids) = self.ask(node, question).await? else { return None };

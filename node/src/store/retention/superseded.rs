@@ -28,7 +28,7 @@ pub(crate) enum Replaced {
     #[default]
     Bookings,
     All,
-    /// The CDRs whose `source` is `node`, in any term.
+    /// Provisional CDRs.
     Guesses,
 }
 
@@ -46,7 +46,7 @@ pub(super) struct Superseded {
 struct Line {
     uuid: String,
     term: u64,
-    source: String,
+    provisional: bool,
     kind: String,
     id: String,
     revision: u64,
@@ -91,7 +91,7 @@ impl Superseded {
             false => (self.cdrs.get(&line.uuid), line.term),
         };
         counts.is_some_and(|counts| term < *counts)
-            || line.source == "node" && self.guesses.contains(&line.uuid)
+            || line.provisional && self.guesses.contains(&line.uuid)
     }
 }
 
