@@ -47,10 +47,13 @@ def test_a_months_sums_are_the_same_from_stored_totals(cluster):
         began = time.monotonic()
         rows = node.run("records", "--since", "2026-12-01", "--by", "month,account,carrier")
         print(f"10,000 calls in {time.monotonic() - began:.2f} s")
-        return rows, node.ask("GET", f"/v2/records/sums?account={cdr['account']}")
+        # One page has room for the CDRs of these days.
+        query = f"account={cdr['account']}&until_ms={cdr['ended_at_ms'] - 24 * DAY_MS}"
+        return rows, node.ask("GET", f"/v2/records/sums?{query}")
 
     node.start()
-    [row], _ = listed = sums()
+    [row], days = listed = sums()
+    assert len(days) == 4
     assert (row["calls"], row["price"]) == (10_000, "900.00")
     wait_for("the days are stored", lambda: len(list(node.dir.glob("totals-*.jsonl"))) == 20, 240)
     assert sums() == listed
