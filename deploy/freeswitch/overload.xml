@@ -1,6 +1,13 @@
-<!-- dialplan/fipple/overload.xml: refuses new calls above fipple_max_sessions. FreeSWITCH's own
-     limit is higher, because it would refuse emergency calls too. -->
+<!-- dialplan/fipple/overload.xml: refuses new calls while fipple_overload.lua says so, and above
+     fipple_max_sessions. FreeSWITCH's own limits would refuse emergency calls too. -->
 <include>
+  <extension name="fipple_sheds">
+    <condition field="${fipple_sheds_at}:${fipple_epoch}${fipple_call}" expression="^[^:]+:$"/>
+    <condition field="destination_number" expression="^(?!fipple~emergency$)"/>
+    <condition field="${strmicroepoch()}" expression="^(?:${fipple_sheds_at})">
+      <action application="respond" data="503 Overloaded"/>
+    </condition>
+  </extension>
   <extension name="fipple_overload">
     <condition field="${fipple_max_sessions}:${fipple_epoch}${fipple_call}" expression="^\d+:$"/>
     <condition field="destination_number" expression="^(?!fipple~emergency$)"/>

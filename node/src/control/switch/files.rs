@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 49] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 50] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -31,6 +31,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 49] = [
     ("fipple_tie_tls.lua", packed!("fipple_tie_tls.lua")),
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
+    ("fipple_overload.lua", packed!("fipple_overload.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_clock.lua", packed!("fipple_clock.lua")),
