@@ -13,7 +13,7 @@ from urllib.parse import unquote
 
 from benchmark_calls import listed, measure, used, warm_up
 from contenders import cpu_seconds
-from traffic import LOOP
+from traffic import LOOP, SIP_PORT
 
 from waiting import wait_for
 
@@ -62,7 +62,7 @@ def test_a_thousand_trunks(start):
         own = pbx.put("accounts", {"name": f"A{number}", "realm": f"a{number}.example"})["id"]
         for trunk in range(TRUNKS_EACH):
             login = {"username": f"{number}-{trunk}", "password": "secret"}
-            gateways = [{"server": pbx.phones.address, **login}]
+            gateways = [{"server": pbx.address, "port": SIP_PORT, **login}]
             pbx.put(f"accounts/{own}/resources", {"name": f"t{trunk}", "gateways": gateways})
 
     def has_all():
