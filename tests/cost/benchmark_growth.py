@@ -50,7 +50,7 @@ def uploads(switch):
         reader = threading.Thread(target=count, args=[link.makefile()])
         reader.start()
         yield counts
-        link.shutdown(socket.SHUT_RDWR)
+        link.sendall(b"exit\n\n")
         reader.join()
 
 
