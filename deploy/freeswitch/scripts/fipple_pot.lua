@@ -147,8 +147,8 @@ local function count_lines(text, from, to)
   return count
 end
 
--- Reads only the totals and one leg's hold, so that a change costs the same however many calls the
--- account has. `new` is that hold if it is yet to be admitted. Returns nil if the change can affect
+-- Parses only the totals and one leg's hold. The other lines are only counted and copied, which is
+-- far cheaper. `new` is that hold if it is yet to be admitted. Returns nil if the change can affect
 -- other legs: money is short, a term begins, or the oldest booking has to go.
 function Pot.read_for(text, leg, term, new)
   local held, need = text:match("^pot %d+ %d+ %d+ %d+ %d+ %d+ (%d+) (%d+)\n")
