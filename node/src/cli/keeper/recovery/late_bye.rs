@@ -24,25 +24,14 @@ const ROUND: Duration = Duration::from_millis(500);
 /// By then the phone's user has hung up.
 const OWED_MAX: Duration = Duration::from_secs(600);
 
-/// Runs the stand-in. Returns when the switch does not answer.
-pub(super) async fn serve(keeper: &Keeper<'_>, control: &Control, stand_in: StandIn) -> Option<()> {
+/// Runs the stand-in until it is canceled.
+pub(super) async fn serve(keeper: &Keeper<'_>, control: &Control, stand_in: StandIn) {
     let ended = Mutex::new(Vec::new());
-    let answering = async {
-        stand_in.serve(|leg| ended.locked().push((leg.dialog_only(), Instant::now()))).await;
-        std::future::pending().await
-    };
-    tokio::select! {
-        biased;
-        never = answering => never,
-        lost = pass_on(keeper, control, &ended) => lost,
-    }
+    let answering = stand_in.serve(|leg| ended.locked().push((leg.dialog_only(), Instant::now())));
+    futures_util::future::join(answering, pass_on(keeper, control, &ended)).await;
 }
 
-async fn pass_on(
-    keeper: &Keeper<'_>,
-    control: &Control,
-    ended: &Mutex<Vec<(Leg, Instant)>>,
-) -> Option<()> {
+async fn pass_on(keeper: &Keeper<'_>, control: &Control, ended: &Mutex<Vec<(Leg, Instant)>>) {
     let (mut owed, mut tables, mut routes) = (Vec::new(), List::new("tables"), Routes::default());
     loop {
         owed.append(&mut ended.locked());
@@ -50,12 +39,16 @@ async fn pass_on(
         sleep(ROUND).await;
         if !owed.is_empty()
             && let Some(tables) = tables.refresh(control, true).await
+            && let Ok(Some(plan)) = keeper.folder.read()
         {
             routes.update(&tables);
             let due: Vec<_> = owed.extract_if(.., |(leg, _)| routes.of(leg).is_some()).collect();
             let calls = due.iter().map(|(leg, _)| vec![(leg, Fate::Ends)]).collect();
-            let restoring = Restoring::new(keeper, control, &keeper.folder.read().ok()??, 0);
-            restoring.recover(calls, |leg| routes.of(leg).map(Route::Peer)).await?;
+            let restoring = Restoring::new(keeper, control, &plan, 0);
+            // No retry: the switch may still run the command.
+            if restoring.recover(calls, |leg| routes.of(leg).map(Route::Peer)).await.is_none() {
+                tracing::warn!(phones = due.len(), "cannot send BYE: the switch does not answer");
+            }
         }
     }
 }
