@@ -30,7 +30,7 @@ def test_a_prepaid_call_beside_500_others(start):
     ]
     LOOP.run(90)
     assert all(call.status == 200 for calls in offered for call in calls)
-    results = measure(switches, "trunk", 270, used(switches, 60))
+    results = measure(switches, "trunk", 135, used(switches, 60))
     for others, result in zip([0, 500], results, strict=True):
         print(f"\nwith {others} other prepaid calls, in ms: {listed(result)}", end="")
     assert not any(call.was_dropped for calls in offered for call in calls)
@@ -92,6 +92,5 @@ def test_a_thousand_trunks(start):
         LOOP.run(15)
     call = pbx.phones.dial("phone", 0.5)
     LOOP.run(2)
-    print(f"the next attach has sent {dict(counts)}")
-    # That command also makes the switch review its tie lines.
-    assert call.is_complete and counts <= Counter(["fipple_ties.lua"])
+    assert call.is_complete
+    assert not counts, "the next attach has sent files again"

@@ -20,6 +20,7 @@ local function global(name)
 end
 
 local folder = global("storage_dir") .. "/fipple_ties.tls"
+local profile_path = global("storage_dir") .. "/fipple_ties.profile.xml"
 
 local function profile_xml()
   local port = tostring(tonumber(global("external_sip_port")) + PORT_OFFSET):match("^%d+")
@@ -50,7 +51,15 @@ local function write(path, text)
   return not assert(reply:find("^%+OK") and reply, reply):find("unchanged")
 end
 
+local function is_running()
+  return api:execute("sofia", "xmlstatus profile " .. PROFILE):find("<profile>")
+end
+
 local Tls = { PROFILE = PROFILE }
+
+function Tls.is_current()
+  return Files.read(profile_path) == profile_xml() and is_running()
+end
 
 function Tls.address(plain)
   local host, port = plain:match("^(.*):(%d+)$")
@@ -91,8 +100,8 @@ local function install(own, ...)
     end
   end
   listing:close()
-  is_new = write(global("storage_dir") .. "/fipple_ties.profile.xml", profile_xml()) or is_new
-  if not api:execute("sofia", "xmlstatus profile " .. PROFILE):find("<profile>") then
+  is_new = write(profile_path, profile_xml()) or is_new
+  if not is_running() then
     api:execute("sofia", "profile " .. PROFILE .. " start")
   elseif is_new then
     api:execute("sofia", "profile " .. PROFILE .. " restart")

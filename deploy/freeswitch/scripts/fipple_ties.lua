@@ -12,6 +12,9 @@
 --   API: lua fipple_ties.lua put <own name> <peer>...
 --          A peer is name/password/addresses/relays[/certificate hash], with + between the items of
 --          a list. Without a password, it has no tie line, and calls go straight to its address.
+--   API: lua fipple_ties.lua digests plain|tls
+--          The digest of the last `put`, named peers: see fipple_files.lua. With tls, there is none
+--          while that profile has to be started.
 --   API: lua fipple_ties.lua check [<name>...]
 --          Retries the lines, and tests the audio of those named. Answers +OK, then for each peer a
 --          line with its name and up, plain (without the TLS that it should have), silent, relayed
@@ -294,6 +297,11 @@ function commands.secret(offered)
   return "+OK " .. read("fipple_ties.secret") .. "\n"
 end
 
+function commands.digests(kind)
+  local is_ready = kind ~= "tls" or Tls.is_current()
+  return Files.digests(function(file) return is_ready and file:match("^fipple_ties%.(peers)$") end)
+end
+
 function commands.put(...)
   local text = table.concat({ ... }, " ")
   if read("fipple_ties.peers") == text then
@@ -433,5 +441,5 @@ elseif commands[argv[1] or ""] then
     stream:write(has_run and reply or "-ERR " .. tostring(reply) .. "\n")
   end
 else
-  stream:write("-USAGE: fipple_ties.lua secret | put | check | dial | version\n")
+  stream:write("-USAGE: fipple_ties.lua secret | put | digests | check | dial | version\n")
 end

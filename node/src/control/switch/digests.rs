@@ -1,4 +1,4 @@
-//! What a switch's files contained when this node attached, so that it resends nothing unchanged.
+//! What a switch's files contain, so that a node resends nothing unchanged.
 
 use std::collections::BTreeMap;
 
@@ -14,9 +14,18 @@ impl Digests {
         Self(pairs.map(|(name, digest)| (name.to_owned(), digest.to_owned())).collect())
     }
 
-    /// Whether a file had this text. It answers once for each, since the caller may then write it.
+    /// Whether a file had this text. If not, it is forgotten, since the caller may then write it.
     pub(crate) fn had(&mut self, name: &str, text: &str) -> bool {
-        self.0.remove(name).is_some_and(|digest| digest == Self::of(text))
+        let is_same = self.0.get(name).is_some_and(|digest| *digest == Self::of(text));
+        if !is_same {
+            self.0.remove(name);
+        }
+        is_same
+    }
+
+    /// Notes that the switch has stored a text with this digest.
+    pub(crate) fn note(&mut self, name: &str, digest: String) {
+        self.0.insert(name.to_owned(), digest);
     }
 
     pub(crate) fn of(text: &str) -> String {
@@ -31,7 +40,9 @@ mod tests {
     #[test]
     fn a_text_that_changes_and_changes_back_is_sent_both_times() {
         let mut digests = Digests::read(&format!("+OK\na {0}\nb {0}\n", Digests::of("old")));
-        assert!(digests.had("a", "old"));
+        assert!(digests.had("a", "old") && digests.had("a", "old"));
         assert!(!digests.had("b", "new") && !digests.had("b", "old"));
+        digests.note("b", Digests::of("new"));
+        assert!(digests.had("b", "new"));
     }
 }

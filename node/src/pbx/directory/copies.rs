@@ -42,10 +42,8 @@ pub(super) struct Copies {
     outdated: BTreeSet<String>,
     /// Of these, those whose key this node lacks. They must not hold up the others.
     locked: BTreeSet<String>,
-    /// The account that is being copied, and the commands that are left.
-    sending: Option<(String, VecDeque<String>)>,
-    /// The shared logins that it has; none until this node has written them.
-    shared_logins: Option<String>,
+    /// The account that is being copied, the digest of its file, and the commands that are left.
+    sending: Option<(String, String, VecDeque<String>)>,
     digests: Digests,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
@@ -64,7 +62,6 @@ impl Copies {
             outdated: BTreeSet::new(),
             locked: BTreeSet::new(),
             sending: None,
-            shared_logins: None,
             digests: Digests::default(),
             is_unread: false,
             round: None,
@@ -180,12 +177,11 @@ impl Directory {
             return Ok(());
         }
         let text = self.shared_logins(switch).await?;
-        if copies.digests.had(shared_logins::COPY, &text) {
-            copies.shared_logins = Some(text);
-        } else if copies.shared_logins.as_ref() != Some(&text) {
+        if !copies.digests.had(shared_logins::COPY, &text) {
             let commands = offline::commands(shared_logins::COPY, &text);
-            let answer = store(switch, api, shared_logins::COPY, commands).await?;
-            copies.shared_logins = answer.starts_with("+OK").then_some(text);
+            if store(switch, api, shared_logins::COPY, commands).await?.starts_with("+OK") {
+                copies.digests.note(shared_logins::COPY, Digests::of(&text));
+            }
         }
         Ok(())
     }
@@ -197,12 +193,13 @@ impl Directory {
         api: &SwitchApi,
         copies: &mut Copies,
     ) -> Result<bool, Error> {
-        if let Some((account, mut commands)) = copies.sending.take() {
+        if let Some((account, digest, mut commands)) = copies.sending.take() {
             let answer = store(switch, api, &account, Vec::from_iter(commands.pop_front())).await?;
             if answer.starts_with("+OK") && commands.is_empty() {
                 copies.is_unread |= !answer.contains("unchanged");
+                copies.digests.note(&account, digest);
             } else if answer.starts_with("+OK") {
-                copies.sending = Some((account, commands));
+                copies.sending = Some((account, digest, commands));
             }
             return Ok(true);
         }
@@ -228,8 +225,9 @@ impl Directory {
         }
         copies.accounts.insert(account.clone());
         let new = copy.filter(|text| !copies.digests.had(&account, text));
-        copies.sending =
-            new.map(|text| (account.clone(), offline::commands(&account, &text).into()));
+        copies.sending = new.map(|text| {
+            (account.clone(), Digests::of(&text), offline::commands(&account, &text).into())
+        });
         Ok(true)
     }
 }

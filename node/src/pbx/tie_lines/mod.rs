@@ -18,6 +18,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::Error;
 use crate::base::hex::to_hex;
+use crate::control::switch::digests::Digests;
 use crate::control::switch::service::SwitchApi;
 use crate::net::Random;
 use crate::pbx::catalog::observed::{Observed, RELAYS_MAX};
@@ -96,18 +97,20 @@ impl Ties {
             let secret = self.secret(api).await?;
             let peers = peers::of(own, all, &secret);
             let list: String = peers.iter().map(|peer| format!(" {peer}")).collect();
-            let command = format!("put {}{list}", own.name);
+            let list = format!("{}{list}", own.name);
             let has_tls = own.home().is_some() && has("tie_tls");
             let tls = has_tls.then(|| secret.certificate()).transpose();
             let tls = tls.map_err(|it| Error::Usage(format!("cannot make a certificate: {it}")))?;
-            if *sent != command {
+            if sent.is_empty() && has_list(api, &list, has_tls).await? {
+                *sent = list;
+            } else if *sent != list {
                 if let Some((key, certificate)) = &tls {
                     let own = to_hex(format!("{key}{certificate}").as_bytes());
                     let trusted: String = peers.iter().filter_map(Peer::trust).collect();
                     run(api, &format!("lua fipple_tie_tls.lua {own}{trusted}")).await?;
                 }
-                script(api, &command).await?;
-                *sent = command;
+                script(api, &format!("put {list}")).await?;
+                *sent = list;
             }
             found.tie_certificate = tls.map(|(_, certificate)| certificate);
             let up;
@@ -133,6 +136,12 @@ fn is_automatic(own: &Listed, all: &Switches) -> bool {
     own.origin == Origin::Added
         || all.observed.contains_key(&own.name)
         || all.iter().count() > 1 && all.iter().any(|it| it.origin != Origin::Configured)
+}
+
+/// Whether another node has set up these lines. With certificates, each takes a kilobyte to send.
+async fn has_list(api: &SwitchApi, list: &str, has_tls: bool) -> Result<bool, Error> {
+    let command = format!("lua fipple_ties.lua digests {}", if has_tls { "tls" } else { "plain" });
+    Ok(Digests::read(&api.run(&command).await?).had("peers", list))
 }
 
 async fn script(api: &SwitchApi, command: &str) -> Result<String, Error> {
