@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-use super::installation::Installation;
+use super::installation::{self, Installation};
 use super::{databases, overrides};
 use crate::Error;
 use crate::cli::terminal::pinned;
@@ -23,6 +23,9 @@ pub(super) const CONSOLE_LOG: &str = "console.log";
 
 /// Each has a flag of this name. Without it, FreeSWITCH would use the installation's folder.
 const FOLDERS: &str = "conf log run scripts temp storage cache certs recordings htdocs grammar";
+
+/// If the operator has set it, even to nothing, it stays as it is.
+const PRELOAD: &str = "LD_PRELOAD";
 
 /// The limit for a command that reads the configuration, or stops a profile. Those take seconds.
 const JOB_TIMEOUT: Duration = Duration::from_secs(30);
@@ -51,6 +54,9 @@ pub(super) fn command(
     let names = std::env::vars_os().map(|(name, _)| name);
     for name in names.filter(|name| name.to_string_lossy().starts_with("FIPPLE_")) {
         command.env_remove(name);
+    }
+    if std::env::var_os(PRELOAD).is_none() {
+        command.envs(installation::allocator().map(|library| (PRELOAD, library)));
     }
     let path = folder.path().join("log").join(CONSOLE_LOG);
     let log = || open_log(&path).map_err(Error::io(format!("open {}", path.display())));

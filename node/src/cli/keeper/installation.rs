@@ -66,6 +66,13 @@ const SOUND_FOLDERS: [&str; 2] = ["sounds", "share/freeswitch/sounds"];
 pub(super) const PROMPTS: &str = "en/us/callie";
 const MUSIC_FOLDERS: [&str; 2] = ["music/8000", "music/default/8000"];
 
+/// jemalloc, if it is installed. FreeSWITCH spends a fifth of a call's setup in glibc's allocator.
+pub(super) fn allocator() -> Option<PathBuf> {
+    let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
+    let files = [&multiarch, "/usr/lib64"].map(|it| Path::new(it).join("libjemalloc.so.2"));
+    files.into_iter().find(|file| file.exists())
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Installation {
