@@ -1,7 +1,9 @@
 """What an operator does to a pair while calls are up. Each test leaves it to the next."""
 
+import contextlib
 import os
 import signal
+import socket
 import time
 from pathlib import Path
 
@@ -54,6 +56,26 @@ def test_a_machine_that_has_founded_a_pair_by_mistake_becomes_the_standby(pair):
     assert (pair.pbx.pair_status()["standby"], pair.term) == ("ready", term)
 
 
+@pytest.mark.parametrize(
+    ("fault", "port"), [("hang", 5061), ("hang", 5080), ("move", 5060), ("crash", 5061)]
+)
+def test_a_peer_without_a_registration_learns_that_its_connection_is_gone(pair, fault, port):
+    pair.settle()
+    # A switch has to answer a ping before it can hang.
+    time.sleep(2)
+    if fault == "hang":
+        pair.hang()
+    with pair.host.inside():
+        link = socket.create_connection((ADDRESS, port), 20)
+    with link, contextlib.suppress(ConnectionResetError):
+        if fault == "hang":
+            link.sendall(b"\r\n")
+        else:
+            getattr(pair, fault)()
+        assert not link.recv(1)
+    pair.settle(pair.term + 1)
+
+
 def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
     sides = prepaid_call(pair, phone, paid)
@@ -92,7 +114,11 @@ def test_a_caller_who_was_leaving_a_voicemail_records_again(pair):
     assert call.is_up()
     call.hang_up()
     path = f"vmboxes/{box['id']}/messages"
-    [message] = wait_for("the message arrives", lambda: pair.office.rest("GET", path), 60, 1)
+    # It is listed a second before its audio has been collected.
+    wait_for(
+        "it has a length", lambda: any(it["length"] for it in pair.office.rest("GET", path)), 60
+    )
+    [message] = pair.office.rest("GET", path)
     assert message["length"] > 9000, message
 
 

@@ -38,14 +38,26 @@ fn backlog(line: &str) -> Option<(u16, u64)> {
 /// # Errors
 /// If there is no `/proc`.
 pub fn tcp_peers() -> io::Result<BTreeSet<SocketAddr>> {
-    Ok(fs::read_to_string("/proc/net/tcp")?.lines().filter_map(established_peer).collect())
+    Ok(tcp_connections()?.into_iter().map(|(_, peer)| peer).collect())
 }
 
-fn established_peer(line: &str) -> Option<SocketAddr> {
+/// The same, each after its local end. It includes those that no process has accepted yet.
+///
+/// # Errors
+/// If there is no `/proc`.
+pub fn tcp_connections() -> io::Result<Vec<(SocketAddr, SocketAddr)>> {
+    Ok(fs::read_to_string("/proc/net/tcp")?.lines().filter_map(established).collect())
+}
+
+fn established(line: &str) -> Option<(SocketAddr, SocketAddr)> {
+    let address = |field: &str| {
+        let (ip, port) = field.split_once(':')?;
+        let ip = u32::from_str_radix(ip, 16).ok()?.to_ne_bytes();
+        Some((ip, u16::from_str_radix(port, 16).ok()?).into())
+    };
     let mut fields = line.split_whitespace();
-    let (ip, port) = fields.nth(2)?.split_once(':')?;
-    let ip = u32::from_str_radix(ip, 16).ok()?.to_ne_bytes();
-    (fields.next()? == "01").then_some((ip, u16::from_str_radix(port, 16).ok()?).into())
+    let ends = (address(fields.nth(1)?)?, address(fields.next()?)?);
+    (fields.next()? == "01").then_some(ends)
 }
 
 #[cfg(test)]
@@ -55,8 +67,9 @@ mod tests {
     #[test]
     fn only_an_established_connection_has_a_peer() {
         let ip = u32::from_ne_bytes([10, 0, 0, 7]);
-        let peer = |state| established_peer(&format!(" 3: 00000000:13C4 {ip:08X}:9C40 {state} 0"));
-        assert_eq!([peer("01"), peer("06")], ["10.0.0.7:40000".parse().ok(), None]);
+        let ends = |state| established(&format!(" 3: 00000000:13C4 {ip:08X}:9C40 {state} 0"));
+        let expected = "0.0.0.0:5060".parse().ok().zip("10.0.0.7:40000".parse().ok());
+        assert_eq!([ends("01"), ends("06")], [expected, None]);
     }
 
     #[test]

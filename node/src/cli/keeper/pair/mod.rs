@@ -10,6 +10,7 @@ mod link;
 mod mirror;
 mod session;
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Mutex;
@@ -27,6 +28,7 @@ use super::recovery::State;
 use super::recovery::copy::flows;
 use crate::Error;
 use crate::net::Locked;
+use crate::net::activity::tcp_connections;
 use crate::pbx::catalog::PairMachine;
 use crate::services::managed::folder::{File, Process};
 use crate::services::managed::pair::{PairReport, Readiness, Role, Vrrp};
@@ -189,17 +191,16 @@ impl Driver<'_> {
                     tracing::warn!(term, address = %self.address, "taking over the switch");
                     recovery.term.send_replace(Some(term));
                 }
-                Some(Action::Fence) => {
-                    abandoned = Some(self.connections());
-                    self.fence().await;
-                }
+                Some(Action::Fence) => abandoned = Some(self.fence().await),
                 None => sleep(ROUND).await,
             }
         }
     }
 
-    async fn fence(&self) {
+    /// Returns the connections that die unnoticed.
+    async fn fence(&self) -> Vec<(u16, SocketAddr)> {
         let Keeper { folder, recovery, .. } = self.keeper;
+        let mut abandoned = BTreeSet::from_iter(self.connections());
         recovery.term.send_replace(None);
         // A phone whose connection closes here would reconnect at once, be refused, and wait for a
         // minute. Without the address, it is the new machine that closes it.
@@ -209,12 +210,18 @@ impl Driver<'_> {
             }
         };
         let _elapsed = timeout(RELEASE_TIMEOUT, released).await;
+        // A phone that has connected to a hung switch has no registration to show for it, and would
+        // wait for its TLS handshake for minutes.
+        let open = tcp_connections().unwrap_or_default().into_iter();
+        let shared = open.filter(|(own, _)| own.ip() == self.address);
+        abandoned.extend(shared.map(|(own, peer)| (own.port(), peer)));
         let killed = folder.kill(Process::Switch).await;
         tracing::warn!(?killed, "leaving the switch to the other machine");
         recovery.copy.locked().moves_since = None;
         if recovery.state.send_replace(State::Down) != State::Down {
             recovery.died.notify_one();
         }
+        abandoned.into_iter().collect()
     }
 
     fn step(&mut self) -> Option<Action> {
