@@ -493,7 +493,7 @@ fn duration(text: &str) -> Result<Duration, String> {
 const INSTALL_EXAMPLES: &str = "\
 Examples:
   fipple switch install                          phones, call records, scripts and dialplan
-  fipple switch install --emergency-gateway telco --node http://10.0.0.5:8000
+  fipple switch install --emergency-gateway telco --node https://10.0.0.5:8000
   fipple switch install --remove                 undo it
   fipple switch install --scripts DIR            only the scripts, for example after an upgrade
 

@@ -69,7 +69,7 @@ pub(super) enum PlainAction {
         #[arg(allow_hyphen_values = true)]
         value: String,
     },
-    /// Run a dialplan application. If the switch does not know it, it hangs up the call
+    /// Run a dialplan application that the switch has
     Execute {
         /// The application's name
         application: String,
@@ -149,7 +149,7 @@ pub(super) struct Originate {
     /// The caller number that the called party sees
     #[arg(long)]
     pub(super) caller_id_number: Option<String>,
-    /// How long the phone may ring, in seconds [default: the switch's limit]
+    /// How long the phone may ring, in seconds [default: 60]
     #[arg(long, value_name = "SECONDS")]
     pub(super) timeout_seconds: Option<u32>,
     /// A key that you choose for this call. If you repeat the command with the same key while the

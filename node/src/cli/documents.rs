@@ -40,8 +40,8 @@ pub(super) const HELP: &str = r#"Examples:
 You can write on any node, even one that is cut off. If two people change different fields of a
 document, both changes stay.
 
-Passwords, PINs and keys are encrypted. Reading a document shows "(secret)" instead. If you write
-"(secret)" back, the secret stays as it is."#;
+Passwords, keys and PINs (except a conference's) are encrypted. Reading a document shows "(secret)"
+instead. If you write "(secret)" back, the secret stays as it is."#;
 
 #[derive(Subcommand)]
 pub(super) enum Docs {

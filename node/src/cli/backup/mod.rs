@@ -34,9 +34,10 @@ pub(super) const BACKUP_HELP: &str = "\
 Saves the whole cluster's documents, audio, faxes, CDRs, ledger, balances and switch settings while
 calls continue. The command fails if a full member is down or audio is missing.
 
-A file has JSON lines, in which only passwords, PINs and keys are encrypted. To restore those in
-another cluster, you need the file that --keys writes. A folder or bucket holds incremental
-snapshots, all encrypted with the recovery key. Keep either key file apart from the backup.
+A file has JSON lines, in which only passwords, keys and PINs (except a conference's) are encrypted.
+To restore those in another cluster, you need the file that --keys writes. A folder or bucket holds
+incremental snapshots, all encrypted with the recovery key. Keep either key file apart from the
+backup.
 
 A bucket is s3://BUCKET/PREFIX?endpoint=URL&region=REGION, with its access key in AWS_ACCESS_KEY_ID
 and AWS_SECRET_ACCESS_KEY.
