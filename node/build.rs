@@ -8,7 +8,8 @@ use std::{env, fs, io};
 
 use fipple_checkout as checkout;
 
-const BEST_COMPRESSION: u8 = 10;
+/// A router's file system compresses the texts better together than deflate does one by one.
+const COMPRESSION: u8 = if cfg!(feature = "small") { 0 } else { 10 };
 
 fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
@@ -31,7 +32,7 @@ fn pack(out: &Path) -> io::Result<()> {
         watch(folder);
         for name in checkout::names(folder, ending)? {
             let text = checkout::text(&name)?;
-            let packed = miniz_oxide::deflate::compress_to_vec(text.as_bytes(), BEST_COMPRESSION);
+            let packed = miniz_oxide::deflate::compress_to_vec(text.as_bytes(), COMPRESSION);
             fs::write(out.join(format!("{name}.deflate")), packed)?;
         }
     }

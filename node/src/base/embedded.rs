@@ -1,4 +1,4 @@
-//! Texts that the binary carries compressed, so that it fits on routers. `build.rs` packs them.
+//! Texts that the binary carries in deflate format. `build.rs` packs them.
 
 /// A compressed text.
 #[derive(Clone, Copy)]
