@@ -54,7 +54,9 @@ def recovered(firm):
     began = time.monotonic()
     wait_for("the switch is gone", lambda: pid not in processes.pids(pbx))
     freeswitch.start(pbx.host)
-    wait_for("SIP is back", lambda: pbx.api("sofia status").count("RUNNING") >= 2, 60)
+    wait_for("SIP is back", pbx.has_sip, 60)
+    # An operator is slower than the node, which looks for the CDRs of lost legs every 5 s.
+    time.sleep(12)
     print(pbx.api("sofia recover"))
     wait_for("all are back", lambda: all(reinvited(one, began) for both in calls for one in both))
     for both in calls:

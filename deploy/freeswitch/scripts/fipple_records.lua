@@ -10,6 +10,9 @@
 --          megabyte, so the last files may be missing: read them again. Tabs end the lines of XML.
 --   API: lua fipple_records.lua delete <name>...
 --          Answers +OK, then a line for each file that is still there: <name> <reason>.
+--   API: lua fipple_records.lua pending
+--          Answers +OK, then a line with the UUID of each leg whose file may still come: it is up,
+--          or `sofia recover` can bring it back.
 --   API: lua fipple_records.lua version
 --
 -- The files are in the folder fipple_records of the switch's log folder. Other characters than
@@ -128,10 +131,23 @@ local function names_from(position)
   return names[1] and names
 end
 
+local function pending()
+  local lines, database = { "+OK\n" }, freeswitch.Dbh("core")
+  if database:connected() then
+    database:query("select uuid from recovery union select uuid from channels", function(row)
+      lines[#lines + 1] = row.uuid .. "\n"
+    end)
+    database:release()
+  end
+  return table.concat(lines)
+end
+
 local function answer()
   local command = argv[1]
   if command == "version" then
     return "+OK " .. VERSION .. "\n"
+  elseif command == "pending" then
+    return pending()
   elseif command == "list" then
     local limit = (argv[2] or ""):match("^%d+$")
     return limit and list(math.min(tonumber(limit), LIST_MAX)) or USAGE

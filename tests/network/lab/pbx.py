@@ -38,6 +38,11 @@ class Pbx:
         """Runs one of FreeSWITCH's API commands."""
         return self.fipple(f"api {self.name} '{command}'", check=False)
 
+    def has_sip(self):
+        """Whether the profiles for phones and trunks run. One with TLS is listed twice."""
+        running = re.findall(r"(\S+)\s+profile\s.*RUNNING", self.api("sofia status"))
+        return {"internal", "external"} <= set(running)
+
     def legs(self):
         """The names of its channels, except for the test calls between switches."""
         rows = json.loads(self.api("show channels as json")).get("rows", [])

@@ -145,6 +145,8 @@ where
 {
     /// Collects the files that are there, up to a limit. Returns whether there are more.
     pub(super) async fn collect_once(&mut self) -> Result<bool, CollectionProblem> {
+        // Before the files, so that a leg which ends in between is in either list.
+        let ended = self.ended_for_good().await?;
         let answer = self.command(script::list()).await?;
         if script::lacks_folder(&answer) {
             return Err(CollectionProblem::NoFolder);
@@ -166,10 +168,21 @@ where
             // theirs.
             sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
         }
-        if !has_more && self.unfinished.is_empty() && !self.records.is_pair(self.switch) {
-            self.records.settle_lost(Some(self.switch)).await?;
+        if !has_more && self.unfinished.is_empty() {
+            self.records.settle_lost(Some(&ended)).await?;
         }
         Ok(has_more)
+    }
+
+    /// The legs that died with the switch, and that `sofia recover` does not continue.
+    async fn ended_for_good(&self) -> Result<BTreeSet<String>, CollectionProblem> {
+        let mut lost = self.records.lost_with(self.switch);
+        if lost.is_empty() || self.records.is_pair(self.switch) {
+            return Ok(BTreeSet::new());
+        }
+        let answer = self.command(script::pending()).await?;
+        script::lines(&answer).into_iter().flatten().for_each(|leg| _ = lost.remove(leg));
+        Ok(lost)
     }
 
     /// Collects some files. Returns how many of them the switch has handed over.
@@ -178,6 +191,7 @@ where
         let now_ms = self.records.inner.log.now_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
         let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+        let mut recovered = BTreeSet::new();
         for (name, content) in script::lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
@@ -196,6 +210,7 @@ where
             }
             documents.extend(faxes::read(&parsed.0, &record));
             let variables = SwitchCdr::of(&parsed.0).variables();
+            recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));
             if !variables.is_for_another_switch() {
                 let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
                 ended.push((record.clone(), call));
@@ -207,7 +222,7 @@ where
             return Err("the switch returned none of the files".to_owned().into());
         }
         self.records.deliver(documents).await?;
-        self.records.replace_guesses(&records).await?;
+        self.records.replace_guesses(&records, &recovered).await?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
         // node dies. A webhook must not delay the records.
         self.records.keep(records.clone()).await?;

@@ -4,7 +4,7 @@
 //! collects the files, and then writes records for the legs that still have none. If a machine
 //! stays away too long for that, its files replace those records when it returns.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_protocol::peer::ChannelInfo;
@@ -79,12 +79,16 @@ impl Records {
         }
     }
 
-    /// Writes the records of the legs that were lost with this switch, or with any switch that has
-    /// not returned for a long time.
-    pub(super) async fn settle_lost(&self, switch: Option<&str>) -> Result<(), Error> {
+    pub(super) fn lost_with(&self, switch: &str) -> BTreeSet<String> {
+        let lost = self.inner.lost.locked();
+        lost.0.values().filter(|it| it.switch == switch).map(|it| it.uuid.clone()).collect()
+    }
+
+    /// Writes the records of these lost legs, or else provisional ones for all that are overdue.
+    pub(super) async fn settle_lost(&self, ended: Option<&BTreeSet<String>>) -> Result<(), Error> {
         let now_ms = self.inner.host.clock.unix_ms();
-        let is_due = |record: &&Record| match switch {
-            Some(switch) => record.switch == switch,
+        let is_due = |record: &&Record| match ended {
+            Some(ended) => ended.contains(&record.uuid),
             None => now_ms.saturating_sub(record.stored_at_ms) > SWITCH_RETURNS_MS,
         };
         let due: Vec<_> = self.inner.lost.locked().0.values().filter(is_due).cloned().collect();
@@ -96,7 +100,7 @@ impl Records {
             let known = self.inner.log.known_legs(legs).await?;
             let missing = some.iter().filter(|record| !known.contains(&record.uuid));
             let missing: Vec<_> =
-                missing.map(|it| Record { provisional: switch.is_none(), ..it.clone() }).collect();
+                missing.map(|it| Record { provisional: ended.is_none(), ..it.clone() }).collect();
             // First, because a leg that has a record is not looked at again.
             self.announce(&missing, missing.iter().map(|leg| leg.call.clone()).collect()).await?;
             self.keep(missing).await?;
@@ -113,12 +117,20 @@ impl Records {
     }
 
     /// Hides the provisional records of these legs. Call it before their own records are stored.
-    pub(super) async fn replace_guesses(&self, records: &[Record]) -> Result<(), Error> {
+    pub(super) async fn replace_guesses(
+        &self,
+        records: &[Record],
+        recovered: &BTreeSet<String>,
+    ) -> Result<(), Error> {
         let Some((_, retention)) = self.inner.corrections.get() else { return Ok(()) };
         // Half of the wait, because the end is by the switch's clock.
         let before_ms = self.inner.host.clock.unix_ms().saturating_sub(SWITCH_RETURNS_MS / 2);
+        // A recovered leg can have been given up at any time.
+        let lost_at_ms = |it: &Record| {
+            if recovered.contains(&it.uuid) { it.created_at_ms } else { it.ended_at_ms }
+        };
         let late =
-            records.iter().filter(|it| it.ended_at_ms < before_ms && it.source == source::SWITCH);
+            records.iter().filter(|it| lost_at_ms(it) < before_ms && it.source == source::SWITCH);
         for some in late.map(leg_of).collect::<Vec<_>>().chunks(LEGS_PER_QUESTION) {
             let legs = Vec::from_iter(self.inner.log.known_legs(some.to_vec()).await?);
             if !legs.is_empty() {

@@ -38,6 +38,11 @@ pub(super) fn delete(names: &[String]) -> String {
     format!("lua fipple_records.lua delete {}", names.join(" "))
 }
 
+/// The command that lists the legs whose files may still come. Older scripts refuse it.
+pub(super) fn pending() -> String {
+    "lua fipple_records.lua pending".to_owned()
+}
+
 /// Whether the switch has no folder for records.
 pub(super) fn lacks_folder(answer: &str) -> bool {
     answer.starts_with("-ERR there is no folder ")

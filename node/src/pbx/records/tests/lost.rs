@@ -23,6 +23,7 @@ async fn a_leg_that_died_with_the_switch_gets_a_record_unless_it_has_one() {
     // The first one ended just before the switch did, and has a file there.
     records.lost_leg(&channel(TRANSFERRED_CALLER), ACCOUNT, NOW_MS);
     records.lost_leg(&channel("lost"), ACCOUNT, NOW_MS);
+    records.lost_leg(&channel("recovered"), ACCOUNT, NOW_MS);
     records.lost_leg(
         &ChannelInfo { switch: "fs2".into(), ..channel("elsewhere") },
         ACCOUNT,
@@ -40,7 +41,7 @@ async fn a_leg_that_died_with_the_switch_gets_a_record_unless_it_has_one() {
     let sources: Vec<_> =
         page.records.iter().map(|record| (record.uuid.as_str(), record.source.as_str())).collect();
     assert_eq!(sources, [("lost", source::NODE), (TRANSFERRED_CALLER, source::SWITCH)]);
-    assert!(records.inner.lost.locked().0.keys().eq(["elsewhere"]));
+    assert!(records.inner.lost.locked().0.keys().eq(["elsewhere", "recovered"]));
 }
 
 #[tokio::test]

@@ -113,6 +113,7 @@ impl Switch {
                 words[3..].iter().for_each(|name| drop(files.remove(*name)));
                 String::new()
             }
+            "pending" => "recovered\n".to_owned(),
             other => panic!("{other}"),
         };
         Ok(format!("+OK\n{answer}"))
