@@ -8,8 +8,7 @@ use std::{env, fs, io};
 
 use fipple_checkout as checkout;
 
-/// A router's file system compresses the texts better together than deflate does one by one.
-const COMPRESSION: u8 = if cfg!(feature = "small") { 0 } else { 10 };
+const BEST_COMPRESSION: u8 = 10;
 
 fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
@@ -28,11 +27,13 @@ fn watch(folder: &str) {
 }
 
 fn pack(out: &Path) -> io::Result<()> {
+    // A router's file system compresses the texts better together than deflate does one by one.
+    let level = if env::var_os("CARGO_FEATURE_SMALL").is_some() { 0 } else { BEST_COMPRESSION };
     for (folder, ending) in checkout::TEXTS {
         watch(folder);
         for name in checkout::names(folder, ending)? {
             let text = checkout::text(&name)?;
-            let packed = miniz_oxide::deflate::compress_to_vec(text.as_bytes(), COMPRESSION);
+            let packed = miniz_oxide::deflate::compress_to_vec(text.as_bytes(), level);
             fs::write(out.join(format!("{name}.deflate")), packed)?;
         }
     }
