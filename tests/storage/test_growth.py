@@ -11,8 +11,13 @@ from cluster import form, free_address, wait_for
 DAY_MS = 86_400_000
 
 
-def test_checkpoints_are_rare_while_a_member_is_down(cluster):
-    cluster.switch(address := free_address())
+def has_renewed(node, days):
+    day = time.strftime("%F", time.gmtime(time.time() + days * DAY_MS / 1000))
+    return any("fs1-at-" in file.read_text() for file in node.dir.glob(f"log-{day}.jsonl"))
+
+
+def test_checkpoints_are_bounded_while_a_member_is_down(cluster):
+    switch = cluster.switch(address := free_address())
     a, b, c = form([cluster.node(it, f"--switch=fs1={address}").set_clock(0) for it in "abc"])
     shop = a.run("account", "create", "Shop", "--realm", "shop.example")["id"]
     document = f"account.{shop}", f"payment-pot-{hashlib.sha256(b'fs1').hexdigest()[:16]}"
@@ -26,10 +31,21 @@ def test_checkpoints_are_rare_while_a_member_is_down(cluster):
         time.sleep(2)
         return len(a.run("docs", "history", *document))
 
-    assert writes_after(0) < (before := writes_after(2))
+    first, before = writes_after(0), writes_after(2)
+    assert first < before
     c.stop()
     assert [writes_after(hours) for hours in (4, 24, 6 * 24)] == [before] * 3
-    assert writes_after(8 * 24) > before
+    weekly = [writes_after(8 * 24 * week) - before for week in range(1, 15)]
+    assert weekly == [*range(1, 13), 12, 12]
+
+    # Only the log has the last booking, and would forget it after 90 days.
+    a.run("credit", "withdraw", "Shop", 5, "--id", "last")
+    switch.kill()
+    for days in (170, 230):
+        for node in (a, b):
+            node.set_clock(days)
+        wait_for("the copy is renewed", lambda days=days: has_renewed(a, days), 90)
+    assert a.run("credit", "show", "Shop")["balance"] == "14.00"
 
 
 def test_a_months_sums_are_the_same_from_stored_totals(cluster):

@@ -69,6 +69,8 @@ pub(super) struct AboutSwitch {
     pub(super) pot: String,
     /// The switch that gets the money of one that is written off.
     pub(super) heir: String,
+    /// How many checkpoints in a row were written while a member was down.
+    pub(super) outage_writes: Option<u32>,
 }
 
 impl AboutSwitch {

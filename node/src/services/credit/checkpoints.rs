@@ -2,6 +2,7 @@
 
 use super::Credit;
 use super::books::{AboutSwitch, Books, CHECKPOINT};
+use super::copies::copy_of;
 use super::pot::Pot;
 use crate::Error;
 use crate::store::journal::start_of;
@@ -9,9 +10,12 @@ use crate::store::journal::start_of;
 /// How old a checkpoint may be while its pot changes, in milliseconds.
 pub(super) const CHECKPOINT_AGE_MS: u64 = 3_600_000;
 
-/// The same while a member is down, because no history is compacted then. At this rate one takes
-/// four years to reach the length at which it usually is.
+/// The same while a member is down, because no history is compacted then.
 const OUTAGE_AGE_DAYS: u32 = 7;
+
+/// This bounds that history. From then on, the copy in the log is renewed instead, which does not
+/// survive if the whole cluster is off for longer than `record_days`.
+const OUTAGE_WRITES_MAX: u32 = 12;
 
 /// The log's later copies must not expire first.
 fn outage_age_ms(record_days: u16) -> u64 {
@@ -29,9 +33,9 @@ impl Credit {
         pot: &Pot,
         books: &Books,
     ) -> Result<(), Error> {
-        let age_ms = || match self.log.holders().iter().all(|member| member.is_up) {
-            true => CHECKPOINT_AGE_MS,
-            false => outage_age_ms(self.record_days),
+        let age_ms = || match self.is_outage() {
+            true => outage_age_ms(self.record_days),
+            false => CHECKPOINT_AGE_MS,
         };
         let is_current = |checkpoint: &AboutSwitch| {
             checkpoint.pot().version >= pot.version
@@ -40,7 +44,7 @@ impl Credit {
         if books.checkpoints.get(place.1).is_some_and(is_current) {
             return Ok(());
         }
-        self.write_checkpoint(place, pot).await
+        self.preserve(place, pot, books).await
     }
 
     /// Saves the last copy of a pot that is out of reach, before the log forgets it.
@@ -59,15 +63,29 @@ impl Credit {
             && !copy.is_doubtful
             && copy.pot.version > checkpoint.pot().version
         {
-            self.write_checkpoint(place, &copy.pot).await?;
+            self.preserve(place, &copy.pot, books).await?;
         }
         Ok(())
     }
 
-    async fn write_checkpoint(&self, place: (&str, &str), pot: &Pot) -> Result<(), Error> {
-        let about =
-            AboutSwitch { switch: place.1.to_owned(), pot: pot.text(), ..Default::default() };
-        self.note(place.0, CHECKPOINT, about).await
+    fn is_outage(&self) -> bool {
+        self.log.holders().iter().any(|member| !member.is_up)
+    }
+
+    async fn preserve(&self, place: (&str, &str), pot: &Pot, books: &Books) -> Result<(), Error> {
+        let ((account, switch), now_ms) = (place, self.log.now_ms());
+        let before = books.checkpoints.get(switch).and_then(|it| it.outage_writes).unwrap_or(0);
+        let outage_writes = self.is_outage().then_some(before.saturating_add(1));
+        if outage_writes.is_none_or(|writes| writes <= OUTAGE_WRITES_MAX) {
+            let (switch, pot) = (switch.to_owned(), pot.text());
+            let about = AboutSwitch { switch, pot, outage_writes, ..Default::default() };
+            self.note(account, CHECKPOINT, about).await?;
+        } else if now_ms >= self.copy(place, books).await?.at_ms + outage_age_ms(self.record_days) {
+            self.log
+                .append(&[copy_of(place, format!("{switch}-at-{now_ms}"), pot, now_ms)])
+                .await?;
+        }
+        Ok(())
     }
 }
 

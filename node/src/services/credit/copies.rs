@@ -33,6 +33,16 @@ fn object(value: &Value) -> Map<String, Value> {
     value.as_object().cloned().unwrap_or_default()
 }
 
+pub(super) fn copy_of(
+    (account, switch): (&str, &str),
+    id: String,
+    pot: &Pot,
+    now_ms: u64,
+) -> Entry {
+    let content = object(&json!({ "pot": pot.text() }));
+    Entry { terms: vec![word_of(switch)], ..Entry::new(account, Kind::Pot, id, now_ms, content) }
+}
+
 fn entry_of(account: &str, booking: &Booking, now_ms: u64) -> Entry {
     let Booking { id, number, kind, seconds, amount, .. } = booking;
     let content =
@@ -57,10 +67,7 @@ impl Credit {
             return Ok(());
         }
         let now_ms = self.log.now_ms();
-        let id = format!("{switch}-{life}-{serial}");
-        let mut copy =
-            Entry::new(account, Kind::Pot, id, now_ms, object(&json!({ "pot": pot.text() })));
-        copy.terms = vec![word_of(switch)];
+        let copy = copy_of(place, format!("{switch}-{life}-{serial}"), pot, now_ms);
         let new = pot.bookings.iter().filter(|booking| booking.serial > pot.stored);
         let bookings =
             new.map(|it| Entry { revision: pot.term_of(it), ..entry_of(account, it, now_ms) });
@@ -89,7 +96,7 @@ impl Credit {
             Some((Pot::read(CreditEntry(&entry.content).balance()?)?, entry.at_ms))
         });
         let all = checkpoint.map(|it| (it.pot(), it.at_ms)).into_iter().chain(copies);
-        let (pot, at_ms) = all.max_by_key(|(pot, _)| pot.version).unwrap_or_default();
+        let (pot, at_ms) = all.max_by_key(|(pot, at_ms)| (pot.version, *at_ms)).unwrap_or_default();
         let members = self.stewards.members();
         let full = || members.all.values().filter(|member| member.role == Role::Full);
         // Two nodes have each copy, unless the other one did not answer then either.

@@ -181,7 +181,8 @@ mod tests {
     #[test]
     fn the_heir_also_gets_what_was_on_its_way() {
         let text = "pot 1 1 1 100 30 0 10 0\ngiven b 20\nend\n".to_owned();
-        let lost = AboutSwitch { switch: "a".into(), heir: "b".into(), pot: text, at_ms: 0 };
+        let lost =
+            AboutSwitch { switch: "a".into(), heir: "b".into(), pot: text, ..Default::default() };
         let others = pots([("b", pot(0, "taken a 20\ngiven a 5\n"))]);
         assert_eq!(bequeathed(&lost, &books(100), &others).given_to("b"), 65);
         assert_eq!(bequeathed(&lost, &books(150), &others).given_to("b"), 115);

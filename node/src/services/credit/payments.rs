@@ -256,7 +256,8 @@ impl Credit {
         for (last, other) in gone {
             pot.given.insert(other.clone(), pot.given_to(&other).max(last.taken_from(switch)));
         }
-        let lost = AboutSwitch { switch: switch.to_owned(), pot: pot.text(), heir, at_ms: 0 };
+        let lost =
+            AboutSwitch { switch: switch.to_owned(), pot: pot.text(), heir, ..Default::default() };
         self.note(account, WRITE_OFF, lost).await?;
         Ok(self.reconcile(account, None).await.map(drop)?)
     }
