@@ -17,7 +17,7 @@ impl Spread {
         Self { sorted: durations }
     }
 
-    fn at(&self, part: f64) -> f64 {
+    pub(crate) fn at(&self, part: f64) -> f64 {
         let last = self.sorted.len().saturating_sub(1);
         self.sorted.get((last as f64 * part).round() as usize).copied().unwrap_or(f64::NAN)
     }

@@ -25,6 +25,7 @@ mod awake;
 mod event_size;
 mod events;
 mod figures;
+mod one_core;
 mod phones;
 #[cfg(feature = "rabbitmq")]
 mod rabbitmq;
@@ -92,6 +93,9 @@ fn main() {
     }
     if wanted("phones") {
         phones::phones_of_accounts(&mut rows);
+    }
+    if wanted("core") {
+        one_core::calls_on_one_core(&mut rows);
     }
     if wanted("registrations") {
         registrations::memory_of_registrations(&mut rows);

@@ -43,7 +43,7 @@ const CONVERSATIONS_PER_SECOND: u32 = 100;
 const MENUS_PER_SECOND: u32 = 20;
 
 /// The numbers of an announcement and of a menu.
-const ANNOUNCEMENT: &str = "300";
+pub(crate) const ANNOUNCEMENT: &str = "300";
 const MENU: &str = "400";
 
 fn realm(account: usize) -> String {
@@ -159,8 +159,8 @@ fn register(node: &NodeProcess) -> Vec<f64> {
 
 /// The first phone of each account calls a number, at the given rate. Returns the calls of each
 /// switch.
-fn call_in(
-    switches: &[TestSwitch],
+pub(crate) fn call_in(
+    (switches, accounts): (&[TestSwitch], usize),
     number: &str,
     per_second: u32,
     script: &[Step],
@@ -169,7 +169,7 @@ fn call_in(
     let mut calls = vec![Vec::new(); switches.len()];
     for call in 0..(per_second * RATE_SECONDS) as usize {
         sleep((begun + spacing * call as u32).saturating_duration_since(Instant::now()));
-        let phone = phone(call % ACCOUNTS, 0);
+        let phone = phone(call % accounts, 0);
         let mut inbound = InboundCall::new(phone.user.as_str(), number);
         inbound.script = script.to_vec();
         let index = call % switches.len();
@@ -183,12 +183,16 @@ fn after(ms: u64, act: Act) -> Step {
     Step::new(Duration::from_millis(ms), act)
 }
 
-pub(crate) fn phones_of_accounts(rows: &mut Vec<(String, String)>) {
+pub(crate) fn switches_with_phones() -> Vec<TestSwitch> {
     let start = |number: usize| {
         let config = TestSwitch::with_phones(&format!("fs{number}"));
         TestSwitch::start_with(without_delay(config), number as u64)
     };
-    let switches: Vec<_> = (1..=SWITCHES).map(start).collect();
+    (1..=SWITCHES).map(start).collect()
+}
+
+pub(crate) fn phones_of_accounts(rows: &mut Vec<(String, String)>) {
+    let switches = switches_with_phones();
     let recorders: Vec<_> = switches.iter().map(Recorder::of).collect();
     let cluster = crate::cluster(&switches.iter().collect::<Vec<_>>());
     create_accounts(&cluster, ACCOUNTS);
@@ -226,21 +230,21 @@ pub(crate) fn phones_of_accounts(rows: &mut Vec<(String, String)>) {
     };
     for per_second in [MODEST_RATE_PER_SECOND, RATE_PER_SECOND] {
         let before = processor();
-        let calls = call_in(&switches, ANNOUNCEMENT, per_second, &[]);
+        let calls = call_in((&switches, ACCOUNTS), ANNOUNCEMENT, per_second, &[]);
         let what = format!("call to an announcement: first step, {per_second} calls/s");
         row(&what, first_steps(&calls), before);
     }
 
     let before = processor();
     let hangs_up = [after(0, Act::WaitsForAnswer), after(1_000, Act::HangsUp)];
-    let calls = call_in(&switches, "102", CONVERSATIONS_PER_SECOND, &hangs_up);
+    let calls = call_in((&switches, ACCOUNTS), "102", CONVERSATIONS_PER_SECOND, &hangs_up);
     let what = format!("call to a phone: first step, {CONVERSATIONS_PER_SECOND} calls/s");
     row(&what, first_steps(&calls), before);
 
     let before = processor();
     let key = || after(300, Act::Presses("1".into()));
     let presses = [after(0, Act::WaitsForAnswer), key(), key(), key()];
-    let calls = call_in(&switches, MENU, MENUS_PER_SECOND, &presses);
+    let calls = call_in((&switches, ACCOUNTS), MENU, MENUS_PER_SECOND, &presses);
     let listed = cluster.nodes[0].data("/v2/cluster/switches").unwrap();
     let attached = |index: usize| listed[index]["attached_to"].as_str().unwrap().to_owned();
     let across = recorders.iter().zip(&calls).enumerate().flat_map(|(index, (recorder, calls))| {
