@@ -67,7 +67,9 @@ def strike(pair, survivors, fault):
         if fault == "plug":
             old.power_on()
         pair.settle(term + moves)
-    if fault != "cut_both":
+    if fault == "cut_both":
+        survivors.softphones.wait_for_tcp(pair.pbx.host)
+    else:
         assert pair.pbx is (new if moves else old), f"{pair.pbx.host.name} is active"
         assert moves or pair.term == term
     # The return of a machine must not cost audio either.

@@ -36,6 +36,16 @@ class Softphones:
         caller.do("hangup")
         wait_for(f"{kind} gets the BYE", callee.is_idle, seconds)
 
+    def wait_for_tcp(self, switch):
+        """After an outage, each kernel resends on a timer that has doubled meanwhile. Until then,
+        the outage lasts for that connection."""
+        ports = " or ".join(f"{end}port = :{port}" for end in "sd" for port in (5060, 5061))
+        for host in [switch, *(phone.host for pair in self.pairs.values() for phone in pair)]:
+            wait_for(
+                f"TCP resumes on {host.name}",
+                lambda it=host: "backoff:" not in it.sh(f"ss -tin state established '{ports}'"),
+            )
+
     def close(self):
         for kind, pair in self.pairs.items():
             for phone, ear in zip(pair, self.ears[kind], strict=True):
