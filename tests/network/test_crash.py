@@ -135,5 +135,5 @@ def test_a_crash_loop_ends_ordinary_calls_and_then_emergency_calls(firm):
         wait_for("the others get a BYE", lambda ended=ended: all(one.has_ended for one in ended), 5)
         assert all(one.is_up() for one in restored)
     firm.pbx.wait_until_attached()
-    wait_for("SIP is back", lambda: firm.pbx.api("sofia status").count("RUNNING") >= 2, 60)
+    wait_for("SIP is back", firm.pbx.has_sip, 60)
     ears.talk(*connect(a.call(b.user), b))

@@ -147,6 +147,7 @@ def test_a_route_that_the_switch_cannot_write_works_too(it):
     obstacle = stored.with_suffix(".txt.new")
     obstacle.mkdir()
     it.office.rest("PATCH", carrier, {"emergency": True})
+    wait_for("the switch has a copy in memory", lambda: files() == 2, 10)
     call(it.ada, it.mobile, "911", seconds=5)
     it.alert()
     assert "fallbacks" not in stored.read_text()

@@ -104,6 +104,8 @@ def test_a_gateway_behind_an_outbound_proxy_needs_no_dns(site):
 
 
 def test_the_same_holds_after_a_reboot_and_without_nodes(site, internet):
+    copy = Path(site.pbx.api("global_getvar storage_dir"), f"fipple_phones.{site.office.id}.xml")
+    wait_for("the last test's gateway is gone", lambda: "proxied" not in copy.read_text(), 70)
     site.pbx.power_off()
     site.pbx.power_on()
     site.kill_nodes()

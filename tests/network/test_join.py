@@ -11,6 +11,7 @@ from lab.hosts import run
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
+from lab.processes import find
 from waiting import wait_for
 
 
@@ -63,6 +64,17 @@ def processes(pbx):
     return run("ip", "netns", "pids", pbx.host.namespace).stdout.split()
 
 
+def has_limit(pbx, sessions):
+    """FreeSWITCH's own limit leaves room for emergency calls."""
+    has_own = f"\n{2 * sessions + 100} session(s) max" in pbx.api("status")
+    return has_own and pbx.api("global_getvar fipple_max_sessions") == str(sessions)
+
+
+def daemons(pbx):
+    """Without the shells that scripts start."""
+    return [find(pbx, name) for name in ("keeper", "node", "switch")]
+
+
 def switches(pbx):
     return {switch["name"] for switch in pbx.json("switches")}
 
@@ -98,9 +110,9 @@ def test_mistakes_do_not_spend_the_token(first, second):
 
     assert "Console:" not in second.sh(line.replace(":7400", ""))
     second.wait_until_attached()
-    before = processes(second)
+    before = daemons(second)
     assert "a member already" in second.sh(line)
-    assert processes(second) == before
+    assert daemons(second) == before
 
 
 def test_the_second_machine_needs_no_setup(office, router, first, second):
@@ -114,7 +126,7 @@ def test_any_full_member_manages_any_switch(first, second, branch):
     for here, there in [(first, second), (second, branch)]:
         printed = here.fipple(f"switch set {there.name} --max-sessions 77")
         assert f"{there.host.ip}:5060" in printed
-        assert "77 session(s) max" in there.api("status")
+        assert has_limit(there, 77)
     assert [member["state"] for member in branch.json("members")] == ["alive"] * 3
 
 
@@ -123,7 +135,7 @@ def test_both_sides_edit_a_branch_that_is_cut_off(first, branch, uplink):
     branch.power_off()
     branch.power_on()
     branch.fipple("switch set --max-sessions 88")
-    assert "88 session(s) max" in branch.api("status")
+    assert has_limit(branch, 88)
     assert "no status" in first.fipple("switch set east --codecs PCMU")
     uplink.heal()
     wait_for("the edits merge", lambda: settings(first, "east") == settings(branch), 60)

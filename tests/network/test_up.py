@@ -134,7 +134,7 @@ def test_the_keeper_restarts_what_dies_or_hangs(office, desks, name, how):
     pid = up(office.pbx)[name]
     os.kill(pid, how)
     wait_for("it is gone", lambda: str(pid) not in processes(office.pbx), 60)
-    wait_for("it is back", lambda: office.pbx.api("sofia status").count("RUNNING") == 2, 60)
+    wait_for("it is back", office.pbx.has_sip, 60)
     call(*desks)
 
 
@@ -144,7 +144,7 @@ def test_the_keeper_restarts_what_dies_or_hangs(office, desks, name, how):
 def test_sip_comes_back_after_a_command_of_the_operator(office, desks, command):
     pbx = office.pbx
     assert "-ERR" not in pbx.api(command)
-    wait_for("it is back", lambda: pbx.api("sofia status").count("RUNNING") == 2, 60)
+    wait_for("it is back", pbx.has_sip, 60)
     call(*desks)
     assert pbx.json("switch show")["status"]["problems"] == []
 

@@ -3,6 +3,7 @@
 import time
 from contextlib import contextmanager
 
+from desk_phone import DeskPhone
 from waiting import wait_for
 
 # How long a phone must hear something, in seconds, to count as having heard it.
@@ -58,6 +59,8 @@ def calling(cluster, phones):
     cluster.settle()
     for phone in phones.values():
         phone.forget()
+        if isinstance(phone, DeskPhone):
+            phone.register()
     yield
     hang_up(cluster, phones)
 

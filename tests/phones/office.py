@@ -7,7 +7,6 @@ from waiting import wait_for
 def pickup(cluster, phones, victim):
     """A phone takes a call that rings at another one."""
     caller, desk, third = phones["101"], phones["104"], phones["103"]
-    desk.register()
     desk.answers_itself = False
     try:
         with calling(cluster, phones):

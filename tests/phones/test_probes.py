@@ -170,7 +170,7 @@ def test_bad_carriers(lab):
     lab.carrier.script = answers()
     for treat in [lambda _: None, lambda call: STUDIO.remove(call.sound)]:
         result = lab.call(treat)
-        assert "sound does not come back" in result["reason"] and result["answer_ms"], result
+        assert "audio does not come back" in result["reason"] and result["answer_ms"], result
     wait_for("a notice appears", lambda: lab.has_notice(lab.account.id), 120)
     metrics = "".join(lab.cluster.ask(node, "GET", "/metrics").decode() for node in "abc")
     assert metrics.count(f'fipple_probe_up{{account="{lab.account.id}"') == 1, "one node reports"

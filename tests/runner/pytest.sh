@@ -18,3 +18,11 @@ prepare_pytest() {
     # shellcheck disable=SC2034
     pytest=("$environment/bin/pytest" -p no:cacheprovider -p report_skips)
 }
+
+# Sets SWITCH_KEY to a file in `$environment`. Each new FreeSWITCH would otherwise spend ten seconds
+# generating keys.
+prepare_switch_key() {
+    export SWITCH_KEY=$environment/rsa.pem
+    [ -e "$SWITCH_KEY" ] || openssl req -x509 -newkey rsa:4096 -nodes -days 3650 -subj /CN=lab \
+        -keyout "$SWITCH_KEY" -out "$SWITCH_KEY" 2>/dev/null
+}

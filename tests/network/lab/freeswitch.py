@@ -17,7 +17,7 @@ def prepare(host):
     for name in FOLDERS:
         (host.folder / name).mkdir(exist_ok=True)
     for name in ["wss.pem", "dtls-srtp.pem"]:
-        shutil.copy(Path(os.environ["LAB_CACHE"], "rsa.pem"), host.folder / "certs" / name)
+        shutil.copy(os.environ["SWITCH_KEY"], host.folder / "certs" / name)
     run("chown", "-R", f"{USER}:{USER}", host.folder)
 
 
