@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from sip import Message, proof
 
 USERS = [str(number) for number in range(1000, 1020)]
-RINGS_SECONDS, PACKET_SECONDS = 0.1, 0.02
+RINGS_SECONDS, PACKET_SECONDS, REGISTER_SECONDS = 0.1, 0.02, 100
 SAMPLES = bytes(range(160))
 SIP_PORT, IGNORED_PORT, HEARD_PORT = 6000, 6002, 6004
 SO_TIMESTAMP, SO_RCVBUFFORCE = 29, 33
@@ -106,7 +106,7 @@ class Phones:
         for user in USERS:
             sent = self.calls[user].sent if user in self.calls else 0
             self.begin("REGISTER", Call(user, f"sip:{user}@{self.realm}", id=user, sent=sent))
-        LOOP.after(100, self.register)
+        LOOP.after(REGISTER_SECONDS, self.register)
 
     def dial(self, kind, talk_seconds, audio="sent"):
         """Calls a `phone`, a number behind the `trunk`, or `911`."""

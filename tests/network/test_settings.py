@@ -1,7 +1,7 @@
 """A managed switch follows its settings, its addresses and the console's certificate."""
 
-import json
 import contextlib
+import json
 import socket
 import ssl
 
