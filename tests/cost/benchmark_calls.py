@@ -7,8 +7,8 @@ import time
 from contenders import KINDS, cpu_seconds
 from traffic import LOOP
 
-# Calls a second on each switch.
-RATE = 5
+# Calls a second on each switch. More would make four of them wait for two cores.
+RATE = 2.5
 
 # Nodes collect the CDRs within this time.
 COLLECTED_SECONDS = 6
@@ -32,8 +32,8 @@ def used(switches, seconds):
 def warm_up(switches):
     LOOP.run(2)
     for one in switches:
-        one.phones.offer("phone", RATE, 10)
-        one.phones.offer("trunk", RATE, 10, delay=2)
+        one.phones.offer("phone", RATE, 5)
+        one.phones.offer("trunk", RATE, 5, delay=2)
     LOOP.run(4 + COLLECTED_SECONDS)
 
 

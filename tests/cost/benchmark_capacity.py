@@ -2,7 +2,10 @@
 
 import itertools
 import statistics
+import subprocess
+import time
 from collections import Counter
+from contextlib import ExitStack
 
 import pytest
 from benchmark_calls import used, warm_up
@@ -65,3 +68,29 @@ def test_calls_per_second(start, name):
         assert all(call.status == 200 and not call.was_dropped for call in talkers)
         assert all(call.status == 200 for call in urgent)
         assert {call.status for call in calls} <= {200, 503}
+
+
+def test_uploads_on_a_starved_switch(start):
+    """FreeSWITCH yields the CPU after each byte of a command, and later commands wait for it."""
+    [pbx] = start("fipple")
+    warm_up([pbx])
+
+    def report(what):
+        calls = pbx.phones.offer("phone", 0.5, 5)
+        LOOP.run(15)
+        print(f"{what}: {[f'{call.status} after {call.final_ms or 0:.0f} ms' for call in calls]}")
+
+    with ExitStack() as stack:
+        pin = ["taskset", "--all-tasks", "--pid", "1", str(pbx.processes["switch"])]
+        subprocess.run(pin, check=True, capture_output=True)
+        # Linux can share a core by session, and the switch has its own.
+        for _ in range(8):
+            busy = ["taskset", "1", "sh", "-c", "while :; do :; done"]
+            stack.callback(subprocess.Popen(busy, start_new_session=True).kill)
+        for size in (50, 500):
+            began = time.monotonic()
+            pbx.switch.ask("md5 " + "x" * size, 120)
+            print(f"\n{size} bytes take {time.monotonic() - began:.2f} s")
+        report("calls alone")
+        pbx.run("phone add Office 1020")
+        report("calls while the phones are uploaded")

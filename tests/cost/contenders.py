@@ -8,9 +8,10 @@ import shutil
 import subprocess
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from traffic import USERS, Phones
+from traffic import LOOP, USERS, Phones
 
 from stock_switch import StockSwitch
 from switch import Switch, environment
@@ -36,6 +37,12 @@ def cpu_seconds(process):
     return time.clock_gettime(clock.value) + sum(map(int, children)) / os.sysconf("SC_CLK_TCK")
 
 
+def give_keys(folder):
+    (folder / "certs").mkdir(parents=True, exist_ok=True)
+    for name in ("wss.pem", "dtls-srtp.pem"):
+        shutil.copy(os.environ["SWITCH_KEY"], folder / "certs" / name)
+
+
 class Stock:
     """FreeSWITCH's own configuration and dialplan."""
 
@@ -56,10 +63,7 @@ class Stock:
 
     def start(self):
         self.configure()
-        for key in self.switch.folder.parent.glob("*/**/certs/dtls-srtp.pem"):
-            # A new one takes ten seconds.
-            shutil.copy(key, self.switch.folder / "certs")
-            break
+        give_keys(self.switch.folder)
         self.switch.start()
         wait_for("the trunk starts", lambda: "telco" in self.switch.ask("sofia status"))
         self.switch.ask(f"fsctl sps {SESSIONS}")
@@ -118,6 +122,8 @@ class Fipple:
         self.switch = Switch(f"{machine['event_socket']}:{machine['password']}")
 
     def start(self):
+        self.run("init --name pbx")
+        give_keys(self.folder / "switch")
         self.up()
         self.run(f"account create Office --realm {self.phones.realm} --timezone America/Chicago")
         for user in USERS:
@@ -132,7 +138,12 @@ class Fipple:
         wait_for("the trunk starts", lambda: self.phones.address in self.switch.ask("sofia status"))
 
     def stop(self):
-        self.run("down")
+        with ThreadPoolExecutor() as pool:
+            stopped = pool.submit(self.run, "down")
+            # The switch waits until the phones have answered its BYEs.
+            while not stopped.done():
+                LOOP.run(0.2)
+            stopped.result()
 
 
 KINDS = {"fipple": Fipple, "stock": Stock, "quiet": Quiet, "bare": Bare}
