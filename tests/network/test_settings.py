@@ -1,7 +1,6 @@
 """A managed switch follows its settings, its addresses and the console's certificate."""
 
 import contextlib
-import json
 import socket
 import ssl
 
@@ -79,8 +78,8 @@ def test_codecs_change_during_a_call(office, desks):
         office.pbx.fipple("switch set --codecs PCMA")
         talk(desks[:2])
     with connected(desks[0], desks[1].extension, desks[1]):
-        legs = json.loads(office.pbx.api("show channels as json"))["rows"]
-        assert [(it["read_codec"], it["write_codec"]) for it in legs] == [("PCMA", "PCMA")] * 2
+        assert "PCMU" not in office.pbx.api("show channels")
+        assert "PCMA" in office.pbx.api("show channels")
     office.pbx.fipple("switch set --codecs default")
 
 

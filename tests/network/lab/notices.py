@@ -7,9 +7,6 @@ from waiting import wait_for
 # The slowest checks run once a minute, and a finding has to last for half a minute.
 NOTICE_SECONDS = 120
 
-# Without --json, `fipple status` only counts the others.
-PROBLEMS_SHOWN = 10
-
 
 def find(pbx, kind):
     time.sleep(2)
@@ -19,10 +16,8 @@ def find(pbx, kind):
 def raised(pbx, kind):
     """Returns the notice, which `fipple status` must name too."""
     notice = wait_for(f"the notice {kind} appears", lambda: find(pbx, kind), NOTICE_SECONDS)
-    status, text = pbx.json("status"), pbx.fipple("status")
-    place = [problem["title"] for problem in status["problems"]].index(notice["title"])
-    assert notice["title"] in text or place >= PROBLEMS_SHOWN, text
-    assert notice["severity"] != "critical" or not status["healthy"]
+    assert notice["title"] in pbx.fipple("status")
+    assert notice["severity"] != "critical" or not pbx.json("status")["healthy"]
     return notice
 
 
