@@ -172,7 +172,7 @@ pub(super) fn keep_spooled(folder: &Folder, name: &str, content: &Content) -> Re
     }
     // The caller has begun this message again since the takeover.
     if name.starts_with(RECORDINGS) && folder.path().join(name).exists() {
-        tracing::warn!(name, "dropped the other machine's recording: this one has a later version");
+        tracing::warn!(name, "discarded the standby's recording: the file already exists");
         return Ok(());
     }
     folder.put_bytes(name, &content.bytes(name)?)

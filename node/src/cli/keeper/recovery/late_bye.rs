@@ -47,7 +47,7 @@ async fn pass_on(keeper: &Keeper<'_>, control: &Control, ended: &Mutex<Vec<(Leg,
             let restoring = Restoring::new(keeper, control, &plan, 0);
             // No retry: the switch may still run the command.
             if restoring.recover(calls, |leg| routes.of(leg).map(Route::Peer)).await.is_none() {
-                tracing::warn!(phones = due.len(), "cannot send BYE: the switch does not answer");
+                tracing::warn!(phones = due.len(), "cannot send BYE: no reply from the switch");
             }
         }
     }
