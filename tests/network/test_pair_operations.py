@@ -76,6 +76,41 @@ def test_a_peer_without_a_registration_learns_that_its_connection_is_gone(pair, 
     pair.settle(pair.term + 1)
 
 
+def registrations(pair):
+    """The rows of both tables, as the keeper copies them."""
+    pair.pbx.wait_until_attached()
+    status, *rows = pair.pbx.api("lua fipple_state.lua tables").splitlines()
+    assert status == "+OK"
+    return set(rows)
+
+
+def test_registers_that_arrive_before_the_copy_is_loaded_outlast_it(pair):
+    """In a takeover that moment is too short to aim at, so this loads a copy itself."""
+    refreshed = pair.phone("101")
+    time.sleep(2)
+    copy = pair.pbx.data / "older-copy.txt"
+    copy.write_text("\n".join(registrations(pair)))
+    refreshed.register()
+    new = pair.phone("102")
+    time.sleep(1)
+    current = registrations(pair)
+    assert pair.pbx.api(f"lua fipple_state.lua load {copy} tables") == "+OK"
+    assert registrations(pair) == current
+    for caller, called in [(refreshed, new), (new, refreshed)]:
+        connect(caller.call(called.user), called)[0].hang_up()
+
+
+def test_a_phone_that_has_unregistered_on_the_other_machine_stays_away(pair):
+    leaving, staying = pair.phone("101"), pair.phone("102")
+    pair.move()
+    pair.settle(pair.term + 1)
+    leaving.register(0)
+    pair.move()
+    pair.settle(pair.term + 1)
+    rows = "".join(registrations(pair))
+    assert [rows.count(it.registration.id) for it in (leaving, staying)] == [0, 2]
+
+
 def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
     phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
     sides = prepaid_call(pair, phone, paid)

@@ -4,7 +4,9 @@
 --          Answers +OK, then a line for each key of the hash, or for each registration and
 --          subscription: its realm or table, and its fields as <name>=<value>. Tabs separate them.
 --   API: lua fipple_state.lua load <file> [tables]
---          Puts the lines of a file into the switch. With `tables`, they replace all of its rows.
+--          Puts the lines of a file into the switch. With `tables`, they replace inherited rows.
+--   Startup: fipple_state.lua start
+--          Notes the rows that the switch has inherited from its last run.
 --   API: lua fipple_state.lua version
 
 local VERSION = "fipple_state 1"
@@ -16,9 +18,10 @@ local REALMS = {
   "fipplemisses", "fipplequeue", "fippleturns",
 }
 
+-- The core's database is last, because it is often locked.
 local TABLES = {
-  "core.registrations", "sofia_reg_internal.sip_registrations",
-  "sofia_reg_internal.sip_subscriptions",
+  "sofia_reg_internal.sip_registrations", "sofia_reg_internal.sip_subscriptions",
+  "core.registrations",
 }
 
 -- A phone whose REGISTER has met the outage backs off for minutes (RFC 5626, 4.5).
@@ -41,10 +44,23 @@ local function keys(lines)
   end
 end
 
-local function tables(lines)
+local function each_table(action)
   for _, path in ipairs(TABLES) do
     local name, own = path:match("^(.*)%.(.*)$")
     local database = freeswitch.Dbh(name)
+    action(database, own, path)
+    database:release()
+  end
+end
+
+local function select_rows(database, source)
+  local rows = {}
+  database:query("select * from " .. source, function(row) rows[#rows + 1] = row end)
+  return rows
+end
+
+local function tables(lines)
+  each_table(function(database, own, path)
     database:query("select * from " .. own, function(row)
       local fields = {}
       for column, value in pairs(row) do
@@ -55,8 +71,7 @@ local function tables(lines)
       table.sort(fields)
       lines[#lines + 1] = path .. "\t" .. table.concat(fields, "\t")
     end)
-    database:release()
-  end
+  end)
 end
 
 local function insert(own, fields)
@@ -68,35 +83,68 @@ local function insert(own, fields)
     :format(own, table.concat(columns, ","), table.concat(values, ","))
 end
 
--- TCP and TLS connections have died with the last switch. Until a phone registers again, the new
--- one tries its Contact, unless a NAT or a proxy is in between.
-local function forget_connections()
-  local database, contacts = freeswitch.Dbh("sofia_reg_internal"), {}
-  database:query("select contact, network_ip from sip_registrations", function(row)
-    local transport = row.contact:lower():match(";transport=(%a+)")
-    if (transport == "tcp" or transport == "tls")
-      and row.contact:match("<sips?:[^@]*@([%d.]+)") == row.network_ip then
-      contacts[row.contact] = row.contact:gsub(";fs_nat=yes", ""):gsub(";fs_path=[^;>]*", "")
-    end
-  end)
-  for old, new in pairs(contacts) do
-    database:query(("update sip_registrations set contact = %s where contact = %s")
-      :format(quoted(new), quoted(old)))
-  end
-  database:release()
+-- Identifies a row in SQL, until the phone refreshes it.
+local function stamp(own)
+  return (own == "registrations" and "token" or "call_id") .. " || ' ' || expires"
 end
 
-local function extend_registrations()
-  local now = Common.now()
-  for _, path in ipairs(TABLES) do
-    local name, own = path:match("^(.*)%.(.*registrations)$")
-    if name then
-      local database = freeswitch.Dbh(name)
-      database:query(("update %s set expires = %.0f where expires between %.0f and %.0f")
-        :format(own, now + GRACE_SECONDS, now, now + GRACE_SECONDS))
-      database:release()
+local function note_inherited(database, own)
+  database:query("drop table if exists fipple_" .. own)
+  database:query("create table fipple_" .. own .. " (stamp text)")
+  -- In a switch's first run, mod_sofia has yet to create its tables.
+  if select_rows(database, "sqlite_master where name = " .. quoted(own))[1] then
+    database:query(("insert into fipple_%s select %s from %s"):format(own, stamp(own), own))
+  end
+end
+
+-- TCP and TLS connections have died with the last switch. Until a phone registers again, the new
+-- one tries its Contact, unless a NAT or a proxy is in between.
+local function forget_connection(row)
+  local transport = (row.contact or ""):lower():match(";transport=(%a+)")
+  if (transport == "tcp" or transport == "tls")
+    and row.contact:match("<sips?:[^@]*@([%d.]+)") == row.network_ip then
+    row.contact = row.contact:gsub(";fs_nat=yes", ""):gsub(";fs_path=[^;>]*", "")
+  end
+end
+
+local function extend_registration(row, now)
+  local expires = tonumber(row.expires) or 0
+  if expires >= now then
+    row.expires = ("%.0f"):format(math.max(expires, now + GRACE_SECONDS))
+  end
+end
+
+-- A newer row replaces this one if it has either of these: its Call-ID, or its binding.
+local function identities(row)
+  local binding = {
+    row.sip_user or row.reg_user, row.sip_host or row.realm, row.contact or row.url,
+    row.event or "", row.sub_to_user or "",
+  }
+  return row.call_id or row.token, table.concat(binding, " ")
+end
+
+-- Replaces the inherited rows with `copied`, or else renews them. The rows of this run must not
+-- change: a moment after a REGISTER, mod_sofia deletes that Call-ID's rows with another expiry.
+local function restore(database, own, copied)
+  local inherited = ("%s where %s in (select stamp from fipple_%s)"):format(own, stamp(own), own)
+  local is_whole, is_current, now = database:query("begin immediate"), {}, Common.now()
+  local rows = copied or select_rows(database, inherited)
+  is_whole = database:query("delete from " .. inherited) and is_whole
+  for _, row in ipairs(select_rows(database, own)) do
+    local dialog, binding = identities(row)
+    is_current[dialog], is_current[binding] = true, true
+  end
+  for _, row in ipairs(rows) do
+    local dialog, binding = identities(row)
+    if not (is_current[dialog] or is_current[binding]) then
+      if own:find("registrations$") then
+        forget_connection(row)
+        extend_registration(row, now)
+      end
+      is_whole = database:query(insert(own, row)) and is_whole
     end
   end
+  return database:query("commit") and is_whole
 end
 
 local function load_file(path, has_tables)
@@ -113,25 +161,17 @@ local function load_file(path, has_tables)
       Common.hash("insert", place, fields.key, fields.value)
     end
   end
-  for _, place in ipairs(has_tables and TABLES or {}) do
-    local name, own = place:match("^(.*)%.(.*)$")
-    local database = freeswitch.Dbh(name)
-    database:query("begin immediate")
-    database:query("delete from " .. own)
-    for _, fields in ipairs(rows[place] or {}) do
-      is_whole = database:query(insert(own, fields)) and is_whole
-    end
-    is_whole = database:query("commit") and is_whole
-    database:release()
-  end
-  forget_connections()
-  extend_registrations()
+  each_table(function(database, own, place)
+    is_whole = restore(database, own, has_tables and (rows[place] or {})) and is_whole
+  end)
   return is_whole and "+OK\n" or "-ERR some registrations were not restored\n"
 end
 
 local command, reply = argv[1], "-USAGE: see fipple_state.lua\n"
 local read = command == "keys" and keys or command == "tables" and tables
-if command == "version" then
+if command == "start" then
+  return each_table(note_inherited)
+elseif command == "version" then
   reply = "+OK " .. VERSION .. "\n"
 elseif read then
   local lines = { "+OK" }
