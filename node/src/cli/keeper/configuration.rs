@@ -133,8 +133,11 @@ fn variables(plan: &Plan) -> String {
     let tls_port = phones.and_then(|phones| phones.tls_port);
     let web = plan.certificate.as_ref().filter(|_| phones.is_some_and(|it| it.wss_port.is_some()));
     let has_music = core.installation.music.is_some();
+    let g711 = settings.codecs.iter().filter(|codec| codec.starts_with("PCM"));
+    let g711 = g711.cloned().collect::<Vec<_>>().join(":");
     set(&[
         ("fipple_managed", &true),
+        ("fipple_g711", &g711),
         ("fipple_max_sessions", &settings.max_sessions),
         ("local_ip_v4", &core.address),
         ("force_local_ip_v4", &core.address),
