@@ -16,9 +16,6 @@ use crate::Error;
 use crate::cluster::is_off;
 use crate::services::notices::CERTIFICATE_WARNING_BEFORE_END;
 
-/// How many notices it names, so that they fit one screen.
-const PROBLEMS_SHOWN: usize = 10;
-
 /// What `--json` prints. Each `Value` is a response as the node sent it, or null.
 #[derive(Serialize)]
 pub(super) struct Status {
@@ -85,7 +82,7 @@ pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
     if let count @ 1.. = status.notices {
         lines.push(format!("notices      {count}. To read them, run `fipple notices`"));
     }
-    for problem in status.problems.iter().take(PROBLEMS_SHOWN) {
+    for problem in &status.problems {
         let label = if problem.is_critical { "critical" } else { "notice" };
         // Titles can quote a customer's server, and a terminal obeys control characters.
         let title = problem.title.replace(char::is_control, " ");
