@@ -254,7 +254,7 @@ pub(crate) fn make_older(scripts: &mut BTreeMap<String, String>) -> Result<(), E
         ("fipple_fence.lua", r#"verb == "progress""#, r#"verb == "none""#),
         (
             "fipple_step.lua",
-            r#"legs run stream plan quiet ties homes tie_tls digests""#,
+            r#"legs run stream plan quiet ties homes tie_tls digests pending""#,
             r#"legs""#,
         ),
     ] {

@@ -181,7 +181,10 @@ where
             return Ok(BTreeSet::new());
         }
         let answer = self.command(script::pending()).await?;
-        script::lines(&answer).into_iter().flatten().for_each(|leg| _ = lost.remove(leg));
+        // Older scripts cannot tell.
+        if !answer.starts_with("-USAGE") {
+            script::lines(&answer)?.for_each(|leg| _ = lost.remove(leg));
+        }
         Ok(lost)
     }
 
