@@ -9,5 +9,5 @@ DELIBERATE = "broken by the test"
 def script_errors(folder):
     """The Lua errors in the logs of all switches below this folder."""
     logs = "".join(log.read_text(errors="replace") for log in folder.rglob("freeswitch.log*"))
-    errors = re.findall(r"\[ERR\] mod_lua\.cpp:\d+ .*?(\w+\.lua:\d+: .*)", logs)
+    errors = re.findall(r"\[ERR\] (?:mod_lua|switch_cpp)\.cpp:\d+ .*?(\w+\.lua:\d+: .*)", logs)
     return {error for error in errors if DELIBERATE not in error}

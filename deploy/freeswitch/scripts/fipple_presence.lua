@@ -172,6 +172,10 @@ local function lit_by(lamps, checks)
 end
 
 local function send(account, features, text, now_ms)
+  -- An account that is back to one switch has no file.
+  if not features.sites[1] then
+    return
+  end
   local words = Common.words(("lamps %s %.0f %s"):format(features.switch[1], now_ms, text))
   for _, site in ipairs(features.sites) do
     local variables, target = Home.leg(account, features, site, words)
