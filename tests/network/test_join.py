@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import time
 
 import pytest
 
@@ -11,7 +12,6 @@ from lab.hosts import run
 from lab.internet import Router
 from lab.office import Office
 from lab.pbx import Managed
-from lab.processes import find
 from waiting import wait_for
 
 
@@ -71,8 +71,10 @@ def has_limit(pbx, sessions):
 
 
 def daemons(pbx):
-    """Without the shells that scripts start."""
-    return [find(pbx, name) for name in ("keeper", "node", "switch")]
+    """The processes that last: scripts start shells for a moment."""
+    before = set(processes(pbx))
+    time.sleep(2)
+    return before & set(processes(pbx))
 
 
 def switches(pbx):
