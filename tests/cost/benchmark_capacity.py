@@ -1,6 +1,9 @@
 """How many conversations and new calls a switch carries. The phones share its machine."""
 
 import itertools
+import os
+import shlex
+import signal
 import statistics
 import subprocess
 import time
@@ -15,6 +18,9 @@ from traffic import LOOP, PACKET_SECONDS
 ANSWERED_MS, HEARD_SHARE = 2000, 0.99
 
 STEP_SECONDS, FOREVER = 8, 3600
+
+# The busy loops that starve a switch.
+RIVALS = 4
 
 
 def heard(switch, calls, seconds):
@@ -70,27 +76,38 @@ def test_calls_per_second(start, name):
         assert {call.status for call in calls} <= {200, 503}
 
 
-def test_uploads_on_a_starved_switch(start):
+def start_rival(pbx, stack, shares_group):
+    """A busy loop on the first core. Linux schedules by cgroup or session first, then by thread."""
+    busy = "taskset 1 timeout 300 sh -c 'while :; do :; done'"
+    if shares_group:
+        script = pbx.folder / "rival.lua"
+        script.write_text(f'stream:write(io.popen("{busy} >/dev/null & echo $!"):read())')
+        stack.callback(os.kill, int(pbx.switch.ask(f"lua {script}", 60)), signal.SIGTERM)
+    else:
+        stack.callback(subprocess.Popen(shlex.split(busy), start_new_session=True).terminate)
+
+
+@pytest.mark.parametrize("shares_group", [False, True])
+def test_an_attach_to_a_starved_switch(start, shares_group):
     """FreeSWITCH yields the CPU after each byte of a command, and later commands wait for it."""
     [pbx] = start("fipple")
     warm_up([pbx])
 
     def report(what):
-        calls = pbx.phones.offer("phone", 0.5, 5)
-        LOOP.run(15)
+        calls = pbx.phones.offer("phone", 0.25, 5)
+        LOOP.run(30)
         print(f"{what}: {[f'{call.status} after {call.final_ms or 0:.0f} ms' for call in calls]}")
+        assert shares_group or all(call.status == 200 for call in calls)
 
     with ExitStack() as stack:
+        for _ in range(RIVALS):
+            start_rival(pbx, stack, shares_group)
         pin = ["taskset", "--all-tasks", "--pid", "1", str(pbx.processes["switch"])]
         subprocess.run(pin, check=True, capture_output=True)
-        # Linux can share a core by session, and the switch has its own.
-        for _ in range(8):
-            busy = ["taskset", "1", "sh", "-c", "while :; do :; done"]
-            stack.callback(subprocess.Popen(busy, start_new_session=True).kill)
         for size in (50, 500):
             began = time.monotonic()
             pbx.switch.ask("md5 " + "x" * size, 120)
             print(f"\n{size} bytes take {time.monotonic() - began:.2f} s")
         report("calls alone")
-        pbx.run("phone add Office 1020")
-        report("calls while the phones are uploaded")
+        os.kill(pbx.processes["node"], signal.SIGKILL)
+        report("calls while a node attaches")
