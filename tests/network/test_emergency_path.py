@@ -6,6 +6,7 @@ import time
 import pytest
 
 from company import talk
+from lab import notices
 from lab.emergency import FAILOVER_SECONDS, SETTLE_SECONDS, Site, rings
 from lab.pbx import Managed
 from lab.ties import wait_for_line
@@ -191,6 +192,8 @@ def test_a_full_switch_refuses_only_other_calls(site, kind):
         assert wait_for("it is refused", lambda call=refused: call.status) == 503
         wait_for("its leg is gone", lambda: len(site.pbx.legs()) == 10)
     takes_the_path(site, site.desk.call("112"), "112")
+    assert "10 call legs" in notices.raised(site.pbx, "switch_full")["title"]
+    assert "10 call legs, reached" in site.pbx.fipple(f"switch check {site.pbx.name}", check=False)
 
 
 @pytest.mark.parametrize("text", [None, f"error('{DELIBERATE}')"], ids=["missing", "broken"])

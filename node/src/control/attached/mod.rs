@@ -11,6 +11,7 @@ pub(crate) mod channel;
 pub(crate) mod claims;
 pub(crate) mod clock;
 pub(crate) mod commands;
+mod congestion;
 pub(crate) mod control_metrics;
 pub(crate) mod deaths;
 mod fenced;

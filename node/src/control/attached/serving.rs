@@ -30,6 +30,7 @@ use crate::control::switch::detection::missing_script;
 use crate::control::switch::held_gate::HeldGate;
 use crate::control::switch::loss::Loss;
 use crate::control::switch::service::{SwitchApi, deliver};
+use crate::control::switch::sessions::Sessions;
 
 /// How often the event connection is checked, in milliseconds. The check repeats an existing
 /// subscription: the switch answers that like any command, but unlike `api` it delays no events.
@@ -277,7 +278,12 @@ async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
             let switch = &switch.config.name;
             tracing::warn!(switch, "cannot compare the channels with the switch: {refusal}");
         }
-        switch.spare_cpu.check(&switch.config.name, attachment).await;
+        if let Ok(status) = attachment.connection().api("status").await {
+            switch.spare_cpu.check(&switch.config.name, &status);
+            if let Some(sessions) = Sessions::ask(attachment.connection(), &status).await {
+                switch.congestion.note(sessions);
+            }
+        }
         if let Err(refusal) = attachment.learn_features().await {
             tracing::debug!(switch = switch.config.name, "cannot read script features: {refusal}");
         }

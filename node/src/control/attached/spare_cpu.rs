@@ -2,7 +2,6 @@
 
 use std::sync::Mutex;
 
-use crate::control::switch::attachment::Attachment;
 use crate::control::switch::pace::Pace;
 use crate::net::Locked;
 
@@ -14,10 +13,9 @@ pub const SPARE_CPU_PERCENT: f32 = 30.0;
 pub(crate) struct SpareCpu(Mutex<Option<u8>>);
 
 impl SpareCpu {
-    /// Asks the switch. Warns once, until it has recovered.
-    pub(super) async fn check(&self, switch: &str, attachment: &Attachment) {
-        let Ok(status) = attachment.connection().api("status").await else { return };
-        let Some(idle_percent) = idle_percent(&status) else { return };
+    /// Reads the reply to `status`. Warns once, until the switch has recovered.
+    pub(super) fn check(&self, switch: &str, status: &str) {
+        let Some(idle_percent) = idle_percent(status) else { return };
         let too_little = (idle_percent < SPARE_CPU_PERCENT).then_some(idle_percent as u8);
         let before = std::mem::replace(&mut *self.0.locked(), too_little);
         if let (None, Some(idle_percent)) = (before, too_little) {

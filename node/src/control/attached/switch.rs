@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use super::claims::{Appointment, Deciders};
+use super::congestion::Congestion;
 use super::deaths::Deaths;
 use super::keyed::Keys;
 use super::measure::Takeovers;
@@ -67,6 +68,7 @@ pub(crate) struct Switch {
     /// The services that other modules run on the switch.
     pub(crate) services: Services,
     pub(crate) spare_cpu: SpareCpu,
+    pub(crate) congestion: Congestion,
     /// Which owners of its calls this node reaches.
     pub(super) reach: OwnerReach,
     /// Which nodes can own the calls of accounts.
@@ -105,6 +107,7 @@ impl Switch {
             work: Notify::new(),
             services,
             spare_cpu: SpareCpu::default(),
+            congestion: Congestion::default(),
             reach: OwnerReach::new(),
             deciders: None,
         }

@@ -158,6 +158,14 @@ impl Calls {
         running.attached().filter_map(shortage).collect()
     }
 
+    /// The attached switches that have lately reached their limit of sessions, each with it.
+    pub(crate) fn full_switches(&self) -> Vec<(String, u32)> {
+        let Ok(running) = self.running() else { return Vec::new() };
+        let limit =
+            |it: Arc<Switch>| Some((it.config.name.clone(), it.congestion.limit_reached()?));
+        running.attached().filter_map(limit).collect()
+    }
+
     fn run_among(&self, peers: Arc<dyn Peers>) {
         let inner = &self.inner;
         inner.control.get_or_init(Handle::current);

@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use super::connection::{Connection, EventSink, Traffic};
 use super::detection::{has_module, has_snippet, missing_script};
 use super::phone_check::phones;
+use super::sessions::Sessions;
 use super::version::{SECURE_VERSION, insecure_version};
 use super::{Fallback, SwitchConfig, mend};
 use crate::control::switch::SHIPPED_PASSWORD;
@@ -27,8 +28,7 @@ pub const SWITCH_CHECK_EVENT_MS: u64 = 2_000;
 /// FreeSWITCH's default limit on calls per second; a machine is built for ten times as many.
 pub const SWITCH_SESSIONS_PER_SECOND_SHIPPED: u64 = 30;
 
-/// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs. That suits two cores
-/// (`docs/operator/sizing.md`).
+/// FreeSWITCH's default limit on concurrent channels: 500 calls of two legs.
 pub const SWITCH_SESSIONS_MAX_SHIPPED: u64 = 1_000;
 
 /// The event that tests a subscription.
@@ -122,7 +122,7 @@ async fn ask(
     findings.extend(delay(connection, config, &dialplan).await?);
     let status = connection.api("status").await?;
     findings.extend(version(&status));
-    findings.extend(caps(config, &status));
+    findings.extend(caps(config, &status, Sessions::ask(connection, &status).await));
     let is_managed = connection.api("global_getvar fipple_managed").await?.trim() == "true";
     findings.extend(phones(connection, config, is_managed).await?);
     for finding in findings.iter_mut().filter(|it| is_managed && it.verdict != Verdict::Ok) {
@@ -306,7 +306,7 @@ fn version(status: &str) -> Option<Finding> {
 }
 
 /// The switch's limits on calls, from the answer to `status`.
-fn caps(config: &SwitchConfig, status: &str) -> [Finding; 2] {
+fn caps(config: &SwitchConfig, status: &str, sessions: Option<Sessions>) -> [Finding; 2] {
     let number = |before: &str, after: &str| -> Option<u64> {
         let line = status.lines().find(|line| line.contains(before) && line.contains(after))?;
         let rest = &line[line.find(before)? + before.len()..];
@@ -328,9 +328,22 @@ fn caps(config: &SwitchConfig, status: &str) -> [Finding; 2] {
     };
     // This limit protects the switch, and the right value depends on its machine.
     let subject = "max-sessions";
-    let channels = number("", "session(s) max").map_or(unknown(subject), |is| {
-        Finding::ok(subject, format!("{is} ({SWITCH_SESSIONS_MAX_SHIPPED} suits two cores)"))
-    });
+    let channels = match sessions {
+        None => unknown(subject),
+        Some(sessions) if sessions.was_full() => {
+            let detail = format!("{} call legs, reached in the last five minutes", sessions.limit);
+            let mend = [
+                format!(
+                    "{}   {}",
+                    mend::fs_cli(config, "fsctl max_sessions NUMBER"),
+                    mend::IF_IDLE
+                ),
+                mend::parameter(subject, "NUMBER", "autoload_configs/switch.conf.xml"),
+            ];
+            Finding::lacking(subject, Verdict::Advice, detail, mend)
+        }
+        Some(sessions) => Finding::ok(subject, format!("{} call legs", sessions.limit)),
+    };
     [rate, channels]
 }
 

@@ -111,7 +111,9 @@ const STATUS: &str = "UP 0 years, 0 days, 0 hours, 1 minute, 2 seconds, 0 millis
 
 #[test]
 fn the_shipped_call_rate_should_be_raised_and_the_shipped_channel_limit_not() {
-    let caps = |status: &str| caps(&SwitchConfig::example("127.0.0.1:8021", "ClueCon"), status);
+    let config = SwitchConfig::example("127.0.0.1:8021", "ClueCon");
+    let caps = |status: &str| caps(&config, status, Sessions::read(status, ""));
+    assert_eq!(caps(&STATUS.replace("5min 4", "5min 1000"))[1].verdict, Verdict::Advice);
     let [a_second, at_once] = caps(STATUS);
     assert_eq!((a_second.verdict, at_once.verdict), (Verdict::Advice, Verdict::Ok));
     assert!(

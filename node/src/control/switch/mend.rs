@@ -14,9 +14,18 @@ const EVENT_SOCKET_FILE: &str = "autoload_configs/event_socket.conf.xml";
 pub(super) const INSTALL: &str = "fipple switch install   # on the switch's machine";
 pub(super) const RESTART: &str = "systemctl restart freeswitch   # while no call is up";
 
+/// Follows a command that raises a limit.
+pub(super) const IF_IDLE: &str = "# if it has CPU time to spare: see docs/operator/sizing.md";
+
 /// The same fix for a switch that `fipple up` runs. Its files are generated, and nobody knows its
 /// password, so lines that edit XML or use `fs_cli` are dropped.
 pub(super) fn for_managed(config: &SwitchConfig, subject: &str, lines: &[String]) -> Vec<String> {
+    if subject == "max-sessions" {
+        return vec![format!(
+            "fipple switch set {} --max-sessions NUMBER   {IF_IDLE}",
+            config.name
+        )];
+    }
     let restart = "fipple down && fipple up   # on the switch's machine, while no call is up";
     let setting = |line: &String| {
         let flag = line.strip_prefix("fipple switch install --")?.split("   #").next()?;

@@ -36,6 +36,7 @@ mod phone_check;
 pub(crate) mod run;
 mod sample_check;
 pub(crate) mod service;
+pub(crate) mod sessions;
 pub(crate) mod shown;
 mod step_check;
 pub(crate) mod stored;

@@ -85,7 +85,7 @@ pub(crate) const FIELDS: [Field; 25] = fields! {
         "The addresses of carriers that send calls for any account without authentication";
     proxies, "proxies", networks, "The addresses of SIP proxies in front of the switch";
     max_sessions, "max-sessions", max_sessions,
-        "The number of call legs above which only emergency calls are accepted";
+        "The number of call legs above which only emergency calls are accepted: 10 to 100000";
     call_recovery, "call-recovery", on_or_off,
         "Keep a copy of the calls, and restore them when FreeSWITCH fails: `on` or `off`. A pair \
          always does";

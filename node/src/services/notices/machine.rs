@@ -81,6 +81,16 @@ impl Notices {
                 format!("Mend the cause. `fipple switch check {switch}` examines the switch."),
             ));
         }
+        found.extend(self.about_switch_load());
+        #[cfg(feature = "console")]
+        found.extend(self.about_https_port(name));
+        #[cfg(managed)]
+        found.extend(self.about_local_switch());
+        found
+    }
+
+    fn about_switch_load(&self) -> Vec<Notice> {
+        let mut found = Vec::new();
         for (switch, shortage) in self.calls.busy_switches() {
             found.push(Notice::new(
                 format!("switch_busy/{switch}"),
@@ -90,10 +100,14 @@ impl Notices {
                  docs/operator/sizing.md.",
             ));
         }
-        #[cfg(feature = "console")]
-        found.extend(self.about_https_port(name));
-        #[cfg(managed)]
-        found.extend(self.about_local_switch());
+        for (switch, limit) in self.calls.full_switches() {
+            found.push(Notice::new(
+                format!("switch_full/{switch}"),
+                format!("Switch {switch} has reached its limit of {limit} call legs"),
+                "While it is full, new calls get 503.",
+                "If it has CPU time to spare, raise max-sessions: see docs/operator/sizing.md.",
+            ));
+        }
         found
     }
 }
