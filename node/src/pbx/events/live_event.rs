@@ -202,7 +202,7 @@ impl LiveEvent {
         let content = json!({
             "channels": number("Session-Count"),
             "channels_max": number("Max-Sessions"),
-            "calls_per_second": number("Session-Per-Sec"),
+            "calls_per_second": number("Session-Per-Sec-Last"),
             "idle_cpu_percent": number("Idle-CPU"),
         });
         Self::new(now_ms, switch, event, "switch_load", String::new(), switch, content)
