@@ -12,7 +12,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::{as_json, document_path, states_of, table};
+use super::{as_json, document_path, ids_of, states_of, table};
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::lookup::find_account;
@@ -190,7 +190,14 @@ pub(super) async fn create(
         return Err(Error::Usage(problem.to_string()));
     }
     carrier.remove(ADDRESSES);
+    let namesakes = ids_of(client, &account, &add.name).await?;
     let created = client.put(&format!("{path}/resources"), carrier.into()).await?;
+    for older in namesakes {
+        eprintln!(
+            "warning: an older carrier has the same name, and still takes calls. To remove it:  \
+             fipple carrier remove {id} {older}"
+        );
+    }
     let carrier = Summary::of(&created).id();
     if !addresses.is_empty() {
         let document = document_path(id, carrier);
@@ -222,7 +229,8 @@ pub(super) async fn create(
     if add.caller_id.is_none() && party.caller_id("external").number.is_empty() {
         print(
             "The account has no caller ID, and many carriers refuse calls without one. Set its \
-             main number on the console's Settings page, or add the carrier with --caller-id.",
+             main number on the console's Settings page, or remove the carrier and add it again \
+             with --caller-id.",
         )?;
     }
     Ok(())

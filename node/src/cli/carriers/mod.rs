@@ -110,19 +110,28 @@ async fn test(
     }
 }
 
-/// A carrier's ID, as part of a path.
-async fn find(client: &Client, account: &ListedAccount, wanted: &str) -> Result<String, Error> {
+/// The IDs of the account's carriers with this name or ID.
+async fn ids_of(
+    client: &Client,
+    account: &ListedAccount,
+    wanted: &str,
+) -> Result<Vec<String>, Error> {
     let carriers = client.get(&format!("{}/resources?paginate=false", account.path())).await?;
     let is_it = |one: &Summary<'_>| one.id() == wanted || one.name() == wanted;
-    let found: Vec<_> = Summary::all(&carriers).filter(is_it).collect();
-    let [carrier] = found[..] else {
-        let name = quoted(&account.name);
+    Ok(Summary::all(&carriers).filter(is_it).map(|one| one.id().to_owned()).collect())
+}
+
+/// A carrier's ID, as part of a path.
+async fn find(client: &Client, account: &ListedAccount, wanted: &str) -> Result<String, Error> {
+    let found = ids_of(client, account, wanted).await?;
+    let [id] = &found[..] else {
+        let (name, ids) = (quoted(&account.name), found.join(", "));
         return Err(Error::Usage(match found.len() {
             0 => format!("{name} has no carrier {wanted:?}. To list them:  fipple carriers {name}"),
-            _ => format!("{name} has several carriers {wanted:?}: name one by its ID"),
+            _ => format!("{name} has several carriers {wanted:?}: name one by its ID ({ids})"),
         }));
     };
-    Ok(segment(carrier.id()))
+    Ok(segment(id))
 }
 
 async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Result<(), Error> {
