@@ -79,11 +79,20 @@ impl<'a> Adder<'a> {
     }
 
     fn totals(self) -> Totals {
-        let mut totals = Totals::default();
-        for Subtotal { slot, amounts } in
-            self.listed.except(&self.stored).into_iter().chain(self.stored)
-        {
+        let (mut totals, mut all) = (Totals::default(), self.listed.except(&self.stored));
+        all.extend(self.stored);
+        let currency = only_currency(&all, |one| &one.slot.item.currency);
+        let cost_currency = only_currency(&all, |one| &one.slot.item.cost_currency);
+        for Subtotal { slot, amounts } in all {
             let mut group = Group::of(&slot, self.timezone);
+            // Free calls have no currency, and would get a row of their own.
+            let [_, _, price, tax, cost, _] = amounts.0;
+            if group.currency.is_empty() && (price, tax) == (0, 0) {
+                group.currency.clone_from(&currency);
+            }
+            if group.cost_currency.is_empty() && cost == 0 {
+                group.cost_currency.clone_from(&cost_currency);
+            }
             let Group { month, account_id, seller_id, resource_id, .. } = &mut group;
             let all = [
                 (By::Month, month),
@@ -162,4 +171,33 @@ async fn name(client: &Client, account: &str, id: &str) -> Option<String> {
     let path = format!("/v2/databases/account.{}/documents/{}", segment(account), segment(id));
     let Ok(document) = client.get(&path).await else { return Some(id.to_owned()) };
     Some(Document::of(&document).name().to_owned()).filter(|name| !name.is_empty())
+}
+
+/// Empty if there are several.
+fn only_currency(all: &[Subtotal], of: fn(&Subtotal) -> &str) -> String {
+    let mut named = all.iter().map(of).filter(|currency| !currency.is_empty());
+    let first = named.next().unwrap_or_default();
+    if named.all(|other| other == first) { first.to_owned() } else { String::new() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn free_calls_share_the_row_of_the_only_currency() {
+        let calls_by_row = |currencies: &[&str]| {
+            let mut adder = Adder::new(&[By::Month], "UTC");
+            for currency in currencies {
+                let price = (!currency.is_empty()).then_some(Money(300));
+                let (currency, cost) = ((*currency).to_owned(), Some(Money(10)));
+                let sold =
+                    Record { seller: "a".into(), answered_at_ms: Some(1), ..Record::default() };
+                adder.add(Record { currency, price, cost, ..sold });
+            }
+            adder.totals().0.values().map(|total| total.calls).collect::<Vec<_>>()
+        };
+        assert_eq!(calls_by_row(&["USD", "", "USD"]), [3]);
+        assert_eq!(calls_by_row(&["USD", "", "EUR"]), [1, 1, 1]);
+    }
 }
