@@ -256,7 +256,7 @@ pub(super) enum Command {
     #[cfg(feature = "rabbitmq")]
     #[command(after_help = super::rabbitmq::EXAMPLES)]
     Rabbitmq(super::rabbitmq::Options),
-    /// Import price lists, and say who uses them
+    /// Import rate decks, and say who uses them
     #[cfg(feature = "rates")]
     #[command(after_help = super::rates::EXAMPLES)]
     Rates(super::rates::Options),

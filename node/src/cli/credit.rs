@@ -24,7 +24,7 @@ Examples:
   fipple credit ledger Bakery
   fipple credit write-off fs3
 
-A prepaid account needs a price list: see `fipple rates`.";
+A prepaid account needs a rate deck: see `fipple rates`.";
 
 #[derive(Args)]
 pub(super) struct Options {
@@ -134,9 +134,7 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
     let sent = client.get(&format!("{path}/credit")).await?;
     let credit: Credit = read(&sent)?;
     if credit.prepaid && credit.currency.is_empty() {
-        eprintln!(
-            "warning: the account has no price list, and cannot call numbers without a price"
-        );
+        eprintln!("warning: the account has no rate deck, and cannot call numbers without a price");
     }
     if json { print_json(&sent) } else { show(&credit, client.now_ms()) }
 }

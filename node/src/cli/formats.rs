@@ -14,7 +14,7 @@ pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
     if json {
         return print_json(&formats);
     }
-    print("The cluster now merges documents with automerge")?;
+    print("The cluster merges documents with automerge")?;
     match read::<DocumentFormat>(&formats)?.audio {
         Some(audio) if audio.is_upgraded => {
             print("Audio is now stored as files. Run `fipple status` on a node for its progress")

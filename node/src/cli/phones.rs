@@ -183,6 +183,7 @@ async fn limit(client: &Client, wanted: &str, calls: Calls, json: bool) -> Resul
     }
     let name = &account.name;
     print(&match calls.0 {
+        Some(1) => format!("{name} can make one call through carriers at a time"),
         Some(most) => format!("{name} can make {most} calls through carriers at the same time"),
         None => format!("{name} can make any number of calls through carriers"),
     })

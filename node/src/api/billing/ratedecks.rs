@@ -25,7 +25,7 @@ use crate::pbx::rates::{Found, Import, Stored};
 pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
     vec![
-        account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a price list")
+        account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a rate deck")
             .describe("The body is the file, as CSV or XLSX. A list with this name is replaced.")
             .parameters(&[
                 "RatedeckName",
@@ -69,7 +69,7 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;
     lists.retain(|_, list| Document(list).name().to_lowercase() == name.to_lowercase());
     if lists.len() > 1 {
-        return Err(invalid("name", "several price lists have this name: rename one"));
+        return Err(invalid("name", "several rate decks have this name: rename one"));
     }
     let (mut id, before) = lists.pop_first().map(|(id, list)| (id, Stored::of(&list))).unzip();
     let before = before.flatten();

@@ -39,7 +39,7 @@ pub(super) struct Options {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Read a price list from a CSV or XLSX file, show what would change, and store it
+    /// Read a rate deck from a CSV or XLSX file, show what would change, and store it
     #[command(after_help = EXAMPLES)]
     Import(Box<import::Options>),
     /// Show what a list charges for calls to a number
@@ -106,7 +106,7 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
         Some(Command::Remove { deck }) => {
             let path = format!("{}/ratedecks/{}", seller.path, seller.deck(&deck).await?);
             let removed = client.send_for_data(Method::DELETE, &path).await?;
-            if json { print_json(&removed) } else { print(&format!("removed price list {deck}")) }
+            if json { print_json(&removed) } else { print(&format!("removed rate deck {deck}")) }
         }
     }
 }
@@ -149,7 +149,7 @@ impl Seller<'_> {
     /// The ID of a list.
     async fn deck(&self, name: &str) -> Result<String, Error> {
         let decks = self.decks().await?;
-        named(Summary::all(&decks).map(|deck| (deck.id(), deck.name())), "price list", name)
+        named(Summary::all(&decks).map(|deck| (deck.id(), deck.name())), "rate deck", name)
     }
 
     async fn users(&self) -> Result<Value, Error> {
@@ -186,7 +186,7 @@ impl Seller<'_> {
             _ if self.json => print_json(&decks),
             Some(_) => print(&table.render()),
             None => {
-                print("there are no price lists. To add one:  fipple rates import FILE --deck NAME")
+                print("there are no rate decks. To add one:  fipple rates import FILE --deck NAME")
             }
         }
     }

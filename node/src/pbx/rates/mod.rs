@@ -65,9 +65,9 @@ impl Rates {
             host,
             documents,
             cache: Mutex::default(),
-            loading: Shares::new("price lists", 1, 0),
+            loading: Shares::new("rate decks", 1, 0),
             #[cfg(feature = "rates")]
-            importing: Shares::new("imports of price lists", 1, 0),
+            importing: Shares::new("imports of rate decks", 1, 0),
         };
         Self { inner: Shared::new(inner) }
     }
@@ -191,7 +191,7 @@ impl Rates {
     pub(crate) async fn listed(&self, owner: &str, id: &str, number: &str) -> Result<Found, Error> {
         let Some(stored) = self.stored(owner, id).await? else { return Ok(Found::NoList) };
         let Some(deck) = self.deck(owner, id, &stored).await? else {
-            tracing::warn!(account = owner, list = id, "a price list is incomplete on this node");
+            tracing::warn!(account = owner, list = id, "a rate deck is incomplete on this node");
             return Ok(Found::NoList);
         };
         let now_s = self.inner.host.clock.unix_ms() / 1_000;

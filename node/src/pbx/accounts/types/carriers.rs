@@ -88,7 +88,7 @@ static RESOURCE_FIELDS: [Field; 29] = [
     integer("calls_per_second", "How many a switch may begin in a second; 0 for any", 0, 1_000),
     list("next_codes", "SIP statuses after which the next carrier is tried", &STATUS),
     list("final_codes", "SIP statuses after which no other carrier is tried", &STATUS),
-    text_of("ratedeck_id", "The ID of the price list with its costs", 0, 64),
+    text_of("ratedeck_id", "The ID of the rate deck with its costs", 0, 64),
     integer("margin_percent", "The minimum markup over its cost, in percent", 0, 1_000),
     object(
         "smpp",

@@ -21,7 +21,7 @@ static RATE_FIELDS: [Field; 11] = [
 pub(super) const RATES: Type = kind(
     (RATE, "rates"),
     ("a rate", "rates"),
-    "The price of calls to a destination. It applies instead of the price list",
+    "The price of calls to a destination. It applies instead of the rate deck",
     &RATE_FIELDS,
     &["prefix", "rate_name", "rate_cost", "iso_country_code"],
 );
@@ -29,7 +29,7 @@ pub(super) const RATES: Type = kind(
 static RATEDECK_FIELDS: [Field; 1] = [name("The name")];
 pub(super) const RATEDECKS: Type = kind(
     (RATEDECK, "ratedecks"),
-    ("a price list", "price lists"),
+    ("a rate deck", "rate decks"),
     "What a carrier charges, or what customers pay. Its prices come from a file",
     &RATEDECK_FIELDS,
     &["name"],

@@ -96,10 +96,10 @@ static LIMITS_FIELDS: [Field; 18] = [
         CALLS_MAX,
     ),
     map("quantities", "How many documents the account may have, such as devices", &QUANTITY),
-    text_of("ratedeck_id", "The ID of the price list for its calls and those below it", 0, 64),
+    text_of("ratedeck_id", "The ID of the rate deck for its calls and those below it", 0, 64),
     flag("prepaid", "Whether its calls and text messages need credit"),
     map("credit_share", "The percentage of its credit that a zone gets beforehand", &PERCENT),
-    text_of("sms_ratedeck_id", "The ID of the price list for its text messages", 0, 64),
+    text_of("sms_ratedeck_id", "The ID of the rate deck for its text messages", 0, 64),
     integer(
         "sms_per_day",
         "How many SMS it may send in 24 hours, or -1 for any number. Without it, 100 unless it is \
