@@ -76,6 +76,33 @@ def test_a_peer_without_a_registration_learns_that_its_connection_is_gone(pair, 
     pair.settle(pair.term + 1)
 
 
+def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
+    phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
+    sides = prepaid_call(pair, phone, paid)
+    books = Books(pair)
+    for leave in (pair.move, lambda: pair.pbx.sh("fipple down"), pair.plug):
+        time.sleep(4)
+        old = pair.pbx
+        leave()
+        time.sleep(4)
+        ears.talk(*sides)
+        if leave == pair.plug:
+            old.power_on()
+        else:
+            old.sh("fipple up")
+        pair.settle(pair.term + 1)
+    sides[0].hang_up()
+    eventually_none(lambda: books.of_recordings(4))
+    parts = pair.office.rest("GET", "recordings")
+    assert len(parts) == 4, parts
+    parties = {(one["caller_number"], one["dialled_number"]) for one in parts}
+    assert len(parties) == 1 and MOBILE in parties.pop()[1], parts
+    eventually_none(books.of_records)
+    [trunk] = [one for one in books.records() if one["direction"] == "outbound"]
+    assert f":{trunk['caller_id_number']}@" in sides[1].remote, trunk
+    eventually_none(lambda: books.of_money(paid))
+
+
 def registrations(pair):
     """The rows of both tables, as the keeper copies them."""
     pair.pbx.wait_until_attached()
@@ -109,33 +136,6 @@ def test_a_phone_that_has_unregistered_on_the_other_machine_stays_away(pair):
     pair.settle(pair.term + 1)
     rows = "".join(registrations(pair))
     assert [rows.count(it.registration.id) for it in (leaving, staying)] == [0, 2]
-
-
-def test_a_recording_has_one_part_for_each_machine_in_turn(pair, paid):
-    phone = pair.phone("101", call_recording={"outbound": {"offnet": {"enabled": True}}})
-    sides = prepaid_call(pair, phone, paid)
-    books = Books(pair)
-    for leave in (pair.move, lambda: pair.pbx.sh("fipple down"), pair.plug):
-        time.sleep(4)
-        old = pair.pbx
-        leave()
-        time.sleep(4)
-        ears.talk(*sides)
-        if leave == pair.plug:
-            old.power_on()
-        else:
-            old.sh("fipple up")
-        pair.settle(pair.term + 1)
-    sides[0].hang_up()
-    eventually_none(lambda: books.of_recordings(4))
-    parts = pair.office.rest("GET", "recordings")
-    assert len(parts) == 4, parts
-    parties = {(one["caller_number"], one["dialled_number"]) for one in parts}
-    assert len(parties) == 1 and MOBILE in parties.pop()[1], parts
-    eventually_none(books.of_records)
-    [trunk] = [one for one in books.records() if one["direction"] == "outbound"]
-    assert f":{trunk['caller_id_number']}@" in sides[1].remote, trunk
-    eventually_none(lambda: books.of_money(paid))
 
 
 def test_a_caller_who_was_leaving_a_voicemail_records_again(pair):

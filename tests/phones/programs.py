@@ -21,6 +21,8 @@ def programs(cluster, phones, account):
     def device(extension):
         return next(one["id"] for one in ask("GET", "devices") if one["username"] == extension)
 
+    # The test before may have killed a node.
+    cluster.settle()
     caller, called = phones["101"], phones["102"]
     button = ask("PUT", "clicktocall", {"name": "Call us", "extension": "101"})["id"]
     for request in [
