@@ -116,7 +116,13 @@ def test_probes_use_the_line(office):
 def test_scripts_without_tie_lines_exchange_calls_by_address(office, kind):
     if kind is not Stock:
         pytest.skip("a managed switch has the scripts of its node")
+
+    def has_line():
+        """Looks for its gateway. The profile fipple_ties runs without any."""
+        return "::fipple_tie_" in office.second.api("sofia status")
+
+    assert has_line()
     office.pbx.sh("sed -i '/^local FEATURES/,+1s/ ties / /' scripts/fipple_step.lua")
-    wait_for("the line is gone", lambda: "fipple_tie" not in office.second.api("sofia status"), 90)
+    wait_for("the line is gone", lambda: not has_line(), 90)
     office.pbx.sh("rm scripts/fipple_ties.lua")
     both_ways(office.late, office.early)
