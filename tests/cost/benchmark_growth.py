@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from urllib.parse import unquote
 
+import pytest
 from benchmark_calls import listed, measure, used, warm_up
 from contenders import cpu_seconds
 from traffic import LOOP, SIP_PORT
@@ -20,20 +21,19 @@ from waiting import wait_for
 ACCOUNTS, TRUNKS_EACH = 20, 50
 
 
-def test_a_prepaid_call_beside_500_others(start):
-    """The other switch has as many open calls, but they are not prepaid."""
-    switches = start("fipple", "fipple")
-    warm_up(switches)
-    offered = [
-        one.phones.offer(kind, 6, 500, 3600, "none")
-        for one, kind in zip(switches, ["phone", "trunk"], strict=True)
-    ]
-    LOOP.run(90)
-    assert all(call.status == 200 for calls in offered for call in calls)
-    results = measure(switches, "trunk", 135, used(switches, 60))
-    for others, result in zip([0, 500], results, strict=True):
-        print(f"\nwith {others} other prepaid calls, in ms: {listed(result)}", end="")
-    assert not any(call.was_dropped for calls in offered for call in calls)
+@pytest.mark.parametrize("others", ["trunk", "phone"])
+def test_a_prepaid_call_beside_500_others(start, others):
+    """Calls to phones load the switch as much, but are not prepaid. Two cores cannot carry both."""
+    [pbx] = start("fipple")
+    warm_up([pbx])
+    calls = pbx.phones.offer(others, 8, 500, 3600, "none")
+    LOOP.run(70)
+    assert Counter(call.status for call in calls) == {200: 500}
+    idle = used([pbx], 30)
+    [result] = measure([pbx], "trunk", 60, idle)
+    print(f"\n500 calls to a {others} take {idle[0]['switch']:.2f} cores")
+    print(f"a prepaid call beside them, in ms: {listed(result)}")
+    assert not any(call.was_dropped for call in calls)
 
 
 @contextmanager

@@ -30,6 +30,7 @@ class Loop:
 
     def __init__(self):
         self.timers, self.readers, self.serial = [], {}, itertools.count()
+        self.unread = []
 
     def at(self, when, *work):
         heapq.heappush(self.timers, (when, next(self.serial), work))
@@ -48,9 +49,9 @@ class Loop:
                 work(*arguments)
 
     def clear(self):
-        for one in self.readers:
+        for one in [*self.readers, *self.unread]:
             one.close()
-        self.timers, self.readers = [], {}
+        self.timers, self.readers, self.unread = [], {}, []
 
 
 LOOP = Loop()
@@ -91,6 +92,7 @@ class Phones:
         for one, read in {self.sip: self.read_sip, self.heard: self.read_audio}.items():
             one.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 1 << 24)
             LOOP.readers[one] = read
+        LOOP.unread.append(self.ignored)
         self.calls, self.dialed, self.invited, self.streams = {}, {}, set(), {}
         # By the switch's port.
         self.packets = Counter()
