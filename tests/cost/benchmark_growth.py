@@ -23,8 +23,9 @@ ACCOUNTS, TRUNKS_EACH = 20, 50
 
 @pytest.mark.parametrize("others", ["trunk", "phone"])
 def test_a_prepaid_call_beside_500_others(start, others):
-    """Calls to phones load the switch as much, but are not prepaid. Two cores cannot carry both."""
+    """Calls to phones load the switch as much, but are not prepaid."""
     [pbx] = start("fipple")
+    pbx.run("account limit Office 1000")
     warm_up([pbx])
     calls = pbx.phones.offer(others, 8, 500, 3600, "none")
     LOOP.run(70)
