@@ -150,7 +150,7 @@ local function legs_of(features, logins, rings, faults)
   local legs, seen = {}, {}
   local function add(leg, own)
     if leg:find("]sofia/gateway/", 1, true) then
-      leg = may_forward and leg:gsub("%]", "," .. Common.g711() .. "]") or own
+      leg = may_forward and leg:gsub("%]", ",codec_string=^^:" .. Common.g711() .. "]") or own
     end
     local target = leg:match("[^%]]*$")
     if not seen[target] then

@@ -33,10 +33,9 @@ function Common.ms_since(tick, now)
   return ((now or Common.tick() or 0) - (tonumber(tick or "") or 0)) % 2 ^ 32
 end
 
--- For a dial string: offers the laws of G.711 that the switch allows, after the caller's codecs.
+-- The laws of G.711 that the switch allows, separated by a colon.
 function Common.g711()
-  local laws = api:execute("global_getvar", "fipple_g711"):match("^PCM[%u:]+$")
-  return "codec_string=^^:" .. (laws or "PCMU:PCMA")
+  return api:execute("global_getvar", "fipple_g711"):match("^PCM[%u:]+$") or "PCMU:PCMA"
 end
 
 -- Runs a command of mod_hash: operation, realm, key and value.

@@ -48,7 +48,7 @@ end
 local function originate(caller, placeholder, leg, rings)
   local ringback = "uuid_ring_ready " .. placeholder
   local variables = table.concat({
-    "ignore_early_media=true", Common.g711(),
+    "ignore_early_media=true", "codec_string=^^:" .. Common.g711(),
     "originate_timeout=" .. rings + seconds(leg, "group_confirm_timeout"),
     "fipple_account=" .. get(caller, "fipple_account"),
     "fipple_call=" .. caller, "originator=" .. caller,
