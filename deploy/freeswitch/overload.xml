@@ -1,17 +1,16 @@
 <!-- dialplan/fipple/overload.xml: refuses new calls while fipple_overload.lua says so, and above
      fipple_max_sessions. FreeSWITCH's own limits would refuse emergency calls too. -->
 <include>
-  <!-- The clock's last digit picks one new call in ten. -->
-  <extension name="fipple_samples" continue="true">
-    <condition field="${strmicroepoch()}:${fipple_epoch}${fipple_call}:${uuid}" expression="^\d+7::[\w.@-]+$"/>
-    <condition field="${lua(fipple_overload.lua ${uuid})}" expression="^"/>
-  </extension>
+  <!-- Until there is an overload, the UUID's last digit picks one new call in eight. Refusals alone
+       could fill the CPU, so they run no application, leave no CDR, and mostly skip the script. -->
   <extension name="fipple_sheds">
-    <condition field="${fipple_sheds_at}:${fipple_epoch}${fipple_call}" expression="^[^:]+:$"/>
+    <condition field="${fipple_epoch}${fipple_call}${fipple_admitted}:${uuid}:${fipple_overloaded}" expression="^:[\w.@-]+(?:[07]:|:[\d,]+)$"/>
     <condition field="destination_number" expression="^(?!fipple~emergency$)"/>
-    <condition field="${strmicroepoch()}" expression="^(?:${fipple_sheds_at})">
-      <action application="respond" data="503 Overloaded"/>
+    <condition regex="any">
+      <regex field="${fipple_sheds_at}:${strmicroepoch()}" expression="^(\d+):\1"/>
+      <regex field="${lua(fipple_overload.lua ${uuid})}" expression="^refuse$"/>
     </condition>
+    <condition field="${uuid_setvar(${uuid} process_cdr false)}${uuid_kill(${uuid} SWITCH_CONGESTION)}" expression="^"/>
   </extension>
   <extension name="fipple_overload">
     <condition field="${fipple_max_sessions}:${fipple_epoch}${fipple_call}" expression="^\d+:$"/>

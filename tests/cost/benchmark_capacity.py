@@ -14,10 +14,15 @@ import pytest
 from benchmark_calls import used, warm_up
 from traffic import LOOP, PACKET_SECONDS
 
+from waiting import wait_for
+
 # A call fails unless it is answered this soon, and audio if less than this share of it arrives.
 ANSWERED_MS, HEARD_SHARE = 2000, 0.99
 
 STEP_SECONDS, FOREVER = 8, 3600
+
+# The fallback answers with 200 too.
+FALLBACK_MS = 10_000
 
 # The busy loops that starve a switch.
 RIVALS = 4
@@ -29,6 +34,11 @@ def heard(switch, calls, seconds):
     [busy] = used([switch], seconds)
     packets = statistics.mean(switch.phones.packets[call.port] for call in calls)
     return packets * PACKET_SECONDS / seconds, busy["switch"]
+
+
+def notices_of(pbx):
+    LOOP.run(2)
+    return str(pbx.run("notices", check=False))
 
 
 def is_prompt(call):
@@ -74,6 +84,11 @@ def test_calls_per_second(start, name):
         assert all(call.status == 200 and not call.was_dropped for call in talkers)
         assert all(call.status == 200 for call in urgent)
         assert {call.status for call in calls} <= {200, 503}
+        assert max(call.final_ms for call in calls) < FALLBACK_MS
+        later = switch.phones.offer("phone", 10, 50)
+        LOOP.run(STEP_SECONDS)
+        assert all(map(is_prompt, later))
+        wait_for("a notice", lambda: "switch_overloaded" in notices_of(switch), 120)
 
 
 def start_rival(pbx, stack, shares_group):

@@ -101,10 +101,10 @@ class Fipple:
         self.name, self.folder, self.address = name, folder, address
         self.phones = Phones(address, realm="office.example", passwords={})
 
-    def run(self, line):
+    def run(self, line, check=True):
         command = [os.environ["FIPPLE"], "--json", "--data-dir", self.folder, *line.split()]
         done = subprocess.run(command, capture_output=True, text=True, env=environment())
-        assert done.returncode == 0, f"{line}: {done.stderr}"
+        assert done.returncode == 0 or not check, f"{line}: {done.stderr}"
         return json.loads(done.stdout) if re.match(r"[{\[]", done.stdout) else None
 
     def put(self, path, data):

@@ -1,34 +1,35 @@
 -- Sheds new calls while the switch gets more than it can set up. Otherwise all of them would wait,
--- and time out. It watches one waiting call at a time, and needs nothing from a node: the Event
--- Socket is the first thing that an overload stalls.
+-- and time out. It needs nothing from a node: an overload stalls the Event Socket first.
 --
 --   API: lua fipple_overload.lua <uuid>
---          dialplan/fipple/overload.xml runs this for one new call in ten, and sends the 503.
+--          Answers "refuse" or nothing. dialplan/fipple/overload.xml asks about one new call in
+--          eight, and about all of them while the global variable fipple_overloaded is set.
 
--- An overload begins when the call has waited this long for its first step, with about 30 others
--- behind it. A burst is over sooner.
-local WAITED_MS, SAMPLES = 1000, 3
+-- An overload begins when this many of the sampled calls wait for their first step, so about 30 in
+-- all, and the first has waited this long. A burst is over sooner.
+local SAMPLES, WAITED_MS = 3, 300
 
--- From then on, this is too long. It is about ten times the usual wait.
-local LATE_MS = 300
+-- With more idle CPU, calls are late because their node is away, and refusing them would not help.
+-- Shedding frees some, so an overload that has begun goes on up to the second share.
+local IDLE_SHARE, SHEDDING_IDLE_SHARE = 0.1, 0.4
 
--- The overload is over once no call has been late for so long.
-local OVER_MS = 4000
+-- How many calls may wait for their first step in an overload. That admits 80 calls/s or more if
+-- the switch keeps up.
+local WINDOW = 8
 
--- How long a late call keeps new ones out. The next sample renews it.
-local SHED_MS = 500
+-- An overload ends unless a refusal renews it, which takes a second's worth of CPU counters.
+local RENEW_MS, OVER_MS = 1000, 4000
 
--- By then the call has gone to the fallback.
-local WATCH_MAX_MS = 10000
-
--- With more, calls are late because their node is away, and refusing them would not help.
-local IDLE_SHARE = 0.1
+-- By these times, the dialplan has given a call its epoch, and has sent it to the fallback.
+local ROUTED_MS, FALLBACK_MS = 300, 10000
 
 local api = freeswitch.API()
 
--- The machine's idle and total CPU time so far. Only Linux tells.
-local function cpu_times()
-  local file, times, total = io.open("/proc/stat", "rb"), {}, 0
+-- The time in milliseconds, and the machine's idle and total CPU time so far. Only Linux tells.
+local function read_counters()
+  -- A switch that is shutting down has no commands.
+  local ms = (api:execute("strmicroepoch") or ""):match("^(%d+)%d%d%d")
+  local file, times, total = ms and io.open("/proc/stat", "rb"), {}, 0
   if not file then
     return nil
   end
@@ -36,57 +37,71 @@ local function cpu_times()
     times[#times + 1], total = tonumber(ticks), total + tonumber(ticks)
   end
   file:close()
-  return times[4], total
+  -- The fifth is I/O wait.
+  return ("%s,%.0f,%.0f"):format(ms, times[4] + times[5], total)
 end
 
-local function is_waiting(uuid, waited_ms)
+local new = argv[0] == "fipple_overload.lua" and argv[1]
+local now = new and read_counters()
+if not now then
+  return
+end
+
+-- The milliseconds and the idle share since these counters were read. The clock may be set back.
+local function since(counters)
+  local ms, idle, total = now:match("(%d+),(%d+),(%d+)")
+  local ms_then, idle_then, total_then = counters:match("(%d+),(%d+),(%d+)")
+  return math.abs(ms - ms_then), (idle - idle_then) / math.max(1, total - total_then)
+end
+
+local function is_waiting(uuid, arrived)
   local function has(name, pattern)
     return api:execute("uuid_getvar", uuid .. " " .. name):find(pattern)
   end
-  -- At first the dialplan may not have given it an epoch yet.
-  return waited_ms < WATCH_MAX_MS and (waited_ms < LATE_MS or has("fipple_epoch", "^%d"))
-    and has("fipple_run", "^_undef_") and not has("fipple_done", "^[1-9]")
+  local waited_ms = since(arrived)
+  return waited_ms < FALLBACK_MS and has("fipple_run", "^_undef_")
+    and not has("fipple_done", "^[1-9]") and (waited_ms < ROUTED_MS or has("fipple_epoch", "^%d"))
 end
 
--- Sets a pattern for the times, in microseconds, at which calls are refused. Unlike a deadline, it
--- cannot outlast a clock that is set back.
-local function shed(now_ms)
-  local tenths = {}
-  for tenth = math.floor(now_ms / 100), (now_ms + SHED_MS) / 100 do
-    tenths[#tenths + 1] = ("%.0f"):format(tenth)
+local function set_overloaded(counters)
+  api:execute("global_setvar", "fipple_overloaded=" .. counters)
+end
+
+-- Adds the new call to a list, unless `places` calls on it still wait. Then it returns when the
+-- first of them arrived. There is no lock: calls that arrive together may share the last place.
+local function queue(list, places)
+  local waiting, first = {}, nil
+  for uuid, arrived in api:execute("hash", "select/fipple/" .. list):gmatch("(%S+) (%d+,%S+)") do
+    -- A carrier's call passes through several contexts.
+    if uuid ~= new and is_waiting(uuid, arrived) then
+      waiting[#waiting + 1], first = uuid .. " " .. arrived, first or arrived
+    end
   end
-  api:execute("global_setvar", "fipple_sheds_at=" .. table.concat(tenths, "|"))
-end
-
-local function has_shed_lately(now_ms)
-  local tenth = api:execute("global_getvar", "fipple_sheds_at"):match("^%d+")
-  return tenth and math.abs(now_ms - 100 * tonumber(tenth)) < OVER_MS
-end
-
-local function watch(...)
-  api:execute("hash", ("insert/fipple/watched/%s %.0f %.0f %.0f %.0f"):format(...))
-end
-
-local function sample(new)
-  local idle, total = cpu_times()
-  local now_ms = tonumber(api:execute("strmicroepoch"):sub(1, 13))
-  if not (idle and now_ms) then
-    return
+  if #waiting >= places then
+    return first
   end
-  local uuid, since_ms, idle_then, total_then, samples =
-    api:execute("hash", "select/fipple/watched"):match("^(%S+) (%d+) (%d+) (%d+) (%d+)")
-  local waited_ms = uuid and math.abs(now_ms - since_ms)
-  if not (uuid and is_waiting(uuid, waited_ms)) then
-    return watch(new, now_ms, idle, total, 0)
-  end
-  watch(uuid, since_ms, idle_then, total_then, samples + 1)
-  local is_late = waited_ms >= WAITED_MS and samples + 1 >= SAMPLES
-    or waited_ms >= LATE_MS and has_shed_lately(now_ms)
-  if is_late and idle - idle_then < IDLE_SHARE * (total - total_then) then
-    shed(now_ms)
-  end
+  waiting[#waiting + 1] = new .. " " .. now
+  api:execute("hash", "insert/fipple/" .. list .. "/" .. table.concat(waiting, " "))
 end
 
-if argv[0] == "fipple_overload.lua" and argv[1] then
-  sample(argv[1])
+local renewed = api:execute("global_getvar", "fipple_overloaded"):match("^%d+,%d+,%d+")
+if not renewed then
+  local waited_ms, idle_share = since(queue("sampled", SAMPLES) or now)
+  if waited_ms >= WAITED_MS and idle_share < IDLE_SHARE then
+    set_overloaded(now)
+  end
+  return
+end
+local age_ms, idle_share = since(renewed)
+if age_ms > OVER_MS then
+  set_overloaded("")
+elseif not queue("admitted", WINDOW) then
+  api:execute("uuid_setvar", new .. " fipple_admitted true")
+else
+  stream:write("refuse")
+  -- The dialplan refuses the other calls of this tenth of a second. Nodes raise a notice.
+  api:execute("global_setvar", "fipple_sheds_at=" .. now:match("^(%d+)%d%d,"))
+  if age_ms > RENEW_MS and idle_share < SHEDDING_IDLE_SHARE then
+    set_overloaded(now)
+  end
 end

@@ -30,7 +30,6 @@ use crate::control::switch::detection::missing_script;
 use crate::control::switch::held_gate::HeldGate;
 use crate::control::switch::loss::Loss;
 use crate::control::switch::service::{SwitchApi, deliver};
-use crate::control::switch::sessions::Sessions;
 
 /// How often the event connection is checked, in milliseconds. The check repeats an existing
 /// subscription: the switch answers that like any command, but unlike `api` it delays no events.
@@ -280,9 +279,7 @@ async fn reconcile_forever(switch: &Arc<Switch>, attachment: &Arc<Attachment>) {
         }
         if let Ok(status) = attachment.connection().api("status").await {
             switch.spare_cpu.check(&switch.config.name, &status);
-            if let Some(sessions) = Sessions::ask(attachment.connection(), &status).await {
-                switch.congestion.note(sessions);
-            }
+            switch.congestion.check(attachment.connection(), &status).await;
         }
         if let Err(refusal) = attachment.learn_features().await {
             tracing::debug!(switch = switch.config.name, "cannot read script features: {refusal}");

@@ -166,6 +166,13 @@ impl Calls {
         running.attached().filter_map(limit).collect()
     }
 
+    /// The attached switches that have lately refused calls in an overload.
+    pub(crate) fn overloaded_switches(&self) -> Vec<String> {
+        let Ok(running) = self.running() else { return Vec::new() };
+        let overloaded = running.attached().filter(|switch| switch.congestion.has_shed());
+        overloaded.map(|switch| switch.config.name.clone()).collect()
+    }
+
     fn run_among(&self, peers: Arc<dyn Peers>) {
         let inner = &self.inner;
         inner.control.get_or_init(Handle::current);

@@ -100,6 +100,14 @@ impl Notices {
                  docs/operator/sizing.md.",
             ));
         }
+        for switch in self.calls.overloaded_switches() {
+            found.push(Notice::new(
+                format!("switch_overloaded/{switch}"),
+                format!("Switch {switch} has had more new calls than it could set up"),
+                "Excess calls got 503, and have no CDR.",
+                "Give it more CPU, or spread the calls: see docs/operator/sizing.md.",
+            ));
+        }
         for (switch, limit) in self.calls.full_switches() {
             found.push(Notice::new(
                 format!("switch_full/{switch}"),
