@@ -157,7 +157,12 @@ pub(super) async fn set(
     let (switch, response) = wait_until_applied(client, &name).await?;
     if json { print_json(&response) } else { print(&format!("Saved. {}", describe(&switch))) }?;
     let server = |it: &Settings| (it.address.clone(), it.sip_port, it.tls_port);
-    if !json && server(&settings) != server(&settings_of(&switch)?) {
+    let saved = settings_of(&switch)?;
+    let limit = saved.session_limit((saved.rtp_start_port, saved.rtp_end_port));
+    if limit < saved.max_sessions {
+        eprintln!("warning: the RTP range allows {limit} call legs, fewer than --max-sessions");
+    }
+    if !json && server(&settings) != server(&saved) {
         print("\nPhones that use the previous address or port have to be set up again.")?;
     }
     verdict(&switch)

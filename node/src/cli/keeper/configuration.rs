@@ -138,7 +138,7 @@ fn variables(plan: &Plan) -> String {
     set(&[
         ("fipple_managed", &true),
         ("fipple_g711", &g711),
-        ("fipple_max_sessions", &settings.max_sessions),
+        ("fipple_max_sessions", &settings.session_limit(core.rtp_ports)),
         ("local_ip_v4", &core.address),
         ("force_local_ip_v4", &core.address),
         ("domain", &core.address),

@@ -108,7 +108,7 @@ pub(crate) struct Invalid {
     pub(crate) why: String,
 }
 
-/// The smallest RTP range: 25 bridged calls, with two ports for each leg.
+/// The smallest RTP range: 50 legs, with two ports each.
 const RTP_PORTS_MIN: u16 = 100;
 
 impl Settings {
@@ -116,6 +116,12 @@ impl Settings {
     /// at `max_sessions`, and those that it has admitted can still ring whole groups.
     pub(crate) fn hard_session_limit(&self) -> u32 {
         2 * self.max_sessions + 100
+    }
+
+    /// The legs above which the dialplan refuses ordinary calls. Each takes two RTP ports, and a
+    /// tenth of those are kept for emergency calls.
+    pub(crate) fn session_limit(&self, (first_port, last_port): (u16, u16)) -> u32 {
+        self.max_sessions.min(u32::from(last_port.saturating_sub(first_port)) / 2 * 9 / 10)
     }
 
     /// These settings with `changes`. Values may be written as on the command line, and a null or
@@ -242,6 +248,12 @@ mod tests {
         assert_eq!(shown["public_address"], "pbx.example.com");
         assert_eq!(with(&Settings::default(), shown.clone()), Ok(customized()));
         assert_eq!(serde_json::from_value::<Settings>(shown).unwrap(), customized());
+    }
+
+    #[test]
+    fn a_small_rtp_range_lowers_the_session_limit() {
+        assert_eq!(Settings::default().session_limit((16_384, 32_768)), 1_000);
+        assert_eq!(Settings::default().session_limit((20_000, 20_100)), 45);
     }
 
     #[test]
