@@ -34,9 +34,6 @@ local VERSION = "fipple_record 1"
 -- How long a file can be, in seconds: at 8 kHz it has 29 MB, and nodes take up to 32 MB.
 local FILE_SECONDS = 1800
 
--- A quarter of a second. The default holds four, which a crash or a planned move would lose.
-local BUFFER_BYTES = "4000"
-
 -- The next file begins a little earlier, so that nothing is missing in between.
 local OVERLAP_SECONDS = 5
 
@@ -144,7 +141,6 @@ local function begin_file(leg, path, seconds, most)
   set({ leg }, "fipple_recording_" .. number, file)
   set({ leg }, "fipple_recorded_" .. number, describe(parties_of(leg)))
   set({ leg }, "record_sample_rate", "8000")
-  set({ leg }, "enable_file_write_buffering", BUFFER_BYTES)
   api:execute("uuid_record", leg .. " start " .. file .. " " .. seconds)
   most = tonumber(most or "") or MOST_SECONDS
   if tonumber(seconds) >= FILE_SECONDS and most > FILE_SECONDS then
