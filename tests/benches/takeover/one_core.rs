@@ -35,7 +35,9 @@ pub(crate) fn calls_on_one_core(rows: &mut Vec<(String, String)>) {
     }
     wait_until_idle(&cluster);
     pin(node.process_id());
-    for rate in (1..).map(|step| step * RATE_STEP) {
+    let only = std::env::var("FIPPLE_BENCH_RATE").ok().map(|rate| rate.parse().unwrap());
+    let rates = only.map_or(RATE_STEP..=u32::MAX, |rate| rate..=rate);
+    for rate in rates.step_by(RATE_STEP as usize) {
         let (before, began) = (processor_seconds(node), Instant::now());
         let calls = call_in((&switches, ACCOUNTS), ANNOUNCEMENT, rate, &[]);
         let backlog_seconds = began.elapsed().as_secs_f64() - f64::from(RATE_SECONDS);
