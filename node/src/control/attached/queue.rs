@@ -63,6 +63,10 @@ impl Channel {
         self.unstarted.iter().any(|(uuid, _)| uuid == event_uuid)
     }
 
+    pub(super) fn has_queued_command(&self) -> bool {
+        self.unstarted.iter().any(|(uuid, _)| uuid.starts_with("command-"))
+    }
+
     /// Forgets entries that an idle channel would have started long ago: its queue was emptied, for
     /// example by `uuid_break all`.
     pub(super) fn forget_unstarted(&mut self) {

@@ -38,7 +38,7 @@ pub(super) struct Run {
 /// How a step reaches the switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Delivery {
-    /// It has travelled with an earlier step.
+    /// It has travelled with an earlier step, or follows when the script has left.
     Done,
     /// As an event, to the script that waits with this secret.
     Event(u64),
@@ -52,6 +52,7 @@ impl Table {
     /// Chooses how a step is sent. `secret` is for a new run.
     pub(super) fn deliver(&mut self, call: &str, steps: &Steps, secret: u64) -> Delivery {
         let Some(channel) = self.channels.get_mut(call) else { return Delivery::Alone };
+        let has_command = channel.has_queued_command();
         let Some(Claim { runs, .. }) = &mut channel.claim else { return Delivery::Alone };
         runs.left_to_script = None;
         let asked = Some((steps.step, steps.epoch));
@@ -65,6 +66,8 @@ impl Table {
             let delivery = match run.secret {
                 _ if steps.step <= run.last => Some(Delivery::Done),
                 Some(secret) if may_wait && steps.extras.is_some() => Some(Delivery::Event(secret)),
+                // A new run would take its place before it is cut, and it would wait in vain.
+                Some(_) if !run.is_cut && has_command => Some(Delivery::Done),
                 _ => None,
             };
             if let Some(delivery) = delivery {
@@ -137,8 +140,8 @@ impl Table {
     /// The run that blocks a command in the channel's queue, and must be asked to exit.
     pub(super) fn take_blocking_run(&mut self, call: &str) -> Option<Run> {
         let channel = self.channels.get_mut(call)?;
+        let is_waited_for = channel.has_queued_command();
         let run = channel.claim.as_mut()?.runs.present.as_mut()?;
-        let is_waited_for = channel.unstarted.iter().any(|(id, _)| id.starts_with("command-"));
         (is_waited_for && !std::mem::replace(&mut run.is_cut, true)).then_some(*run)
     }
 
