@@ -144,7 +144,8 @@ impl<'a> Writer<'a> {
     fn write(&mut self, present: Option<&Value>, value: &'a Value) {
         let Value::Object(fields) = value else { return self.put_unless(present, value) };
         let present = present.and_then(Value::as_object);
-        if self.new || present.is_none() {
+        // After a concurrent removal, an object may exist only through its fields.
+        if self.new || present.is_none_or(|present| fields.is_empty() && !present.is_empty()) {
             self.operations.push(&Operation::Object { path: self.path.clone() });
         }
         self.write_object(present.unwrap_or(&Map::new()), fields);

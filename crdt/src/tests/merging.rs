@@ -215,6 +215,24 @@ fn a_long_history_begins_anew_once_everybody_has_it_and_late_edits_survive() {
     }
 }
 
+#[test]
+fn an_object_that_has_survived_its_removal_can_be_emptied() {
+    for (remover, editor) in [(2, 3), (3, 2)] {
+        for (here, there) in [(store(), store()), (merging(), merging())] {
+            put(&here, 1, json!({"a": {"b": {}}}));
+            exchange(&here, &there);
+            put(&here, remover, json!({}));
+            put(&there, editor, json!({"a": {"b": {"c": 1}}}));
+            exchange(&here, &there);
+            for emptied in [json!({"a": {"b": {}}}), json!({"a": {}})] {
+                put(&here, 1, emptied.clone());
+                exchange(&here, &there);
+                assert_eq!(read(&there, "d"), emptied);
+            }
+        }
+    }
+}
+
 /// What three members do with a document.
 #[derive(Clone, Debug)]
 enum Step {
