@@ -69,7 +69,8 @@ def test_calls_per_second(start, name):
         LOOP.run(STEP_SECONDS + ANSWERED_MS / 1000)
         if not all(map(is_prompt, calls)):
             break
-    print(f"\n{name}: the first call fails at {rate} calls/s")
+    failed = Counter(call.status for call in calls if not is_prompt(call))
+    print(f"\n{name}: the first call fails at {rate} calls/s. Late or refused: {dict(failed)}")
     LOOP.run(10)
     calls = switch.phones.offer("phone", 2 * rate, 2 * rate * 20)
     urgent = switch.phones.offer("911", 0.5, 10 * (name == "fipple"))
