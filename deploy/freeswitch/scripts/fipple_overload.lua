@@ -7,7 +7,7 @@
 
 -- An overload begins when this many of the sampled calls wait for their first step, so about 30 in
 -- all, and the first has waited this long. A burst is over sooner.
-local SAMPLES, WAITED_MS = 3, 300
+local SAMPLES, WAITED_MS = 4, 800
 
 -- With more idle CPU, calls are late because their node is away, and refusing them would not help.
 -- Shedding frees some, so an overload that has begun goes on up to the second share.
