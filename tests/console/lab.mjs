@@ -1,6 +1,7 @@
 // Real nodes and a switch, all on loopback. The switch is emulated unless a test asks for a real
 // one.
 import { execFileSync, spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
@@ -15,12 +16,21 @@ const { CONSOLE_FIPPLE, CONSOLE_SIMULATOR, FIPPLE_TEST_FREESWITCH } = process.en
 // fipple rejects it, because it is no setting.
 delete process.env.FIPPLE_TEST_FREESWITCH;
 
+// Below the ephemeral ports, which any other test may take before ours is bound, and below those of
+// tests/phones. Chromium refuses some under 6,700.
+const [FIRST_PORT, PORTS] = [7000, 3000];
+let nextPort = randomInt(PORTS);
+
 export async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return port;
+  for (let tried = 0; tried < PORTS; tried++) {
+    const port = FIRST_PORT + (nextPort++ % PORTS);
+    const server = createServer().listen(port, "127.0.0.1");
+    if (await once(server, "listening").catch(() => false)) {
+      await new Promise((resolve) => server.close(resolve));
+      return port;
+    }
+  }
+  throw new Error("no port is free");
 }
 
 /** Repeats a check until it returns something true, and returns that. */
@@ -108,7 +118,15 @@ export class Lab {
     else await this.#restartSwitch(phones, flags);
     const status = () =>
       this.nodes[0].ask("POST", "/v2/cluster/switches/fs1/api", { command: "status" });
-    await eventually("a node is attached", status);
+    // CI keeps no files, so the error has to say why.
+    await eventually("a node is attached", status).catch((error) => {
+      const names = this.#real ? [this.nodes[0].name] : [this.nodes[0].name, "switch"];
+      throw new Error([error.message, ...names.map((name) => this.#endOfLog(name))].join("\n"));
+    });
+  }
+
+  #endOfLog(name) {
+    return `${name}: ${readFileSync(join(this.folder, `${name}.log`), "utf8").slice(-1000)}`;
   }
 
   async #restartSwitch(phones, flags) {
