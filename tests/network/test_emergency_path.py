@@ -34,6 +34,7 @@ def office(kind, internet):
         child = {"name": "Tenant", "realm": "tenant.test", "country": "US"}
         site.child = site.pbx.rest("PUT", f"accounts/{site.office.id}", child)["id"]
         site.tenant = site.phone("103", "Tenant")
+        site.office.rest("PUT", f"phone_numbers/{CALLBACK}", {"name": "Callback"})
         site.change(
             site.office.id,
             country="DE",
@@ -179,7 +180,7 @@ def test_a_suspension_stops_only_other_calls(site, request):
     assert wait_for("it is refused", lambda: refused.status) == 403
 
 
-def test_a_full_switch_refuses_only_other_calls(site, kind):
+def fill(site, kind):
     if kind is Managed:
         site.pbx.fipple("switch set --max-sessions 10")
     else:
@@ -187,13 +188,48 @@ def test_a_full_switch_refuses_only_other_calls(site, kind):
     wait_for("the limit applies", lambda: site.pbx.api("eval ${fipple_max_sessions}") == "10")
     for _ in range(5):
         wait_for("a call is up", site.desk.call(MOBILE).is_up)
-    for peer, number in [(site.desk, MOBILE), (site.pstn, DID)]:
-        refused = peer.call(number)
-        assert wait_for("it is refused", lambda call=refused: call.status) == 503
-        wait_for("its leg is gone", lambda: len(site.pbx.legs()) == 10)
+
+
+def is_refused(site, peer, number, legs=10):
+    refused = peer.call(number)
+    assert wait_for("it is refused", lambda: refused.status) == 503
+    wait_for("its leg is gone", lambda: len(site.pbx.legs()) == legs)
+
+
+def test_a_full_switch_refuses_only_other_calls(site, kind):
+    fill(site, kind)
+    is_refused(site, site.desk, MOBILE)
+    is_refused(site, site.pstn, DID)
     takes_the_path(site, site.desk.call("112"), "112")
     assert "10 call legs" in notices.raised(site.pbx, "switch_full")["title"]
     assert "10 call legs, reached" in site.pbx.fipple(f"switch check {site.pbx.name}", check=False)
+
+
+def expect_callback(site):
+    takes_the_path(site, site.other.call("112"), "112")
+    time.sleep(SETTLE_SECONDS)
+
+
+@pytest.mark.parametrize("number", [CALLBACK, "030123999", f"{CALLBACK};npdi"])
+def test_a_full_switch_takes_the_callback(site, kind, number):
+    expect_callback(site)
+    fill(site, kind)
+    is_refused(site, site.desk, CALLBACK)
+    inbound(site, site.other, number)
+
+
+def test_an_overloaded_switch_takes_three_callbacks(site, request):
+    expect_callback(site)
+    # One digit of the time makes the overload last. tests/cost has a real one.
+    for name, value in [("fipple_overloaded", "0,0,0"), ("fipple_sheds_at", str(time.time())[0])]:
+        site.pbx.api(f"global_setvar {name}={value}")
+        request.addfinalizer(lambda name=name: site.pbx.api(f"global_setvar {name}="))
+    is_refused(site, site.pstn, DID, legs=0)
+    is_refused(site, site.desk, CALLBACK, legs=0)
+    for _ in range(3):
+        inbound(site, site.other, CALLBACK)
+    is_refused(site, site.pstn, CALLBACK, legs=6)
+    takes_the_path(site, site.desk.call("112"), "112")
 
 
 @pytest.mark.parametrize("text", [None, f"error('{DELIBERATE}')"], ids=["missing", "broken"])

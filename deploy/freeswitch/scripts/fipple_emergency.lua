@@ -210,6 +210,9 @@ local function attempt(route, gateway, via)
     variables[#variables + 1] = trunk.identity:gsub("%%s", caller)
   end
   session:setVariable("effective_caller_id_number", caller)
+  if variable("fipple_emergency_test") ~= "true" then
+    api:execute("luarun", "fipple_callback.lua expect " .. caller)
+  end
   return bridge(route, table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
 end
 

@@ -13,9 +13,9 @@ local VERSION = "fipple_state 1"
 
 -- The other realms belong to one run of the switch, or are written again by nodes and scripts.
 local REALMS = {
-  "fipple_alerts", "fipple_callflow", "fipple_ended", "fipple_outside", "fipple_places",
-  "fipple_shared", "fipple_srtp", "fipple_started", "fipple_trunks", "fipple_unwritten",
-  "fipplemisses", "fipplequeue", "fippleturns",
+  "fipple_alerts", "fipple_callbacks", "fipple_callflow", "fipple_ended", "fipple_outside",
+  "fipple_places", "fipple_shared", "fipple_srtp", "fipple_started", "fipple_trunks",
+  "fipple_unwritten", "fipplemisses", "fipplequeue", "fippleturns",
 }
 
 -- The core's database is last, because it is often locked.

@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 50] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 51] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -27,6 +27,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 50] = [
     ("fipple_agents.lua", packed!("fipple_agents.lua")),
     ("fipple_dispatcher.lua", packed!("fipple_dispatcher.lua")),
     ("fipple_resolver.lua", packed!("fipple_resolver.lua")),
+    ("fipple_callback.lua", packed!("fipple_callback.lua")),
     ("fipple_emergency.lua", packed!("fipple_emergency.lua")),
     ("fipple_tie_tls.lua", packed!("fipple_tie_tls.lua")),
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
