@@ -59,6 +59,13 @@ def test_earlier_credit_is_divided_and_one_switch_can_still_spend_it_all(site):
     affords(site, site.near, 2)
 
 
+def test_a_repeated_payment_says_that_it_adds_nothing(site):
+    pay = "credit pay Office 2 --id twice 2>&1"
+    assert "already booked" not in site.first.fipple(pay)
+    assert "already booked" in site.first.fipple(pay)
+    assert "the balance is 0.00" in site.first.fipple("credit withdraw Office 2 --id once")
+
+
 def test_a_refund_right_after_a_payment_gets_all_of_it(site):
     for number in range(5):
         site.first.fipple(f"credit pay Office 2 --id in-{number}")

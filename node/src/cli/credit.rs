@@ -251,11 +251,16 @@ async fn record(
     let source = json!({ "service": "payments", "id": id });
     let data =
         json!({ "amount": sum, "source": source, "description": description, "switch": switch });
+    let before = client.get(&format!("{path}/credit")).await.ok();
+    let before: Option<Credit> = before.and_then(|sent| read(&sent).ok());
     let entry = client.put(&format!("{path}/ledgers/{kind}"), data).await?;
     if json {
         return print_json(&entry);
     }
     let credit: Credit = read(&client.get(&format!("{path}/credit")).await?)?;
+    if kind == "credit" && before.is_some_and(|before| before.paid == credit.paid) {
+        eprintln!("warning: a payment with this --id was already booked, so nothing was added");
+    }
     let (booked, balance) = (signed(&read(&entry)?), amount(&credit, credit.balance));
     print(&format!("booked {booked}; the balance is {balance}"))
 }
