@@ -158,14 +158,19 @@ pub(super) async fn set(
     if json { print_json(&response) } else { print(&format!("Saved. {}", describe(&switch))) }?;
     let server = |it: &Settings| (it.address.clone(), it.sip_port, it.tls_port);
     let saved = settings_of(&switch)?;
-    let limit = saved.session_limit((saved.rtp_start_port, saved.rtp_end_port));
-    if limit < saved.max_sessions {
-        eprintln!("warning: the RTP range allows {limit} call legs, fewer than --max-sessions");
-    }
+    warn_of_few_ports(&switch);
     if !json && server(&settings) != server(&saved) {
         print("\nPhones that use the previous address or port have to be set up again.")?;
     }
     verdict(&switch)
+}
+
+pub(super) fn warn_of_few_ports(switch: &ManagedSwitch) {
+    let Ok(settings) = settings_of(switch) else { return };
+    let limit = settings.session_limit((settings.rtp_start_port, settings.rtp_end_port));
+    if limit < settings.max_sessions {
+        eprintln!("warning: the RTP range allows {limit} call legs, fewer than --max-sessions");
+    }
 }
 
 /// Waits until the keeper has applied the settings, or has said why it cannot.

@@ -230,6 +230,7 @@ async fn finish(
         print(&format!("\n{}", switch_settings::describe(&switch)))?;
         print(&format!("\nData: {}\nLog:  {}", processes.data_dir.display(), processes.log()))?;
     }
+    switch_settings::warn_of_few_ports(&switch);
     switch_settings::verdict(&switch)
 }
 
