@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use fipple_model::SwitchCdr;
 use fipple_protocol::peer::Refusal;
-use tokio::task::yield_now;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::messages::{self, Recorded};
@@ -203,8 +202,6 @@ where
                 Content::Part(content) if self.is_damaged(name) => content,
                 Content::Part(_) | Content::Gone => continue,
             };
-            // Calls share this thread, and a whole batch would delay them by milliseconds.
-            yield_now().await;
             let parsed = cdr::parse(content);
             let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
             self.complete(&mut record).await;
