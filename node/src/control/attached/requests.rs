@@ -52,7 +52,7 @@ pub(crate) async fn run_step(
     };
     let facts = &(switch, attachment.as_ref());
     let result = match delivery {
-        Delivery::Done => return Ok(()),
+        Delivery::NotNow => return Ok(()),
         Delivery::Event(secret) => {
             let change = switch.table().assume_begun(call, &steps);
             switch.follow(change);

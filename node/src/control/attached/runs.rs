@@ -38,8 +38,8 @@ pub(super) struct Run {
 /// How a step reaches the switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Delivery {
-    /// It has travelled with an earlier step, or follows when the script has left.
-    Done,
+    /// Nothing is sent: it has travelled with an earlier step, or follows when the script has left.
+    NotNow,
     /// As an event, to the script that waits with this secret.
     Event(u64),
     /// In a new run, which waits for more steps if it has a secret.
@@ -64,14 +64,14 @@ impl Table {
             // Commands in the channel's queue go first.
             let may_wait = !run.is_cut && channel.unstarted.is_empty();
             let delivery = match run.secret {
-                _ if steps.step <= run.last => Some(Delivery::Done),
+                _ if steps.step <= run.last => Some(Delivery::NotNow),
                 Some(secret) if may_wait && steps.extras.is_some() => Some(Delivery::Event(secret)),
                 // A new run would take its place before it is cut, and it would wait in vain.
-                Some(_) if !run.is_cut && has_command => Some(Delivery::Done),
+                Some(_) if !run.is_cut && has_command => Some(Delivery::NotNow),
                 _ => None,
             };
             if let Some(delivery) = delivery {
-                if delivery != Delivery::Done {
+                if delivery != Delivery::NotNow {
                     run.last = steps.last();
                 }
                 runs.left_to_script = Some(Box::new(steps.clone()));

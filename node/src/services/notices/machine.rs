@@ -103,7 +103,7 @@ impl Notices {
         for switch in self.calls.overloaded_switches() {
             found.push(Notice::new(
                 format!("switch_overloaded/{switch}"),
-                format!("Switch {switch} has had more new calls than it could set up"),
+                format!("Switch {switch} has rejected calls in an overload"),
                 "Excess calls got 503, and have no CDR.",
                 "Give it more CPU, or spread the calls: see docs/operator/sizing.md.",
             ));
