@@ -138,3 +138,17 @@ def test_waiting_and_new_webhook_events_arrive_once(cluster):
     sender.free_disk()
     wait_for("it returns", lambda: is_ready(sender))
     crm.change(sender).expect_each_once()
+
+
+def test_what_was_sent_with_a_full_disk_is_not_repeated_after_a_restart(cluster):
+    node = cluster.node("a").small_disk().found()
+    crm = Subscriber(node, status=503).change(node)
+    wait_for("an attempt fails", lambda: crm.requests)
+    node.fill_disk()
+    crm.status = 204
+    crm.expect_each_once()
+    assert "cannot note what has been sent" in node.log.read_text()
+    node.free_disk()
+    crm.expect_each_once()
+    node.kill()
+    crm.change(node.start()).expect_each_once()

@@ -11,6 +11,9 @@ mod receivers;
 mod servers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use fipple_model::QueuedEvent;
@@ -67,6 +70,8 @@ pub(crate) struct Deliveries {
     /// Entries about failures that are being stored, and positions.
     noting: FuturesUnordered<BoxFuture<'static, ()>>,
     unsettled: BTreeSet<(String, String)>,
+    /// Whether the disk has refused the positions. Until it takes them, a restart repeats events.
+    is_unsaved: Arc<AtomicBool>,
 }
 
 /// What became of a request.
@@ -91,6 +96,7 @@ impl Deliveries {
             sending: FuturesUnordered::new(),
             noting: FuturesUnordered::new(),
             unsettled: BTreeSet::new(),
+            is_unsaved: Arc::default(),
         }
     }
 
@@ -313,7 +319,8 @@ impl Deliveries {
 
     /// Writes down how far the receivers are, and forgets those that have everything.
     fn settle(&mut self) {
-        if self.unsettled.is_empty() || !self.noting.is_empty() {
+        let was_unsaved = self.is_unsaved.load(Relaxed);
+        if self.unsettled.is_empty() && !was_unsaved || !self.noting.is_empty() {
             return;
         }
         let now_ms = self.outbox.log.now_ms();
@@ -325,9 +332,11 @@ impl Deliveries {
             }
         }
         self.accounts.retain(|_, receivers| !receivers.is_idle());
-        let log = self.outbox.log.clone();
+        let (log, is_unsaved) = (self.outbox.log.clone(), self.is_unsaved.clone());
         self.noting.push(Box::pin(async move {
-            if let Err(error) = log.settle(report).await {
+            let saved = log.settle(report).await;
+            is_unsaved.store(saved.is_err(), Relaxed);
+            if let (Err(error), false) = (saved, was_unsaved) {
                 tracing::warn!(%error, "cannot note what has been sent: it may be sent again");
             }
         }));
