@@ -67,16 +67,14 @@ def shortage(cluster, calls):
         time.sleep(10)
         assert parked(switch) == calls, f"{calls - parked(switch)} callers went to the fallback"
         assert total(cluster, "switch_attachments_total") == attachments, "a node attached again"
-        assert any(key.startswith("switch_busy/") for key in notices), f"no warning: {notices}"
         slow = total(cluster, "switch_slow_replies_total")
+        result = f"the switch needed {needed:.2f} cores and had {left:.2f}; slow replies: {slow}"
+        assert any(key.startswith("switch_busy/") for key in notices), f"no warning, but {result}"
         began = time.monotonic()
         cluster.kill(*NODES)
         wait_for("all callers are at the fallback", lambda: not parked(switch), FALLBACK)
         moved = time.monotonic() - began
-    return (
-        f"the switch needed {needed:.2f} cores and had {left:.2f}, {slow} replies were slow;"
-        f" without nodes, all callers were at the fallback after {moved:.0f} s"
-    )
+    return f"{result}; without nodes, all callers were at the fallback after {moved:.0f} s"
 
 
 @contextlib.contextmanager
