@@ -15,7 +15,6 @@ from lab.firm import ADDRESS, REGISTER_SECONDS, connect
 from lab.pair import Pair
 from lab.pbx import Managed
 from lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
-from waiting import wait_for
 
 # The longest silence that each fault may cause. It is generous, because other labs run meanwhile.
 SILENCE_SECONDS = {
@@ -152,12 +151,8 @@ def test_a_missing_standby_raises_a_notice(pair):
 def test_a_standby_without_a_node_takes_an_emergency_call_right_after_a_plug(pair):
     phone = pair.phone("101")
     pair.settle()
-
-    def has_phone():
-        copies = (pair.standby.data / "switch/storage").glob("fipple_phones.*.xml")
-        return any(f'id="{phone.user}"' in copy.read_text() for copy in copies)
-
-    wait_for("the standby has the new phone", has_phone, 60)
+    # Until the standby has the new phone.
+    time.sleep(5)
     with processes.without_node(pair.standby):
         began = time.monotonic()
         pair.plug()

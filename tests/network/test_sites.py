@@ -73,8 +73,7 @@ def test_a_line_without_tls_works_and_raises_a_notice(hq, branch):
     call(hq.phone, branch.phone, seconds=5)
     assert "TCP port 5082" in notices.raised(hq.pbx, "tie_plain")["remedy"]
     hq.router.forward(hq.pbx.host, "5082", "tcp")
-    # Linux waits 65 s after its last SYN, and only then can the switch retry, every 20 s.
-    wait_for_line(hq.pbx, branch.pbx, seconds=90)
+    wait_for_line(hq.pbx, branch.pbx)
     notices.cleared(hq.pbx, "tie_")
 
 
