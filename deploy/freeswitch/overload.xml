@@ -22,6 +22,8 @@
     <condition field="destination_number" expression="^(?!fipple~emergency$)"/>
     <condition field="${cond(${regex(${status()}|([0-9]+) session.s. - peak|%1)} > ${fipple_max_sessions} ? full : free)}" expression="^full$"/>
     <condition regex="any">
+      <!-- A profile can take the UUID from the Call-ID, and mod_lua pastes it into Lua source. -->
+      <regex field="${uuid}" expression="[^\w.@-]"/>
       <regex field="${fipple_device}" expression="."/>
       <regex field="${lua(fipple_callback.lua admit ${uuid})}" expression="^(?!admitted$)"/>
       <action application="respond" data="503 Maximum Calls In Progress"/>

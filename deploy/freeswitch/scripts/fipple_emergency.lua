@@ -211,7 +211,8 @@ local function attempt(route, gateway, via)
   end
   session:setVariable("effective_caller_id_number", caller)
   if variable("fipple_emergency_test") ~= "true" then
-    api:execute("luarun", "fipple_callback.lua expect " .. caller)
+    -- mod_lua pastes arguments into Lua source, and this can be an outside caller's number.
+    api:execute("luarun", "fipple_callback.lua expect " .. caller:gsub("%D", ""))
   end
   return bridge(route, table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
 end
