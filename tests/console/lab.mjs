@@ -17,8 +17,8 @@ const { CONSOLE_FIPPLE, CONSOLE_SIMULATOR, FIPPLE_TEST_FREESWITCH } = process.en
 delete process.env.FIPPLE_TEST_FREESWITCH;
 
 // Below the ephemeral ports, which any other test may take before ours is bound, and below those of
-// tests/phones. Chromium refuses some under 6,700.
-const [FIRST_PORT, PORTS] = [7000, 3000];
+// tests/phones. Above fipple's default ports, which other tests may use.
+const [FIRST_PORT, PORTS] = [8500, 1500];
 let nextPort = randomInt(PORTS);
 
 export async function freePort() {
