@@ -91,6 +91,17 @@ def test_it_rings_while_the_primary_is_cut_off_and_afterward(office, dual):
     rings_once(office.late, dual)
 
 
+def test_a_line_that_is_up_works_after_the_peer_has_dropped_its_connections(office, kind):
+    if kind is not Managed:
+        pytest.skip("only managed switches use TLS")
+    for pbx in office.pbx, office.second:
+        pbx.api("sofia profile fipple_ties restart")
+        time.sleep(2)
+        wait_for_line(office.pbx, office.second)
+        rings_once(office.early, office.late)
+        rings_once(office.late, office.early)
+
+
 def test_a_telephone_system_gets_the_called_number(office, dual):
     office.rest("PATCH", f"devices/{device_of(office, dual)}", {"sip": {"invite_format": "e164"}})
     time.sleep(2)

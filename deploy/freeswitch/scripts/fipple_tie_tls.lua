@@ -11,6 +11,12 @@ local PROFILE = "fipple_ties"
 -- Above the trunk port and its TLS port. Keep in line with node/src/pbx/tie_lines/certificate.rs.
 local PORT_OFFSET = 2
 
+-- Retransmissions in a row. They take at least 1.4 s, and the next one at least as long again.
+local STALLED_RETRIES = 3
+
+-- Linux's numbers for ESTABLISHED and SYN_SENT.
+local LIVE_STATES = { ["01"] = true, ["02"] = true }
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
@@ -64,6 +70,32 @@ end
 function Tls.address(plain)
   local host, port = plain:match("^(.*):(%d+)$")
   return ("%s:%d"):format(host, tonumber(port) + PORT_OFFSET)
+end
+
+local function read_connections()
+  local text, states = Files.read("/proc/self/net/tcp"), {}
+  for remote, state, retries in (text or ""):gmatch(": %S+ (%S+) (%x%x) %S+ %S+ (%x+)[^\n]*") do
+    if LIVE_STATES[state] and states[remote] ~= "open" then
+      states[remote] = tonumber(retries, 16) < STALLED_RETRIES and "open" or "stalled"
+    end
+  end
+  return text and states
+end
+
+local connections
+
+-- Returns "open", "stalled" or "closed" for the TCP connection with an address; "unknown" off
+-- Linux. mod_sofia keeps a registration after its connection has failed.
+function Tls.connection(address)
+  connections = connections or read_connections()
+  local a, b, c, d, port = address:match("^(%d+)%.(%d+)%.(%d+)%.(%d+):(%d+)$")
+  if not (connections and port) then
+    return "unknown"
+  end
+  -- The address is in the host's byte order.
+  local hex = "%02X%02X%02X%02X:%04X"
+  return connections[hex:format(d, c, b, a, port)] or connections[hex:format(a, b, c, d, port)]
+    or "closed"
 end
 
 -- Drops all its connections, unless it has a call. After an outage, TCP waits for up to two minutes

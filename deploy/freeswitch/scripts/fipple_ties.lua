@@ -37,8 +37,18 @@ local LATE_SECONDS = 60
 -- mod_sofia waits longer after each failure, so `check` retries: soon if calls depend on it.
 local RETRY_SECONDS = { down = 5, relayed = 60, plain = 15, silent = 600, up = 600 }
 
--- How often TLS may be restarted while only the plain line is up.
+-- A registration with less time left has missed its renewal.
+local OVERDUE_SECONDS = 8
+
+-- How long the plain line may be ahead of TLS after an outage.
+local LACKING_SECONDS = 4
+
+-- TLS is restarted when it has been down for this long, and at most this often. That drops the
+-- lines to all peers, and TCP gets over a shorter outage by itself.
 local RECONNECT_SECONDS = 30
+
+-- How long that is also done for a new peer, while the installer is likely to open the port.
+local INSTALLING_SECONDS = 600
 
 -- How long the result of an audio test counts, and how long a test may take.
 local HEARD_SECONDS, UNHEARD_SECONDS, TEST_SECONDS = 3600, 20, 60
@@ -88,10 +98,14 @@ local function remember(key, value, seconds)
   api:execute("hash", ("insert/fipple_ties/%s/%d:%s"):format(key, now + seconds, value))
 end
 
--- Returns the value, and whether it still counts.
+-- Returns the value, and how many seconds it still counts, if any.
 local function recall(key)
   local ends, value = api:execute("hash", "select/fipple_ties/" .. key):match("^(%d+):(.*)$")
-  return value, ends and tonumber(ends) > now
+  return value, ends and tonumber(ends) > now and ends - now
+end
+
+local function is_remembered(key)
+  return select(2, recall(key))
 end
 
 -- Returns this switch's name, and its peers both as a list and by name.
@@ -153,14 +167,43 @@ local function inbound(peer, index)
     local host = ip:find(":") and "[" .. ip .. "]" or ip
     remember(user, host .. ":" .. port, tonumber(seconds) - LATE_SECONDS)
   end
-  local address, counts = recall(user)
-  return counts and address or nil
+  local address, left = recall(user)
+  return left and address or nil, left
+end
+
+-- Kept for a second: the kernel's table is long on a switch with many phones.
+local function connection(key, address)
+  local state, counts = recall("tcp." .. key)
+  if address and not counts then
+    state = Tls.connection(address)
+    remember("tcp." .. key, state, 1)
+  end
+  return address and state
+end
+
+local function is_stalled(peer, index)
+  return connection("to" .. index .. peer.name, peer.addresses[index]) == "stalled"
+end
+
+local function plain_line(peer, index)
+  return outbound(peer, index) or inbound(peer, index)
+end
+
+local function tls_line(peer, index)
+  if outbound(peer, index) and not is_stalled(peer, index) then
+    return peer.addresses[index]
+  end
+  local address, left = inbound(peer, index)
+  local state = connection("from" .. index .. peer.name, address)
+  -- Only the sender sees a stall. If this switch has one, it explains the peer's silence.
+  local is_cut = address and left < OVERDUE_SECONDS and is_stalled(peer, index)
+  return state ~= "closed" and state ~= "stalled" and not is_cut and address or nil
 end
 
 -- The private address is first, for the sake of a VPN.
 local function line_from(peer, first)
-  return outbound(peer, first) or inbound(peer, first)
-    or outbound(peer, first + 1) or inbound(peer, first + 1)
+  local line = first < FIRST_TLS and plain_line or tls_line
+  return line(peer, first) or line(peer, first + 1)
 end
 
 local function needs_tls(peer)
@@ -372,7 +415,7 @@ end
 -- The result of the last test. Starts the next one if it is due, one at a time.
 local function tested(peer)
   local result, counts = recall("test." .. peer.name)
-  if not counts and not select(2, recall("testing")) then
+  if not counts and not is_remembered("testing") then
     remember("testing", peer.name, TEST_SECONDS)
     api:execute("luarun", "fipple_ties.lua test " .. peer.name)
   end
@@ -393,21 +436,37 @@ local function retry(peer, state)
   end
 end
 
--- Notes that TLS works with a peer, or tries to bring it back.
-local function review_tls(peer, has_tls)
-  if has_tls and not needs_tls(peer) then
+local function note_tls(peer)
+  remember("tls." .. peer.name, "", RECONNECT_SECONDS)
+  if not needs_tls(peer) then
     local proven = peer.certificate .. "\n"
     for _, other in ipairs(peers) do
       proven = proven .. (needs_tls(other) and other.certificate .. "\n" or "")
     end
     write("fipple_ties.proven", proven)
-  elseif not has_tls and needs_tls(peer) and (outbound(peer, 1) or outbound(peer, 2)) then
-    -- The plain line may only be a moment ahead.
-    if select(2, recall("lacks." .. peer.name)) and not select(2, recall("reconnected")) then
-      remember("reconnected", "", RECONNECT_SECONDS)
-      Tls.reconnect()
-    end
-    remember("lacks." .. peer.name, "", RETRY_SECONDS.down * 2)
+  end
+end
+
+-- Whether the plain line shows that a new TLS connection might get through.
+local function may_reconnect(peer)
+  local path = outbound(peer, 1) and 1 or outbound(peer, 2) and 2
+  if not path or needs_tls(peer) then
+    return path and not is_remembered("tls." .. peer.name)
+  end
+  if not recall("new." .. peer.name) then
+    remember("new." .. peer.name, "", INSTALLING_SECONDS)
+  end
+  return is_remembered("new." .. peer.name) and read("fipple_ties.proven") == ""
+    and is_stalled(peer, FIRST_TLS - 1 + path)
+end
+
+local function restore_tls(peer)
+  local since, counts = recall("lacks." .. peer.name)
+  since = counts and tonumber(since) or now
+  remember("lacks." .. peer.name, since, RETRY_SECONDS.down * 2)
+  if now - since >= LACKING_SECONDS and not is_remembered("reconnected") then
+    remember("reconnected", "", RECONNECT_SECONDS)
+    Tls.reconnect()
   end
 end
 
@@ -418,7 +477,11 @@ function commands.check(...)
     local hop, _, has_tls = next_hop(peer.name, true)
     local state = hop == peer and "up" or hop and "relayed" or "down"
     local is_plain = state == "up" and peer.certificate and not has_tls
-    review_tls(peer, hop == peer and has_tls)
+    if hop == peer and has_tls then
+      note_tls(peer)
+    elseif peer.certificate and may_reconnect(peer) then
+      restore_tls(peer)
+    end
     retry(peer, is_plain and "plain" or state)
     if state == "up" and to_test:find(" " .. peer.name .. " ", 1, true) then
       state = tested(peer)
