@@ -230,6 +230,18 @@ def test_an_overloaded_switch_takes_three_callbacks(site, request):
         inbound(site, site.other, CALLBACK)
     is_refused(site, site.pstn, CALLBACK, legs=6)
     takes_the_path(site, site.desk.call("112"), "112")
+    time.sleep(SETTLE_SECONDS)
+    is_refused(site, site.pstn, CALLBACK, legs=len(site.pbx.legs()))
+
+
+def test_a_callback_is_expected_for_an_hour(site, kind):
+    expect_callback(site)
+    fill(site, kind)
+    entry, now = f"hash insert/fipple_callbacks/{CALLBACK[-6:]}", int(time.time())
+    site.pbx.api(f"{entry}/{now - 3600}")
+    is_refused(site, site.pstn, CALLBACK)
+    site.pbx.api(f"{entry}/{now - 3500}")
+    inbound(site, site.other, CALLBACK)
 
 
 @pytest.mark.parametrize("text", [None, f"error('{DELIBERATE}')"], ids=["missing", "broken"])

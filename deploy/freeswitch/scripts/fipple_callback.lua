@@ -25,7 +25,8 @@ local function is_recent(time)
 end
 
 local function expect(key)
-  api:execute("hash", ("insert/%s/%d"):format(key, os.time()))
+  local admitted = api:execute("hash", "select/" .. key):match("^%d+(.*)") or ""
+  api:execute("hash", ("insert/%s/%d%s"):format(key, os.time(), admitted))
   for digits, time in api:execute("hash_dump", "db fipple_callbacks"):gmatch("s_(%d+)/(%d+)") do
     if not is_recent(time) then
       api:execute("hash", "delete/fipple_callbacks/" .. digits)
