@@ -42,8 +42,8 @@ impl SpareCpu {
 fn idle_percent(status: &str) -> Option<f32> {
     let (_, present) =
         status.lines().find_map(|line| line.strip_prefix("min idle cpu "))?.split_once('/')?;
-    // FreeSWITCH says 0 until it has measured it.
-    present.trim().parse().ok().filter(|percent| *percent > 0.0)
+    // FreeSWITCH reports 100 until it has measured it, so 0 is a saturated machine.
+    present.trim().parse().ok()
 }
 
 #[cfg(test)]
@@ -54,7 +54,7 @@ mod tests {
     fn the_switch_reports_its_idle_time() {
         let status = "6000 session(s) max\nmin idle cpu 0.00/93.33\nCurrent Stack Size/Max 240K\n";
         assert_eq!(idle_percent(status), Some(93.33));
-        assert_eq!(idle_percent("min idle cpu 0.00/0.00\n"), None);
+        assert_eq!(idle_percent("min idle cpu 0.00/0.00\n"), Some(0.0));
         assert_eq!(idle_percent("-ERR"), None);
     }
 }
