@@ -31,6 +31,10 @@ const COPYING_FIRST: Duration = Duration::from_secs(2);
 /// calls would wait while thousands of accounts are copied, or one with thousands of phones.
 const PAUSE_FACTOR: u32 = 5;
 
+/// How many steps of a round go without that pause: enough for an office's account. A busy switch
+/// makes the pauses long, and a new phone needs its copy to call 911 without a node.
+const UNPAUSED_STEPS: u32 = 32;
+
 /// The pause before an account is tried again whose key is missing, as on a node that has just
 /// joined.
 const KEY_WAIT: Duration = Duration::from_secs(5);
@@ -49,6 +53,8 @@ pub(super) struct Copies {
     is_unread: bool,
     /// When the round that is under way has begun.
     round: Option<Instant>,
+    /// The steps taken in that round.
+    steps: u32,
     /// When the next round could begin if none had come early.
     regular_round: Instant,
     /// None while there is nothing to copy.
@@ -65,6 +71,7 @@ impl Copies {
             digests: Digests::default(),
             is_unread: false,
             round: None,
+            steps: 0,
             regular_round: Instant::now(),
             next_copy: Some(Instant::now()),
         }
@@ -104,10 +111,15 @@ impl Copies {
         self.accounts.retain(|account| !outdated.contains(account));
         let locked = take(&mut self.locked);
         self.accounts.retain(|account| !locked.contains(account));
-        self.round = Some(now);
+        (self.round, self.steps) = (Some(now), 0);
         if locked.is_empty() || !outdated.is_empty() {
             self.regular_round = self.regular_round.max(now) + ROUND_INTERVAL;
         }
+    }
+
+    fn pause_after(&mut self, took: Duration) -> Duration {
+        self.steps += 1;
+        if self.steps > UNPAUSED_STEPS { took * PAUSE_FACTOR } else { Duration::ZERO }
     }
 
     fn end_round(&mut self) {
@@ -157,7 +169,7 @@ impl Directory {
             copies.begin_round();
         }
         if self.copy_one(switch, api, copies).await? {
-            copies.next_copy = Some(Instant::now() + begun.elapsed() * PAUSE_FACTOR);
+            copies.next_copy = Some(Instant::now() + copies.pause_after(begun.elapsed()));
         } else {
             copies.read_by(api).await?;
             self.copy_shared_logins(switch, api, copies).await?;
@@ -277,6 +289,16 @@ mod tests {
         }
         assert!(waits[..EARLY_ROUNDS as usize].iter().all(|wait| *wait == GATHERING), "{waits:?}");
         assert_eq!(waits.last(), Some(&ROUND_INTERVAL));
+    }
+
+    #[tokio::test]
+    async fn only_a_long_round_pauses() {
+        let (mut copies, took) = (Copies::new(), Duration::from_millis(200));
+        for _ in 0..2 {
+            copies.begin_round();
+            assert!((0..UNPAUSED_STEPS).all(|_| copies.pause_after(took).is_zero()));
+            assert_eq!(copies.pause_after(took), Duration::from_secs(1));
+        }
     }
 
     #[tokio::test]
