@@ -26,6 +26,8 @@ def missed(office, user=None):
     """How many calls the call list and the CDRs have as missed. They must agree."""
     query = "missed=true" + (f"&user={office.users[user]}" if user else "")
     records = office.provider.rest("GET", f"records?account={office.id}&calls_only=true&{query}")
+    # CDRs come in the order of their hangups, and the call list in that of their starts.
+    records.sort(key=lambda record: -record["created_at_ms"])
     assert [record["call"] for record in records] == [call["id"] for call in office.calls(query)]
     return len(records)
 
