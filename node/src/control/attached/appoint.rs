@@ -7,7 +7,7 @@ use std::time::Duration;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, CallEventKind, Refusal, Request};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, interval};
+use tokio::time::{Instant, interval, sleep};
 
 use super::claims::{Appointment, OwnerSelection};
 use super::legs::settle;
@@ -34,15 +34,26 @@ pub const APPOINT_SINGLY_MAX: usize = 8;
 /// How long a node may take to accept a call, in milliseconds, before the next one is asked.
 pub const APPOINT_TIMEOUT_MS: u64 = 2_000;
 
+/// How often deferred calls check whether the switch has caught up. Once a second, they could meet
+/// the node's other periodic commands every time.
+const DEFERRED_POLL: Duration = Duration::from_millis(50);
+
 /// Appoints owners for calls that have just parked, and for those whose owner died, left or
 /// restarted. Runs until it is dropped.
 pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
     let mut members = switch.peers.members();
     let mut look = interval(Duration::from_millis(APPOINT_RETRY_MS));
     let mut working = JoinSet::new();
+    let mut has_deferred = false;
     loop {
         while let Some((call, owner, steps)) = { switch.table().take_undelivered() } {
             spawn(&mut working, resend(switch.clone(), call, owner, steps)).await;
+        }
+        if switch.is_behind() {
+            has_deferred |= switch.table().defer_new_calls();
+        } else if std::mem::take(&mut has_deferred) {
+            let view = members.borrow().clone();
+            switch.table().find_unowned(&selection(&switch, &view, started));
         }
         appoint_all(&switch, started, &mut working).await;
         while let Some(call) = { switch.table().take_outdated() } {
@@ -61,6 +72,7 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
             _ = look.tick() => true,
             () = switch.work.notified() => false,
             Some(_) = working.join_next() => false,
+            () = sleep(DEFERRED_POLL), if has_deferred => false,
         };
         if look_at_all {
             let view = members.borrow_and_update().clone();
@@ -75,9 +87,6 @@ pub(crate) async fn keep_calls_owned(switch: Arc<Switch>, started: Instant) {
 /// Starts appointing owners for all calls that need one. A single call takes the fast path; many
 /// are batched into one switch command per owner.
 async fn appoint_all(switch: &Arc<Switch>, started: Instant, working: &mut JoinSet<()>) {
-    if switch.is_behind() {
-        switch.table().defer_new_calls();
-    }
     let mut waiting = Vec::new();
     while let Some(call) = { switch.table().take_unowned(Instant::now()) } {
         waiting.push(Appointing { switch: switch.clone(), started, call, accepted_by: None });

@@ -109,11 +109,12 @@ impl Table {
         }
     }
 
-    /// Defers calls that have never had an owner to the next round, so that calls in progress
-    /// continue. At worst, their timer sends them to the fallback.
-    pub(super) fn defer_new_calls(&mut self) {
-        let channels = &self.channels;
+    /// Defers calls that have never had an owner, so that calls in progress continue. At worst,
+    /// their timer sends them to the fallback. True if there were any.
+    pub(super) fn defer_new_calls(&mut self) -> bool {
+        let (channels, before) = (&self.channels, self.unowned.len());
         self.unowned.retain(|call| channels.get(call).is_some_and(|known| known.info.epoch > 0));
+        self.unowned.len() < before
     }
 
     /// The nodes that the switch names as owners.
