@@ -42,6 +42,10 @@ pub const SWITCH_OUTGOING_MAX_BYTES: usize = 4 * 1024 * 1024;
 /// answer to a question from every other node that reaches the switch.
 pub const GATE_COMMANDS_RESERVED: usize = 64;
 
+/// FreeSWITCH sends job results only when it has no command to read. After this long without a gap,
+/// the node makes one. That costs a round trip.
+const GAP_INTERVAL: Duration = Duration::from_millis(SWITCH_SLOW_MS);
+
 /// Takes the events of a connection, in the reader's task: it must not wait.
 pub(crate) type EventSink = Box<dyn FnMut(Event<'_>) + Send>;
 
@@ -81,6 +85,10 @@ struct Queues {
     replies: VecDeque<(oneshot::Sender<String>, Instant)>,
     /// When the last reply came.
     replied_at: Option<Instant>,
+    /// How many of the commands in `replies` have left `outgoing`.
+    in_flight: usize,
+    /// When the switch was last known to have no command to read.
+    gap_at: Option<Instant>,
     jobs: BTreeMap<String, oneshot::Sender<String>>,
     lost: bool,
     permit: Permit,
@@ -329,6 +337,19 @@ impl Connection {
     }
 }
 
+impl Queues {
+    /// Moves the waiting commands into an empty batch, unless the switch needs a gap first.
+    fn fill(&mut self, batch: &mut Vec<u8>) {
+        if self.in_flight == 0 {
+            self.gap_at = Some(Instant::now());
+        }
+        if self.jobs.is_empty() || self.gap_at.is_some_and(|at| at.elapsed() < GAP_INTERVAL) {
+            std::mem::swap(batch, &mut self.outgoing);
+            self.in_flight = self.replies.len();
+        }
+    }
+}
+
 impl Permit {
     fn is_valid(self) -> bool {
         match self {
@@ -408,6 +429,10 @@ impl Shared {
         // A command that has timed out keeps its place in the queue for this.
         let mut queues = self.queues();
         queues.replied_at = Some(Instant::now());
+        queues.in_flight = queues.in_flight.saturating_sub(1);
+        if queues.in_flight == 0 && !queues.outgoing.is_empty() {
+            self.outgoing.notify_one();
+        }
         if let Some((waiting, sent)) = queues.replies.pop_front() {
             if self.traffic.pace.note(sent.elapsed()) {
                 self.traffic.slow_replies.inc();
@@ -523,8 +548,9 @@ fn job_done(shared: &Shared, event: Event<'_>) {
     }
     let job_uuid =
         event.get(names::JOB_UUID).map(|uuid| uuid.text().into_owned()).unwrap_or_default();
-    let waiting = shared.queues().jobs.remove(&job_uuid);
-    if let Some(waiting) = waiting {
+    let mut queues = shared.queues();
+    queues.gap_at = Some(Instant::now());
+    if let Some(waiting) = queues.jobs.remove(&job_uuid) {
         let _ = waiting.send(String::from_utf8_lossy(event.body()).into_owned());
     }
 }
@@ -546,7 +572,7 @@ async fn write_until_lost(
         loop {
             let lost = {
                 let mut queues = shared.queues();
-                std::mem::swap(&mut batch, &mut queues.outgoing);
+                queues.fill(&mut batch);
                 queues.lost
             };
             if lost {

@@ -77,6 +77,23 @@ async fn a_command_waits_as_long_as_the_switch_answers_those_before_it() {
     assert!(connection.is_behind(), "a slow switch gets one question at a time");
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_busy_switch_gets_a_gap_for_the_result_of_a_job() {
+    let (connection, mut script) = connected();
+    let (_unfinished, ()) = tokio::join!(connection.background("job", GAP_INTERVAL * 9), async {
+        assert_eq!(script.heard().await, "bgapi job");
+        assert!(script.heard().await.starts_with("Job-UUID"));
+        connection.send(&[Command::Api("first")]).unwrap();
+        assert_eq!(script.heard().await, "api first");
+        script.reply("+OK").await;
+        tokio::time::sleep(GAP_INTERVAL).await;
+        connection.send(&[Command::Api("second")]).unwrap();
+        assert!(timeout(GAP_INTERVAL, script.heard()).await.is_err());
+        script.respond("+OK").await;
+        assert_eq!(timeout(GAP_INTERVAL, script.heard()).await.unwrap(), "api second");
+    });
+}
+
 #[tokio::test]
 async fn jobs_end_in_any_order() {
     let (connection, mut script) = connected();
