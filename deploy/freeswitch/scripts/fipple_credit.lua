@@ -4,7 +4,7 @@
 --
 -- For nodes. Each answers +OK and the pot, or +CLOSED and the pot if there is a file:
 --
---   API: lua fipple_credit.lua read <account>
+--   API: lua fipple_credit.lua read <account> [copy]
 --   API: lua fipple_credit.lua pay <account> <total>
 --   API: lua fipple_credit.lua give|take|owe <account> <switch> <total>
 --   API: lua fipple_credit.lua charge <account> <ID> sms|debit <number or -> <amount> [<at least>]
@@ -34,7 +34,7 @@
 --
 --   fipple_open       the pot is open
 --   fipple_busy       it has holds
---   fipple_reads      how often nodes have read the open pot
+--   fipple_reads      how often nodes have read the open pot, other than for a copy
 --   fipple_attention  it needs a node: `closed`, `need` or `copy`. An event fipple::credit says so
 --
 -- And by leg:
@@ -45,7 +45,7 @@
 local VERSION = "fipple_credit 1"
 
 -- How long a new call waits for nodes to bring money, in milliseconds: the longer time while they
--- are too busy to have tried. Each attempt begins by reading the pot, and so does each copy.
+-- are too busy to have tried, or money keeps arriving. Each attempt begins by reading the pot.
 local PATIENCE_MS, PATIENCE_MAX_MS, READS_ENOUGH = 3000, 10000, 4
 local LOOK_MS = 50
 
@@ -258,7 +258,7 @@ end
 
 -- Waits until a pot has money for a new leg. Returns whether it has.
 local function reserve(account, hold, waiting)
-  local is_placed, reads = false, reads_of(account)
+  local is_placed, reads, income = false, reads_of(account), nil
   repeat
     local pot
     if is_placed then
@@ -278,6 +278,10 @@ local function reserve(account, hold, waiting)
       return true
     elseif waiting.is_forbidden then
       return false
+    elseif pot then
+      -- Other calls have taken what came. The next attempt may bring more.
+      reads = income and pot:income() > income and reads_of(account) or reads
+      income = pot:income()
     end
     freeswitch.msleep(LOOK_MS)
     waiting.ms = waiting.ms + LOOK_MS
@@ -454,7 +458,9 @@ end
 local NAME, AMOUNT = "^[%w_.+*#-]+$", "^%d+$"
 local CHANGES = {
   read = { {}, function()
-    hash(string.format("insert/fipple_reads/%s/%d", argv[2], reads_of(argv[2]) + 1))
+    if argv[3] ~= "copy" then
+      hash(string.format("insert/fipple_reads/%s/%d", argv[2], reads_of(argv[2]) + 1))
+    end
   end },
   pay = { { AMOUNT }, Pot.pay },
   give = { { NAME, AMOUNT }, Pot.give },

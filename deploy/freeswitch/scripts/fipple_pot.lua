@@ -207,9 +207,13 @@ function Pot:held()
   return held
 end
 
+function Pot:income()
+  return self.paid + sum(self.taken)
+end
+
 function Pot:free()
   local gone = sum(self.given) + self.spent + self.withdrawn
-  return math.max(0, self.paid + sum(self.taken) - gone - self:held())
+  return math.max(0, self:income() - gone - self:held())
 end
 
 -- Returns the hold of a leg, and its place in the list.

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::future::join3;
 use futures_util::stream::FuturesUnordered;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::Credit;
 use super::books::{AboutSwitch, PAYMENT, WRITE_OFF};
@@ -19,17 +19,18 @@ use crate::store::documents::{ACCOUNT_DATABASE, PAYMENT_DOCUMENT, TYPE_INDEX};
 /// whose events it does not get.
 const ASK_INTERVAL: Duration = Duration::from_millis(400);
 
-/// How many accounts of a switch are attended to at a time. Each has one place, so a busy one
-/// delays no other.
-const ATTENDING_MAX: usize = 64;
+/// How many jobs a switch has at a time. An account has one for money and one for its copy, so a
+/// busy one delays no other.
+const ATTENDING_MAX: usize = 128;
 
 /// A pot with hundreds of calls changes all the time, so its copies are this many bytes a second at
 /// most, but no further apart than this.
 const COPIED_BYTES_PER_S: f64 = 4_000.0;
 const COPY_PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// A copy costs the switch two scripts, and each call changes its pot three times.
-const COPY_PAUSE_MIN: Duration = Duration::from_secs(1);
+/// A copy costs the switch two scripts, and each call changes its pot three times. With the
+/// round trips to a distant switch, a change is still copied within a second.
+const COPY_PAUSE_MIN: Duration = Duration::from_millis(700);
 
 /// How often all accounts are reconciled that nobody asks for, and the pause after each.
 const ROUND_INTERVAL: Duration = Duration::from_secs(30);
@@ -65,10 +66,12 @@ impl Credit {
             };
             let has_failed = wanted.is_none();
             for (account, attention) in wanted.into_iter().flatten() {
-                // A call that waits for money must not wait for the pause between two copies.
-                let job = (account, attention == Attention::Money);
-                if busy.len() < ATTENDING_MAX && busy.insert(job.clone()) {
-                    attending.push(self.attend(&switch, job));
+                // Money must not wait for the pause between two copies, nor a copy for the money.
+                let money = (attention == Attention::Money).then(|| (account.clone(), true));
+                for job in money.into_iter().chain([(account, false)]) {
+                    if busy.len() < ATTENDING_MAX && busy.insert(job.clone()) {
+                        attending.push(self.attend(&switch, job));
+                    }
                 }
             }
             tokio::select! {
@@ -97,18 +100,19 @@ impl Credit {
 
     /// Stores a copy of a pot. Returns how long the next one has to wait.
     async fn copy_pot(&self, account: &str, switch: &str) -> Result<Duration, Error> {
+        let begun = Instant::now();
         let write_offs: Vec<AboutSwitch> = self.all(account, WRITE_OFF).await?;
         if write_offs.iter().any(|lost| lost.switch == switch)
             || !self.stewards.may_serve(switch, account)
         {
             return self.reconcile(account, Some(switch)).await.map(|_| ASK_INTERVAL);
         }
-        let Some(pot) = self.change((account, switch), "read", "").await else {
+        let Some(pot) = self.change((account, switch), "read", "copy").await else {
             return Ok(ASK_INTERVAL);
         };
         self.store((account, switch), &pot).await?;
         let pause = Duration::from_secs_f64(pot.text().len() as f64 / COPIED_BYTES_PER_S);
-        Ok(pause.clamp(COPY_PAUSE_MIN, COPY_PAUSE_MAX))
+        Ok(pause.clamp(COPY_PAUSE_MIN, COPY_PAUSE_MAX).saturating_sub(begun.elapsed()))
     }
 
     /// Reconciles an account as soon as it has a payment or a write-off, if that is up to this
