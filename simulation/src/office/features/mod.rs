@@ -157,8 +157,7 @@ impl Features {
         let has_copies = |switch: &Switch| phones().all(|phone| switch.has_copy_of(phone));
         let ready = ready.iter().filter(|number| world.switch(**number).is_some_and(has_copies));
         let all = ready.flat_map(|switch| (0..FEATURES.len()).map(|it| (*switch, it)));
-        let free: Vec<_> =
-            all.filter(|it| self.stages.get(it).is_none_or(Stage::is_free)).collect();
+        let free: Vec<_> = all.filter(|it| self.is_free(*it)).collect();
         let Some(&(number, feature)) = self.draw.choose(&free) else { return };
         let Some(switch) = world.switch(number) else { return };
         let mut plot = Plot::default();
@@ -167,6 +166,13 @@ impl Features {
             Some(Episode::new(plot, switch));
         let pause = Duration::from_micros(self.draw.in_range(0..=2 * self.mean_interval_us));
         self.next_episode = world.now() + pause;
+    }
+
+    fn is_free(&self, (switch, feature): (usize, usize)) -> bool {
+        // Agents log out of all switches at once, so one episode would take another's agents.
+        let is_shared = FEATURES[feature].rule == queue::FEATURE.rule;
+        let mut rivals = self.stages.iter().filter(|((_, it), _)| *it == feature);
+        rivals.all(|((at, _), stage)| stage.is_free() || *at != switch && !is_shared)
     }
 
     /// Takes note of what a switch has told a phone.
