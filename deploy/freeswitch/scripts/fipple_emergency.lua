@@ -46,7 +46,7 @@ local api, uuid = freeswitch.API(), session:get_uuid()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, now_ms = Common.variable, Common.now_ms
 
-local function global(name)
+local function global_var(name)
   return api:execute("global_getvar", name) or ""
 end
 
@@ -72,7 +72,7 @@ local function routes()
   local has_own = api:execute("uuid_dump", uuid):find("\nvariable_fipple_emergency_gateway:")
   local names = table.concat({
     not has_own and account.gateway or variable("fipple_emergency_gateway"),
-    global("fipple_emergency_gateway"),
+    global_var("fipple_emergency_gateway"),
     variable("fipple_second_emergency_gateway"),
     account.fallbacks or "",
     variable("fipple_emergency_last_gateway"),

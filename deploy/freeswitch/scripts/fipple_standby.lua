@@ -74,14 +74,15 @@ local function dial(caller, placeholder)
     freeswitch.msleep(POLL_MS)
   end
   local ends = math.min(begins, now()) + timeout
-  for own, target in spares:gmatch("|%[(.-)%]([^|]*)") do
+  for spare, target in spares:gmatch("|%[(.-)%]([^|]*)") do
     local rings = ends - now()
     if not (tries_next and rings > 0 and exists(placeholder)) then
       break
     end
     -- Otherwise the node would try this gateway again when the group has stopped ringing.
     set(caller, "sip_invite_failure_status", "")
-    own = own:gsub(",leg_delay_start=%d+", ""):gsub("^leg_timeout=%d+", "leg_timeout=" .. rings)
+    local own = spare:gsub(",leg_delay_start=%d+", "")
+      :gsub("^leg_timeout=%d+", "leg_timeout=" .. rings)
     local outside = Dial.legs_of(get(caller, "fipple_account"), get(caller, "fipple_places"))
     own, cause = outside:add(target, own, false, caller)
     local leg = own and "[" .. own .. "]" .. target

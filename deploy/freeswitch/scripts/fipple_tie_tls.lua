@@ -21,15 +21,15 @@ local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 
-local function global(name)
+local function global_var(name)
   return api:execute("global_getvar", name)
 end
 
-local folder = global("storage_dir") .. "/fipple_ties.tls"
-local profile_path = global("storage_dir") .. "/fipple_ties.profile.xml"
+local folder = global_var("storage_dir") .. "/fipple_ties.tls"
+local profile_path = global_var("storage_dir") .. "/fipple_ties.profile.xml"
 
 local function profile_xml()
-  local port = tostring(tonumber(global("external_sip_port")) + PORT_OFFSET):match("^%d+")
+  local port = tostring(tonumber(global_var("external_sip_port")) + PORT_OFFSET):match("^%d+")
   local settings = {
     "context public", "dialplan XML", "user-agent-string fipple", "nonce-ttl 60",
     "sip-ip $${local_ip_v4}", "rtp-ip $${local_ip_v4}", "ext-sip-ip $${external_sip_ip}",
@@ -108,7 +108,7 @@ end
 
 -- The keeper tells only its own profiles of a new public address.
 function Tls.follow_address()
-  local address = global("external_rtp_ip")
+  local address = global_var("external_rtp_ip")
   if Common.hash("select", "fipple_ties", "address") ~= address then
     Common.hash("insert", "fipple_ties", "address", address)
     api:execute("sofia", "profile " .. PROFILE .. " rescan")
