@@ -43,6 +43,7 @@ export function QueueForm({ document: queue, saved, beside }) {
       name: values.name,
       strategy: values.strategy,
       agent_order: order,
+      permanent_agents: values.permanent_agents,
       show_queue_name: values.show_queue_name,
       agent_ring_timeout: values.agent_ring_timeout,
       max_queue_size: values.max_queue_size,
@@ -64,6 +65,8 @@ export function QueueForm({ document: queue, saved, beside }) {
       <${Field} name="name" label=${t`Name`} initial=${queue?.name} required first=${!queue} />
       <${PeopleFields} legend=${t`Agents`} people=${people} chosen=${roster} />
       <p class="hint">${t`Agents dial *20 to take calls, and *21 to stop.`}</p>
+      <${Field} name="permanent_agents" type="checkbox" initial=${queue?.permanent_agents}
+        label=${t`Ring these agents without a login`} />
       <${Field} name="strategy" label=${t`Strategy`} options=${strategies}
         initial=${queue?.strategy ?? "ring_all"} />
       <ol class="ranks" aria-label=${t`Order of agents`}>${ranked.map(rank)}</ol>

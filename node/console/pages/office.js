@@ -33,6 +33,7 @@ export function Office() {
       name,
       timezone,
       language: values.language || null,
+      max_connect_failures: +values.max_connect_failures || null,
       music_on_hold: { media_id: values.music || null },
       caller_id: { external: { number: dialled(number) || null } },
       provision: { registrar: registrar.trim() || null, backup_registrar: values.backup || null },
@@ -64,6 +65,9 @@ export function Office() {
             initial=${account.caller_id?.external?.number}
             hint=${t`The caller ID of outside calls.
               Write it like +44 20 7946 0100.`} />
+          <${Field} name="max_connect_failures" type="number" min="0" max="1000"
+            label=${t`Missed callers before an agent is logged out`}
+            initial=${account.max_connect_failures} hint=${t`Empty means never.`} />
           <${Field} name="registrar" label=${t`Address of the switch`}
             initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
             hint=${t`New phones connect to it.
