@@ -373,7 +373,7 @@ return {
   abandon = abandon,
   -- The legs to carriers of one step of this channel. A group does not wait for credit.
   of = function(session, is_group)
-    local waiting = { is_forbidden = is_group }
+    local waiting = { is_forbidden = is_group, caller = session }
     local outside = { session = session, taken = {}, paid = {}, waiting = waiting }
     return setmetatable(outside, { __index = Outside })
   end,
