@@ -97,13 +97,13 @@ local function list()
   for name, line in in_memory() do
     lines[#lines + 1], is_listed[name] = line, true
   end
-  -- Renaming something to its own name only fails if it does not exist.
-  local output = os.rename(folder, folder) and Files.listing(folder)
-  if output then
-    for name in output:lines() do
-      lines[#lines + 1] = not is_listed[name] and name:find("^[%w-]+$") and read(name) or nil
-    end
-    output:close()
+  -- A broken disk must not hold up the calls in memory.
+  local names, problem = Files.list(folder)
+  if problem and not lines[1] then
+    return "-ERR " .. problem .. "\n"
+  end
+  for _, name in ipairs(names or {}) do
+    lines[#lines + 1] = not is_listed[name] and name:find("^[%w-]+$") and read(name) or nil
   end
   -- Calls that no node can take must not hide a new one.
   table.sort(lines)
@@ -112,8 +112,8 @@ end
 
 local function delete(name)
   api:execute("hash", "delete/fipple_alerts/" .. name)
-  local is_removed, problem = os.remove(folder .. "/" .. name)
-  return (is_removed or not read(name)) and "+OK\n" or "-ERR " .. problem .. "\n"
+  local is_removed, problem = Files.remove(folder .. "/" .. name)
+  return is_removed and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
 if session and not argv[1] then

@@ -39,14 +39,17 @@ local function path_of(name)
 end
 
 local function list(ending)
-  local names, output = {}, Files.listing(folder)
-  for file in output:lines() do
+  local names, files, problem = {}, Files.list(folder)
+  -- After an error, nodes would send no emergency routes. Those also work from memory.
+  if problem and ending ~= "txt" then
+    return "-ERR " .. problem .. "\n"
+  end
+  for _, file in ipairs(files or {}) do
     local name = file:match("^fipple_(.+)%." .. ending .. "$")
     if path_of(name) then
       names[#names + 1] = name .. "\n"
     end
   end
-  output:close()
   local unwritten = ending == "txt" and api:execute("hash_dump", "db fipple_unwritten")
   for name in (unwritten or ""):gmatch("D/fipple_unwritten_([^/]+)/") do
     names[#names + 1] = name .. "\n"
@@ -81,7 +84,7 @@ elseif command == "delete" and path_of(name) then
   for index = 2, #argv do
     local path = path_of(argv[index])
     if path then
-      os.remove(path)
+      Files.remove(path)
       keep_in_memory(argv[index])
     end
   end

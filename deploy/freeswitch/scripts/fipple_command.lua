@@ -34,11 +34,7 @@ local variable = Common.variable
 
 local function with_lock(call, action)
   local ran, result = Common.with_lock("fipplelock/" .. call, action)
-  if ran == false then
-    freeswitch.consoleLog("ERR", "fipple_command.lua: " .. tostring(result) .. "\n")
-    return "locked"
-  end
-  return result
+  return ran == false and "locked" or result
 end
 
 -- Needs the call's lock, because fipple_fence.lua stores its keys in the same variable. The lock is

@@ -48,6 +48,18 @@ function Common.realm(name)
   return function(operation, ...) return Common.hash(operation, name, ...) end
 end
 
+local function logged(has_run, ...)
+  if not has_run then
+    freeswitch.consoleLog("ERR", argv[0] .. ": " .. tostring((...)) .. "\n")
+  end
+  return has_run, ...
+end
+
+-- Like pcall, but logs the error, which raises a notice.
+function Common.try(...)
+  return logged(pcall(...))
+end
+
 -- Identifies this run in the locks that it holds.
 local token
 
@@ -62,7 +74,7 @@ function Common.with_lock(lock, action, wait_ms)
   token = token or api:execute("create_uuid"):match("%S+")
   for _ = 0, wait_ms or LOCK_WAIT_MS do
     if Common.hash("insert_ifempty", lock, token):sub(1, 3) == "+OK" then
-      return release(lock, pcall(action))
+      return release(lock, Common.try(action))
     end
     freeswitch.msleep(1)
   end

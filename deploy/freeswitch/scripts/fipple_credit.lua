@@ -222,8 +222,6 @@ local function change(account, action, only, new)
     function() return change_locked(account, action, only, new) end, LOCK_WAIT_MS)
   if ran then
     return pot, is_open
-  elseif ran == false then
-    freeswitch.consoleLog("ERR", "fipple_credit.lua: " .. tostring(pot) .. "\n")
   end
   return nil, nil, tostring(pot)
 end
@@ -441,16 +439,14 @@ local function start()
     end
     freeswitch.msleep(100)
   end
-  if not os.rename(folder, folder) then
+  if Files.is_missing(folder) then
     return
   end
-  local output = Files.listing(folder)
-  for name in output:lines() do
+  for _, name in ipairs(assert(Files.list(folder))) do
     if name:match("^[%w_-]+$") and load_text(name):find("\nhold ", 1, true) then
       sweep_pot(name)
     end
   end
-  output:close()
   keep_sweeping()
 end
 
@@ -504,7 +500,11 @@ local function for_node(command, account)
 end
 
 local function inherit(account, path)
-  local old, lines = Pot.read(Files.read(path) or ""), { "+OK\n" }
+  local text, unreadable = Files.read(path)
+  if unreadable then
+    return "-ERR " .. unreadable .. "\n"
+  end
+  local old, lines = Pot.read(text or ""), { "+OK\n" }
   local _, _, problem = change(account, function(pot)
     for leg, term in pairs(old and pot:wind_up(old) or {}) do
       lines[#lines + 1] = ("%s %.0f\n"):format(leg, term)

@@ -17,7 +17,8 @@ local VERSION = "fipple_fax 1"
 local RINGS_SECONDS = 60
 
 local api = freeswitch.API()
-local Files = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_files.lua")
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
 local unpack = table.unpack or unpack -- luacheck: compat
 local folder = api:execute("global_getvar", "storage_dir") .. "/fipple_faxes"
 
@@ -31,7 +32,11 @@ local function state_of(attempt)
   if api:execute("hash", "select/fipple_faxes/" .. attempt) ~= "" then
     return "running"
   end
-  local state = Files.read(folder .. "/" .. attempt)
+  local state, problem = Files.read(folder .. "/" .. attempt)
+  -- With any other state, the fax might be sent twice.
+  if problem then
+    return "running"
+  end
   return state and (state:match("^%l+ %d.*") or "failed 0 the switch was restarted") or "unknown"
 end
 
@@ -73,11 +78,9 @@ end
 
 local function run(attempt)
   -- The latest 1,000 stay whatever the clock says: without its file, a fax would be sent again.
-  local quoted = Files.quoted(folder)
-  local prune = "mkdir -p %s && cd %s && ls -t | sed '1,1000d; s|^|./|'"
-    .. [[ | xargs -r sh -c 'find "$@" -type f -mtime +7 -delete' sh]]
-  os.execute(Files.is_windows and "mkdir " .. quoted or prune:format(quoted, quoted))
-  local _, state = pcall(function()
+  Files.prune(folder, "^[%w_-]+$", "written", 1000)
+  Files.make_folder(folder)
+  local _, state = Common.try(function()
     note(attempt, "begun")
     return dial(unpack(argv, 3))
   end)

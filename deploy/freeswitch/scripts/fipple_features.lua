@@ -71,11 +71,10 @@ function Features.read(account, known)
 end
 
 function Features.accounts()
-  local accounts, listing = {}, Files.listing(folder)
-  for file in listing:lines() do
+  local accounts = {}
+  for _, file in ipairs(assert(Files.list(folder))) do
     accounts[#accounts + 1] = file:match("^fipple_features%.(.+)%.txt$")
   end
-  listing:close()
   return accounts
 end
 
@@ -111,8 +110,8 @@ local function put(account, hex)
   local reply = "+OK\n"
   if hex then
     reply = Files.replace(path_of(account), new.text)
-  else
-    os.remove(path_of(account))
+  elseif not Files.remove(path_of(account)) then
+    reply = "-ERR cannot delete " .. path_of(account) .. "\n"
   end
   if reply:find("^%+OK") then
     apply_logins(account, old, new)

@@ -1,4 +1,13 @@
 -- Files and folders on the switch, for the other scripts.
+--
+-- Commands are limited to the shell and to what OpenWrt's BusyBox has. A missing file is no
+-- failure. Any other is logged, which raises a notice, and returned as nil and the reason: an error
+-- would end the call that the script serves.
+
+local ENOENT = 2
+
+-- How long `prune` keeps a file.
+local WEEK_SECONDS = 7 * 86400
 
 local Files = { is_windows = package.config:sub(1, 1) == "\\" }
 
@@ -7,14 +16,42 @@ function Files.quoted(path)
   return Files.is_windows and '"' .. path .. '"' or "'" .. path:gsub("'", "'\\''") .. "'"
 end
 
--- Returns nil if the file is missing.
-function Files.read(path)
-  local file = io.open(path, "rb")
-  local text = file and file:read("*a")
-  if file then
-    file:close()
+local function failed(verb, reason)
+  local problem = ("cannot " .. verb .. " " .. reason):gsub("%s+$", ""):gsub("%c", " ")
+  freeswitch.consoleLog("ERR", "fipple_files.lua: " .. problem .. "\n")
+  return nil, problem
+end
+
+-- Returns only nil if the file is missing. `read` gets the open file, to read a part of it.
+function Files.read(path, read)
+  local file, problem, code = io.open(path, "rb")
+  if code == ENOENT then
+    return nil
+  elseif not file then
+    return failed("read", problem)
   end
-  return text
+  local text
+  text, problem = (read or file.read)(file, "*a")
+  file:close()
+  if problem then
+    return failed("read", path .. ": " .. problem)
+  end
+  return text or ""
+end
+
+-- For a file or a folder. One that is out of reach is not missing.
+function Files.is_missing(path)
+  -- Renaming something to its own name changes nothing, but fails on a read-only disk.
+  return not os.rename(path, path) and select(3, io.open(path, "rb")) == ENOENT
+end
+
+-- Returns true if the file is gone.
+function Files.remove(path)
+  local is_removed, problem = os.remove(path)
+  if is_removed or Files.is_missing(path) then
+    return true
+  end
+  return failed("delete", problem)
 end
 
 -- Creates a folder. On Windows, it has the permissions of its parent.
@@ -58,10 +95,67 @@ function Files.replace(path, text)
   return done and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
--- Opens a pipe with one line for each name in a folder, which Lua cannot list by itself. With -f,
--- ls does not sort, which takes long for many files.
-function Files.listing(path)
-  return io.popen((Files.is_windows and "dir /b " or "ls -f ") .. Files.quoted(path))
+-- The output of shell commands in a folder, with their errors. Lua 5.1 has no exit status for it.
+local function run_in(folder, commands)
+  local form = Files.is_windows and "(cd /d %s && %s) 2>&1" or "exec 2>&1; LC_ALL=C; cd %s && %s"
+  local pipe, problem = io.popen(form:format(Files.quoted(folder), commands))
+  local output = pipe and pipe:read("*a")
+  if pipe then
+    pipe:close()
+  end
+  return output or problem or ""
+end
+
+-- The names in a folder, in order; none if it is missing. BusyBox's ls would fail whenever a file
+-- vanishes under it, so the shell lists them. The slash, which no name contains, proves success.
+function Files.list(folder)
+  if Files.is_missing(folder) then
+    return {}
+  end
+  local command = Files.is_windows and "(dir /b & echo /)" or "true <. && printf '%s\\n' * /"
+  local output, names = run_in(folder, command), {}
+  if output:sub(-2) ~= "/\n" then
+    return failed("list", folder .. ": " .. output:sub(-200))
+  end
+  for name in output:gmatch("[^\n/]+") do
+    names[#names + 1] = name ~= "*" and name or nil
+  end
+  return names
+end
+
+-- For the previous release's scripts, which an upgrade replaces after this file.
+function Files.listing(folder)
+  local text = table.concat(assert(Files.list(folder)), "\n")
+  return { lines = function() return text:gmatch("[^\n]+") end, close = function() end }
+end
+
+-- Deletes the matching files that were last "read" or "written" over a week ago, but spares so many
+-- of the latest. OpenWrt has no stat, and its find has neither -atime nor -delete. So ls sorts the
+-- files together with a marker of that age.
+function Files.prune(folder, pattern, last, spared)
+  if Files.is_windows or Files.is_missing(folder) then
+    return true
+  end
+  local api = freeswitch.API()
+  local marker = "fipple.marker." .. api:execute("create_uuid"):match("%S+")
+  local time = os.date("!%Y%m%d%H%M", math.max(0, api:execute("strepoch") - WEEK_SECONDS))
+  local output = run_in(folder,
+    ("TZ=UTC0 touch -t %s %s && ls -t%s"):format(time, marker, last == "read" and "u" or ""))
+  os.remove(folder .. "/" .. marker)
+  local is_old, count = false, 0
+  for name in output:gmatch("[^\n]+") do
+    is_old = is_old or name == marker
+    if name:find(pattern) then
+      count = count + 1
+      if is_old and count > spared then
+        Files.remove(folder .. "/" .. name)
+      end
+    end
+  end
+  if not is_old then
+    return failed("clean up", folder .. ": " .. output:sub(-200))
+  end
+  return true
 end
 
 -- The reply to `digests`: +OK, then "<name> <MD5>" for each file in the storage folder that
@@ -69,15 +163,17 @@ end
 function Files.digests(name_of)
   local api = freeswitch.API()
   local folder = api:execute("global_getvar", "storage_dir")
-  local lines, listing = { "+OK\n" }, Files.listing(folder)
-  for file in listing:lines() do
+  local lines, files, problem = { "+OK\n" }, Files.list(folder)
+  if not files then
+    return "-ERR " .. problem .. "\n"
+  end
+  for _, file in ipairs(files) do
     local name = name_of(file)
     local text = name and Files.read(folder .. "/" .. file)
     if text then
       lines[#lines + 1] = name .. " " .. api:execute("md5", "<" .. text .. ">") .. "\n"
     end
   end
-  listing:close()
   return table.concat(lines)
 end
 

@@ -43,15 +43,16 @@ local function watched(domain)
   local lines = { "+OK\n" }
   for _, profile in ipairs(profiles()) do
     local database = freeswitch.Dbh("sofia_reg_" .. profile)
-    if not database:connected() then
-      return "-ERR cannot read the subscriptions of the profile " .. profile .. "\n"
-    end
-    database:query("select sub_to_user, event, call_id, sip_user, expires from sip_subscriptions"
-      .. " where sub_to_host = '" .. domain .. "'", function(row)
+    local query = "select sub_to_user, event, call_id, sip_user, expires from sip_subscriptions"
+      .. " where sub_to_host = '" .. domain .. "'"
+    local is_read = database:connected() and database:query(query, function(row)
       local values = { row.sub_to_user, row.event, row.call_id, row.sip_user, row.expires }
       lines[#lines + 1] = table.concat(values, "|") .. "\n"
     end)
     database:release()
+    if not is_read then
+      return "-ERR cannot read the subscriptions of the profile " .. profile .. "\n"
+    end
   end
   return table.concat(lines)
 end

@@ -109,13 +109,12 @@ end
 
 local function list()
   local names, lines = {}, { "+OK\n" }
-  -- Renaming something to its own name only fails if it does not exist.
-  if os.rename(folder, folder) then
-    local output = Files.listing(folder)
-    for name in output:lines() do
-      names[#names + 1] = name:match("^%d+%-%x+$")
-    end
-    output:close()
+  local files, problem = Files.list(folder)
+  if not files then
+    return "-ERR " .. problem .. "\n"
+  end
+  for _, name in ipairs(files) do
+    names[#names + 1] = name:match("^%d+%-%x+$")
   end
   table.sort(names)
   for index = 1, math.min(#names, LISTED_MAX) do
@@ -127,11 +126,11 @@ end
 
 local function delete(name)
   local account, device = (read(name) or ""):match("^([%w_-]+) ([%w_.-]+) ")
-  local is_removed, problem = os.remove(folder .. "/" .. name)
+  local is_removed, problem = Files.remove(folder .. "/" .. name)
   if is_removed and account then
     count(device .. "*" .. account, -1)
   end
-  return (is_removed or not read(name)) and "+OK\n" or "-ERR " .. problem .. "\n"
+  return is_removed and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
 -- Returns the phone's SIP status.

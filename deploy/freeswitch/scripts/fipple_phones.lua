@@ -73,8 +73,8 @@ end
 local function finish(path, new_path, length)
   if length == 0 then
     os.remove(new_path)
-    os.remove(path)
-    return "+OK\n"
+    local is_removed, problem = Files.remove(path)
+    return is_removed and "+OK\n" or "-ERR " .. problem .. "\n"
   end
   if length_of(new_path) ~= length then
     return "-ERR " .. length_of(new_path) .. " bytes are there\n"

@@ -121,7 +121,7 @@ local KINDS = { call = call, ring = ring }
 
 local function run(attempt)
   local began_ms = now_ms()
-  local has_run, result = pcall(KINDS[argv[3]], attempt, unpack(argv, 4))
+  local has_run, result = Common.try(KINDS[argv[3]], attempt, unpack(argv, 4))
   result = has_run and result or { obstacle = tostring(result) }
   hash("insert", attempt, ("%.0f %s"):format(began_ms, to_json(result)))
   hash("delete", attempt .. ".rang")

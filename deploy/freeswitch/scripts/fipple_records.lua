@@ -6,8 +6,9 @@
 --          arbitrary.
 --   API: lua fipple_records.lua read <name>...
 --          Answers +OK, then a line for each file: <name> whole <content>, <name> part <content> if
---          the switch has not finished the file or it is too long, or <name> gone. Stops after a
---          megabyte, so the last files may be missing: read them again. Tabs end the lines of XML.
+--          the switch has not finished the file or it is too long, <name> failed <reason>, or
+--          <name> gone. Stops after a megabyte, so the last files may be missing: read them again.
+--          Tabs end the lines of XML.
 --   API: lua fipple_records.lua delete <name>...
 --          Answers +OK, then a line for each file that is still there: <name> <reason>.
 --   API: lua fipple_records.lua pending
@@ -23,7 +24,8 @@ local VERSION = "fipple_records 1"
 -- Set as log-dir in autoload_configs/json_cdr.conf.xml. No other program may use this folder.
 local FOLDER = "fipple_records"
 
-local FORMATS = { json = true, xml = true }
+-- Nodes ignore the file of fipple_selftest.lua.
+local FORMATS = { json = true, xml = true, test = true }
 
 -- About 40 KB of names. A node asks again until there are no more.
 local LIST_MAX = 1000
@@ -61,29 +63,28 @@ end
 
 local function list(limit)
   local path = folder()
-  -- Renaming something to its own name only fails if it does not exist.
-  if not os.rename(path, path) then
+  if Files.is_missing(path) then
     return "-ERR there is no folder " .. path .. "\n"
   end
-  local names, output = {}, Files.listing(path)
-  for name in output:lines() do
+  local names, files, problem = {}, Files.list(path)
+  if not files then
+    return "-ERR " .. problem .. "\n"
+  end
+  for _, name in ipairs(files) do
     if #names == limit then
       break
     elseif decode(encode(name)) then
       names[#names + 1] = encode(name) .. "\n"
     end
   end
-  output:close()
   return "+OK\n" .. table.concat(names)
 end
 
 local function read_file(path)
-  local file = io.open(path, "rb")
-  if not file then
-    return "gone"
+  local content, problem = Files.read(path, function(file) return file:read(FILE_MAX_BYTES) end)
+  if not content then
+    return problem and "failed " .. problem or "gone"
   end
-  local content = file:read(FILE_MAX_BYTES) or ""
-  file:close()
   if path:sub(-4) == ".xml" then
     local state = content:find("\n</cdr>", -8, true) and "whole " or "part "
     return state .. content:gsub("%c", function(byte) return byte == "\n" and "\t" or " " end)
@@ -110,9 +111,8 @@ end
 local function delete(path, names)
   local lines = { "+OK\n" }
   for _, name in ipairs(names) do
-    local full = path .. "/" .. name
-    local _, problem = os.remove(full)
-    if problem and os.rename(full, full) then
+    local _, problem = Files.remove(path .. "/" .. name)
+    if problem then
       lines[#lines + 1] = encode(name) .. " " .. problem .. "\n"
     end
   end
@@ -133,13 +133,13 @@ end
 
 local function pending()
   local lines, database = { "+OK\n" }, freeswitch.Dbh("core")
-  if database:connected() then
-    database:query("select uuid from recovery union select uuid from channels", function(row)
+  local is_read = database:connected()
+    and database:query("select uuid from recovery union select uuid from channels", function(row)
       lines[#lines + 1] = row.uuid .. "\n"
     end)
-    database:release()
-  end
-  return table.concat(lines)
+  database:release()
+  -- Nodes take this for "cannot tell". After -ERR, they would collect no records.
+  return is_read and table.concat(lines) or "-USAGE: pending needs the core's SQLite database\n"
 end
 
 local function answer()

@@ -89,14 +89,15 @@ local function decode(text)
 end
 
 local function read(name, offset, format)
-  local file = io.open(folder() .. "/fipple/" .. name, "rb")
-  if not file then
-    return "-ERR gone\n"
+  local size
+  local data, problem = Files.read(folder() .. "/fipple/" .. name, function(file)
+    size = file:seek("end")
+    file:seek("set", offset)
+    return file:read(format and HEX_PIECE_BYTES or PIECE_BYTES)
+  end)
+  if not data then
+    return "-ERR " .. (problem or "gone") .. "\n"
   end
-  local size = file:seek("end")
-  file:seek("set", offset)
-  local data = file:read(format and HEX_PIECE_BYTES or PIECE_BYTES) or ""
-  file:close()
   local text = format and "hex " .. encode_hex(data) or encode(data)
   return "+OK " .. size .. " " .. text .. "\n"
 end
@@ -111,8 +112,9 @@ local function write(name, offset, text)
     return "-ERR another piece is missing\n"
   end
   local written, reason = file:write(decode(text))
-  file:close()
-  return written and "+OK\n" or "-ERR " .. reason .. "\n"
+  -- A full disk can also show up here.
+  local closed, reason_closing = file:close()
+  return written and closed and "+OK\n" or "-ERR " .. (reason or reason_closing) .. "\n"
 end
 
 local function finish(name)
@@ -140,19 +142,13 @@ end
 local function remove(name)
   local path = folder() .. "/" .. name
   os.remove(path .. ".part")
-  local _, problem = os.remove(path)
-  local file = io.open(path, "rb")
-  if file then
-    file:close()
-    return "-ERR " .. tostring(problem) .. "\n"
-  end
-  return "+OK\n"
+  local is_removed, problem = Files.remove(path)
+  return is_removed and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
 local function clean()
-  local quoted = Files.quoted(folder())
-  os.execute("find " .. quoted .. " -maxdepth 1 -name 'fipple-*.wav*' -atime +7 -delete")
-  return "+OK\n"
+  local is_done, problem = Files.prune(folder(), "^fipple%-.*%.wav", "read", 0)
+  return is_done and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
 local function is_name(text)

@@ -55,13 +55,20 @@ end
 
 local function select_rows(database, source)
   local rows = {}
-  database:query("select * from " .. source, function(row) rows[#rows + 1] = row end)
-  return rows
+  local is_read =
+    database:query("select * from " .. source, function(row) rows[#rows + 1] = row end)
+  return rows, is_read
+end
+
+-- In a switch's first run, mod_sofia has yet to create its tables.
+local function is_missing(database, own)
+  local rows, is_read = select_rows(database, "sqlite_master where name = " .. quoted(own))
+  return is_read and not rows[1]
 end
 
 local function tables(lines)
   each_table(function(database, own, path)
-    database:query("select * from " .. own, function(row)
+    local is_read = database:query("select * from " .. own, function(row)
       local fields = {}
       for column, value in pairs(row) do
         -- Each ping would make the row another one.
@@ -71,6 +78,9 @@ local function tables(lines)
       table.sort(fields)
       lines[#lines + 1] = path .. "\t" .. table.concat(fields, "\t")
     end)
+    if not (is_read or is_missing(database, own)) then
+      lines[1] = "-ERR cannot read " .. path
+    end
   end)
 end
 
@@ -91,8 +101,7 @@ end
 local function note_inherited(database, own)
   database:query("drop table if exists fipple_" .. own)
   database:query("create table fipple_" .. own .. " (stamp text)")
-  -- In a switch's first run, mod_sofia has yet to create its tables.
-  if select_rows(database, "sqlite_master where name = " .. quoted(own))[1] then
+  if not is_missing(database, own) then
     database:query(("insert into fipple_%s select %s from %s"):format(own, stamp(own), own))
   end
 end

@@ -43,6 +43,8 @@ local function answer()
     api:execute("hash", "delete_ifmatch/" .. lock)
     if ran and is_taken then
       return "+OK " .. uuid .. " 1\n"
+    elseif not ran then
+      freeswitch.consoleLog("ERR", "fipple_take.lua: " .. tostring(is_taken) .. "\n")
     end
   end
   return api:execute("lua", "fipple_fence.lua take " .. table.concat(argv, " "))

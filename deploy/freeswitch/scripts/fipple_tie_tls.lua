@@ -125,13 +125,11 @@ local function install(own, ...)
   local pem = Common.from_hex(own)
   local is_new = write(folder .. "/tls.pem", pem)
   write(folder .. "/cafile.pem", pem:match("%-+BEGIN CERTIFICATE.*"))
-  local listing = Files.listing(folder)
-  for file in listing:lines() do
+  for _, file in ipairs(assert(Files.list(folder))) do
     if file:find("^%x+%.0$") and not trusted[file] then
-      os.remove(folder .. "/" .. file)
+      Files.remove(folder .. "/" .. file)
     end
   end
-  listing:close()
   is_new = write(profile_path, profile_xml()) or is_new
   if not is_running() then
     api:execute("sofia", "profile " .. PROFILE .. " start")
@@ -145,5 +143,5 @@ if argv[0] ~= "fipple_tie_tls.lua" then
   return Tls
 end
 local unpack = table.unpack or unpack -- luacheck: compat
-local has_run, reply = pcall(install, unpack(Common.words_from(1)))
+local has_run, reply = Common.try(install, unpack(Common.words_from(1)))
 stream:write(has_run and reply or "-ERR " .. tostring(reply) .. "\n")

@@ -499,7 +499,7 @@ local unpack = table.unpack or unpack -- luacheck: compat
 if argv[1] == "admit" and session then
   admit()
 elseif commands[argv[1] or ""] then
-  local has_run, reply = pcall(commands[argv[1]], unpack(argv, 2))
+  local has_run, reply = Common.try(commands[argv[1]], unpack(argv, 2))
   if stream then
     stream:write(has_run and reply or "-ERR " .. tostring(reply) .. "\n")
   end

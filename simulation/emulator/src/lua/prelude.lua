@@ -133,19 +133,23 @@ function file_of:close()
   return true
 end
 
-local function missing(path) return nil, path .. ": No such file or directory" end
+local function missing(path) return nil, path .. ": No such file or directory", 2 end
 
 local io_ = {}
 function io_.open(path, mode)
   local is_read = not mode or mode:sub(1, 1) == "r"
-  local text = ask("load", path)
+  local text = ask("load", path) or path:find("%.lua$") and ask("script", path:match("[^/]*$"))
   if is_read and not text then return missing(path) end
   if mode and mode:sub(1, 1) == "w" then text = "" end
   return setmetatable({ text = text or "", position = 0, path = not is_read and path }, file_of)
 end
 function io_.popen(command)
-  local folder = command:match("^ls %-f '(.*)'$")
-  return setmetatable({ text = folder and ask("list", folder) or "", position = 0 }, file_of)
+  local folder, text = command:match("'(.-)'"), ""
+  if command:find("^ls %-f ") then text = ask("list", folder) end
+  if command:find(" %* /$") then text = ask("list", folder) .. "/\n" end
+  -- Files do not age here, so none comes after the marker of `Files.prune`.
+  text = command:match("touch %-t %d+ (%S+)") or text
+  return setmetatable({ text = text, position = 0 }, file_of)
 end
 
 local os_ = {}
@@ -158,6 +162,7 @@ function os_.remove(path)
   return missing(path)
 end
 function os_.execute() return true end
+function os_.date() return "197001010000" end
 
 local package_ = { config = "/\n;\n?\n!\n-\n" }
 
@@ -207,8 +212,13 @@ function print(...)
   ask("log", "INFO", concat(words, "\t"))
 end
 
-coroutine, load, loadfile, loadstring, require, collectgarbage = nil
+coroutine, load, loadfile, require, collectgarbage = nil
 dofile = dofile_
+-- Tells the self-test whether a text compiles, without giving it the code.
+function loadstring(text, name)
+  local code, problem = compile(text, name, "t")
+  return code and true, problem
+end
 _G.next, math.random, math.randomseed = nil
 io, os, package = io_, os_, package_
 
