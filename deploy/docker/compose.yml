@@ -9,11 +9,10 @@
 # FIPPLE_PUBLISH_HTTPS=443, which opens alpha's port to the network.
 name: fipple
 
+# Only `found` builds it: services that build the same tag at once can fail.
 x-image: &image
   image: fipple
-  build:
-    context: ../..
-    dockerfile: deploy/docker/Dockerfile
+  pull_policy: never
 
 x-node: &node
   <<: *image
@@ -35,6 +34,7 @@ services:
   # Creates the cluster and its first node when you start this for the first time.
   found:
     <<: *image
+    build: { context: ../.., dockerfile: deploy/docker/Dockerfile }
     command: [init, --if-new, --name, alpha]
     volumes: [alpha:/var/lib/fipple]
 
@@ -107,6 +107,7 @@ services:
     environment: *environment
     volumes: [switch-conf:/conf, switch-scripts:/scripts]
     depends_on:
+      found: { condition: service_completed_successfully }
       prepare: { condition: service_completed_successfully }
 
   # SIP and audio need the addresses of this machine.
