@@ -254,10 +254,16 @@ local function reads_of(account)
   return tonumber(hash("select/fipple_reads/" .. account)) or 0
 end
 
--- Waits until a pot has money for a new leg. Returns whether it has.
+-- Waits until a pot has money for a new leg, or the caller is gone. Returns whether it has.
 local function reserve(account, hold, waiting)
   local is_placed, reads, income = false, reads_of(account), nil
+  -- By the clock, because a round takes much longer than its pause on a busy switch.
+  local began, caller = (Common.tick() or 0) - waiting.ms, waiting.caller or {}
   repeat
+    -- A channel notices a CANCEL only when its own thread asks.
+    if caller.ready and not caller:ready() then
+      return false
+    end
     local pot
     if is_placed then
       -- The file is replaced as a whole, so reading needs no lock.
@@ -282,7 +288,7 @@ local function reserve(account, hold, waiting)
       income = pot:income()
     end
     freeswitch.msleep(LOOK_MS)
-    waiting.ms = waiting.ms + LOOK_MS
+    waiting.ms = math.max(waiting.ms + LOOK_MS, Common.ms_since(began))
   until waiting.ms >= PATIENCE_MAX_MS
     or waiting.ms >= PATIENCE_MS and reads_of(account) >= reads + READS_ENOUGH
   return false
@@ -293,6 +299,7 @@ local Credit = {}
 -- Reserves money for a leg in the pots of all its payers, or in none. `payers` has
 -- <account>/<the five numbers of a rate> for each, joined by +. Returns their accounts, or nil.
 -- The table `waiting` says how long the caller has waited (`ms`), or that waiting `is_forbidden`.
+-- Its `caller` is a session, or anything else with a method `ready`.
 function Credit.hold(leg, number, payers, waiting)
   waiting.ms = waiting.ms or 0
   local accounts = {}

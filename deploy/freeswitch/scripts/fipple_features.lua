@@ -25,7 +25,7 @@
 --   queue <name> <strategy> +<agent>+... <ring time> <wrap-up time> <longest wait> <word>...
 --                               the last words are those of `fipple_queue.lua wait`
 --   phone <login> <agent> <presence ID> ready|dnd [<forwarded leg>[|<spare leg>]...]...
---   login <queue>/<login> join|leave <when>
+--   login <queue>/<login> join|pause|leave <when>
 --   number <number> <queue>
 
 local VERSION = "fipple_features 1"
