@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Book, Row, Sheet};
+use crate::{BORROWED_MAX_BYTES, Book, Row, Sheet};
 
 /// How many rows may precede the headings, such as a carrier's address and terms.
 const PREAMBLE_MAX_ROWS: usize = 100;
@@ -134,7 +134,7 @@ pub fn import<I: Importer>(
     importer: &mut I,
     layout: &mut Layout,
 ) -> Result<(), String> {
-    let mut book = Book::open(file)?;
+    let mut book = Book::open(file, BORROWED_MAX_BYTES)?;
     let sheets = book.sheets();
     let shown = |sheet: &Sheet| SheetUse { name: sheet.name.clone(), ..SheetUse::default() };
     layout.sheets = sheets.iter().map(shown).collect();

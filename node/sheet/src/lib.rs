@@ -16,6 +16,13 @@ const COLUMNS_MAX: usize = 1_000;
 /// The longest row. Some carriers put thousands of prefixes into one cell.
 const ROW_MAX_BYTES: usize = 1024 * 1024;
 
+/// The most that a workbook's cells may add up to if the caller can keep them: 1,000 rows of 8 KB.
+/// Unlike a CSV file's size, a workbook's says nothing about that.
+const OWNED_MAX_BYTES: usize = 8_000_000;
+
+/// The same if the caller only borrows each row, which costs time: 700,000 rows of 15 cells.
+const BORROWED_MAX_BYTES: usize = 500_000_000;
+
 /// A row in which at least one cell has a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
@@ -41,13 +48,13 @@ pub fn flag(cell: &str) -> Option<bool> {
     }
 }
 
-/// Hands each row of a file with one sheet to `take`. All rows at once would need ten times the
-/// file's size.
+/// Hands each row of a file with one sheet to `take`, which may keep it. This is for short lists:
+/// a workbook whose rows would take more than 8 MB is refused.
 ///
 /// # Errors
 /// What is wrong with the file and what to do, or the first error of `take`.
 pub fn read(file: &[u8], mut take: impl FnMut(Row) -> Result<(), String>) -> Result<(), String> {
-    let (mut book, mut has_rows) = (Book::open(file)?, false);
+    let (mut book, mut has_rows) = (Book::open(file, OWNED_MAX_BYTES)?, false);
     for sheet in book.sheets().iter().filter(|sheet| !sheet.is_hidden) {
         let is_further = has_rows;
         book.read(sheet, &mut |row| {
@@ -77,9 +84,11 @@ enum Book<'a> {
 }
 
 impl<'a> Book<'a> {
-    fn open(file: &'a [u8]) -> Result<Self, String> {
+    fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, String> {
         match file {
-            [b'P', b'K', 3, 4, ..] => Ok(Self::Workbook(workbook::Workbook::open(file)?.into())),
+            [b'P', b'K', 3, 4, ..] => {
+                Ok(Self::Workbook(workbook::Workbook::open(file, budget_bytes)?.into()))
+            }
             [0xd0, 0xcf, 0x11, 0xe0, ..] => {
                 Err("this workbook is encrypted, or in the old format XLS: save it as CSV".into())
             }

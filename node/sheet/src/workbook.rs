@@ -23,22 +23,26 @@ const GAP_MAX_BYTES: usize = 8_000_000;
 /// Each has a line in the preview.
 const SHEETS_MAX: usize = 100;
 
-pub(crate) struct Workbook<'a>(Xlsx<Cursor<&'a [u8]>>);
+pub(crate) struct Workbook<'a> {
+    xlsx: Xlsx<Cursor<&'a [u8]>>,
+    /// What is left for the cells of all sheets. Empty ones before a value count too.
+    budget_bytes: usize,
+}
 
 impl<'a> Workbook<'a> {
-    pub(crate) fn open(file: &'a [u8]) -> Result<Self, String> {
+    pub(crate) fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, String> {
         if !fits(file).map_err(unreadable)? {
-            return Err("this workbook is too large: save it as CSV".to_owned());
+            return Err(too_large());
         }
         let workbook = Xlsx::new(Cursor::new(file)).map_err(unreadable)?;
         if workbook.sheets_metadata().len() > SHEETS_MAX {
             return Err(format!("a workbook can have {SHEETS_MAX} sheets"));
         }
-        Ok(Self(workbook))
+        Ok(Self { xlsx: workbook, budget_bytes })
     }
 
     pub(crate) fn sheets(&self) -> Vec<Sheet> {
-        let tables = self.0.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
+        let tables = self.xlsx.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
         let sheet = |it: &calamine::Sheet| Sheet {
             name: it.name.clone(),
             is_hidden: it.visible != SheetVisible::Visible,
@@ -47,7 +51,7 @@ impl<'a> Workbook<'a> {
     }
 
     pub(crate) fn read(&mut self, sheet: &str, take: Take<'_>) -> Result<(), String> {
-        let mut cells = self.0.worksheet_cells_reader(sheet).map_err(unreadable)?;
+        let mut cells = self.xlsx.worksheet_cells_reader(sheet).map_err(unreadable)?;
         let (mut row, mut bytes) = (Row::default(), 0);
         while let Some(cell) = cells.next_cell().map_err(unreadable)? {
             let (line, column) = cell.get_position();
@@ -68,11 +72,18 @@ impl<'a> Workbook<'a> {
             } else if column >= COLUMNS_MAX {
                 return Err(too_wide(number));
             }
-            row.cells.resize(row.cells.len().max(column + 1), String::new());
+            let width = row.cells.len().max(column + 1);
+            let cost = text.len() + (width - row.cells.len()) * size_of::<String>();
+            self.budget_bytes = self.budget_bytes.checked_sub(cost).ok_or_else(too_large)?;
+            row.cells.resize(width, String::new());
             row.cells[column] = text;
         }
         take(row).map(drop)
     }
+}
+
+fn too_large() -> String {
+    "this workbook is too large: save it as CSV".to_owned()
 }
 
 fn unreadable(error: impl std::fmt::Display) -> String {

@@ -1,5 +1,6 @@
 //! Finds the fields that the headings of a file mean, and turns a row into a document.
 
+use fipple_crdt::limits::MAX_DEPTH;
 use fipple_sheet::{flag, plain};
 use serde_json::{Map, Value, json};
 
@@ -16,9 +17,11 @@ pub(super) fn fields_of(kind: &Type, headings: &[String]) -> Result<Vec<String>,
     let known: Vec<String> = kind.paths().into_iter().chain(COMMON.map(Into::into)).collect();
     let mut fields: Vec<String> = Vec::new();
     for heading in headings {
+        // No document is deeper, and building it could overflow the stack.
+        let is_open = heading.split('.').count() <= MAX_DEPTH && kind.is_open_at(heading);
         let field = match known.iter().find(|path| plain(path) == plain(heading)) {
             Some(path) => path.clone(),
-            None if heading.is_empty() || kind.is_open_at(heading) => heading.clone(),
+            None if heading.is_empty() || is_open => heading.clone(),
             None => {
                 let names = known.iter().map(String::as_str);
                 let names: Vec<_> = names.filter(|path| path.matches('.').count() < 2).collect();

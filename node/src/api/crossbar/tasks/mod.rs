@@ -37,6 +37,9 @@ const INPUT_MAX_BYTES: usize = 128 * 1024;
 /// The most lines of a file: what became of all of them has to fit into one document.
 const ROWS_MAX: usize = 1_000;
 
+/// The most cells of a file that is made from records, in which each has the fields of all.
+const CELLS_MAX: usize = 250 * ROWS_MAX;
+
 /// How long a task may be silent before somebody can start it again, in seconds.
 const SILENT_S: u64 = 60;
 
@@ -161,6 +164,9 @@ fn written(records: &[Fields]) -> Result<Vec<u8>, Failure> {
     let mut names: Vec<&String> = records.iter().flat_map(Map::keys).collect();
     names.sort();
     names.dedup();
+    if names.len().saturating_mul(records.len()) > CELLS_MAX {
+        return Err(invalid("records", "has too many different fields: split the list"));
+    }
     let plain = |value: Option<&Value>| match value {
         None | Some(Value::Null) => String::new(),
         Some(Value::String(text)) => text.clone(),
