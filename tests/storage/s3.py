@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import subprocess
 from contextlib import closing
 from http.client import HTTPConnection
 
@@ -41,6 +42,13 @@ class S3:
         with closing(HTTPConnection(self.address, timeout=10)) as connection:
             connection.request("GET", "/minio/health/cluster")
             return connection.getresponse().status == 200
+
+    def request(self, method, path, *flags):
+        """Returns the body of a signed request's response."""
+        login = ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"fipple:{self.secret}"]
+        curl = ["curl", "-s", "--noproxy", "*", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+        command = [*curl, *login, "-X", method, *flags, f"http://{self.address}/{path}"]
+        return subprocess.check_output(command, text=True)
 
     def stop(self):
         self.process.kill()

@@ -6,6 +6,8 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use hyper::body::Bytes;
 use hyper::header::{CONTENT_LENGTH, CONTENT_RANGE, HOST, RANGE};
 use hyper::{Method, Request, Response, StatusCode};
@@ -91,7 +93,9 @@ impl Client {
     }
 
     pub(crate) async fn put(&self, name: &str, bytes: Bytes) -> io::Result<()> {
-        let put = self.bucket.put_object(Some(&self.credentials), name);
+        let mut put = self.bucket.put_object(Some(&self.credentials), name);
+        // A bucket with Object Lock requires a checksum, and all servers know this one.
+        put.headers_mut().insert("content-md5", STANDARD.encode(md5::compute(&bytes).0));
         accepted(self.send(Method::PUT, put, None, bytes).await?, "s3:PutObject").map(drop)
     }
 
@@ -175,7 +179,7 @@ impl Client {
     async fn send<'a, A: S3Action<'a>>(
         &self,
         method: Method,
-        action: A,
+        mut action: A,
         range: Option<Range<usize>>,
         body: Bytes,
     ) -> io::Result<Response<Bytes>> {
@@ -188,6 +192,9 @@ impl Client {
             None => url.host_str().unwrap_or_default().to_owned(),
         };
         let mut request = Request::builder().method(&method).uri(path).header(HOST, authority);
+        for (name, value) in action.headers_mut().iter() {
+            request = request.header(name, value);
+        }
         // S3 requires it even for an empty object.
         if method == Method::PUT {
             request = request.header(CONTENT_LENGTH, body.len());
