@@ -56,7 +56,7 @@ pub enum Address {
     Absent,
     /// It has, and the router is being asked.
     Unconfirmed,
-    /// It has, but the router does not answer: it is this machine that is cut off.
+    /// It has, but the router does not answer: it is off, or this machine is cut off.
     CutOff,
     /// It has, and the router answers.
     Confirmed,
@@ -197,11 +197,14 @@ impl Pair {
             self.abstains_until_ms = Some(now_ms + ABSTAIN_MS);
         }
         self.abstains_until_ms.take_if(|until_ms| !is_served || now_ms > *until_ms);
-        if address == Address::CutOff {
+        // The router only tells a dead partner from a cut cable. With a partner that is heard,
+        // there is no split to guard against.
+        if address == Address::CutOff && partner.is_none() {
             self.waits_until_ms = now_ms + RETURN_PAUSE_MS;
         }
         let is_behind = !sight.is_synced && partner.is_some_and(|it| it.leads(self.claim(sight)));
-        let has_address = address == Address::Confirmed && now_ms >= self.waits_until_ms;
+        let has_address = matches!(address, Address::Confirmed | Address::CutOff)
+            && now_ms >= self.waits_until_ms;
         (has_address && sight.is_fit && !is_served && !is_behind).then(|| {
             let next = self.highest.max(self.term) + 1;
             self.resume(next + u64::from((next % 2 == 1) != sight.is_first), Rank::Fresh);
@@ -250,6 +253,17 @@ mod tests {
         assert_eq!(pair.step(&Sight { address: Address::CutOff, ..READY }), None);
         assert_eq!(pair.step(&Sight { now_ms: 11_000, ..READY }), None);
         assert_eq!(pair.step(&Sight { now_ms: 12_000, ..READY }), Some(Action::TakeOver(1)));
+    }
+
+    #[test]
+    fn without_a_router_a_standby_takes_over_only_if_it_hears_that_its_partner_does_not_serve() {
+        let active = Some(serving(1).claim(&READY));
+        for (partner, action) in
+            [(None, None), (active, None), (follower(0), Some(Action::TakeOver(1)))]
+        {
+            let sight = Sight { address: Address::CutOff, partner, ..READY };
+            assert_eq!(Pair::default().step(&sight), action);
+        }
     }
 
     #[test]
