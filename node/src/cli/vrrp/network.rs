@@ -44,7 +44,11 @@ fn ip(arguments: &str) -> Result<Vec<Entry>, Error> {
     let mut command = Command::new(system_tool("ip", "iproute2")?);
     let done = command.args(["-4", "-json"]).args(arguments.split(' ')).output();
     let entries = done.and_then(|output| match output.status.success() {
-        true => Ok(serde_json::from_slice(&output.stdout).unwrap_or_default()),
+        true if output.stdout.trim_ascii().is_empty() => Ok(Vec::new()),
+        true => Ok(serde_json::from_slice(&output.stdout)?),
+        false if output.stderr.starts_with(b"BusyBox") => {
+            Err(io::Error::other("a pair cannot use BusyBox's `ip`: install the package iproute2"))
+        }
         false => Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim())),
     });
     entries.map_err(Error::io(format!("run `ip {arguments}`")))

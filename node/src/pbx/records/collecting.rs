@@ -15,7 +15,7 @@ use crate::Error;
 use crate::net::Locked;
 use crate::pbx::media::Length;
 
-/// How often a node looks for new files, if nobody leaves a message. Starting `ls` on the switch
+/// How often a node looks for new files, if nobody leaves a message. Starting a shell on the switch
 /// takes 2 ms.
 const COLLECT_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -38,7 +38,7 @@ pub(super) enum CollectionProblem {
     NotAttached,
     /// The switch writes no records, because it is not prepared for phones.
     NoFolder,
-    /// This node cannot store the files.
+    /// This node cannot store the files, or the switch cannot read some of them.
     Storage(String),
     /// Something else that the operator may have to fix.
     Other(String),
@@ -158,15 +158,18 @@ where
         let has_more = names.len() >= LISTED_FILES;
         let present: BTreeSet<&String> = names.iter().collect();
         self.unfinished.retain(|name, _| present.contains(name));
-        let mut left = names.as_slice();
+        let (mut left, mut unreadable) = (names.as_slice(), None);
         while !left.is_empty() {
             let asked = &left[..left.len().min(FILES_PER_COMMAND)];
             let begun = Instant::now();
-            let answered = self.collect_files(asked).await?;
+            let answered = self.collect_files(asked, &mut unreadable).await?;
             left = &left[answered.min(left.len())..];
             // Leaves half of the time to calls. A long wait for a slow disk has taken none of
             // theirs.
             sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
+        }
+        if let Some(problem) = unreadable {
+            return Err(CollectionProblem::Storage(problem));
         }
         if !has_more && self.unfinished.is_empty() {
             self.records.settle_lost(Some(&ended)).await?;
@@ -188,8 +191,13 @@ where
         Ok(lost)
     }
 
-    /// Collects some files. Returns how many of them the switch has handed over.
-    async fn collect_files(&mut self, names: &[String]) -> Result<usize, CollectionProblem> {
+    /// Collects some files. Returns how many of them the switch has answered for. One that is
+    /// `unreadable` does not hold up the others.
+    async fn collect_files(
+        &mut self,
+        names: &[String],
+        unreadable: &mut Option<String>,
+    ) -> Result<usize, CollectionProblem> {
         let answer = self.command(script::read(names)).await?;
         let now_ms = self.records.inner.log.now_ms();
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
@@ -201,6 +209,10 @@ where
                 Content::Whole(content) => content,
                 Content::Part(content) if self.is_damaged(name) => content,
                 Content::Part(_) | Content::Gone => continue,
+                Content::Failed(problem) => {
+                    *unreadable = Some(problem.to_owned());
+                    continue;
+                }
             };
             let parsed = cdr::parse(content);
             let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);

@@ -19,6 +19,8 @@ pub(super) enum Content<'a> {
     Whole(&'a str),
     /// The switch is still writing it, or it is damaged.
     Part(&'a str),
+    /// Why the switch cannot read it.
+    Failed(&'a str),
     /// There is no such file any more.
     Gone,
 }
@@ -76,6 +78,7 @@ pub(super) fn file(line: &str) -> Option<(&str, Content<'_>)> {
     let content = match state {
         "whole" => Content::Whole(content),
         "part" => Content::Part(content),
+        "failed" => Content::Failed(content),
         "gone" => Content::Gone,
         _ => return None,
     };
