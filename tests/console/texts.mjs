@@ -82,6 +82,7 @@ const SOURCES = [
   "services/notices/namesakes.rs",
   "services/notices/outages.rs",
   "services/notices/outbound.rs",
+  "services/notices/scripts.rs",
   "services/notices/sip.rs",
   "services/notices/sound.rs",
   "services/notices/storage.rs",

@@ -20,7 +20,7 @@ use super::faxes::Faxes;
 use super::https::Https;
 #[cfg(managed)]
 use super::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
-use super::notices::Notices;
+use super::notices::{Notices, ScriptWatch};
 use super::notifications::Lamps;
 #[cfg(feature = "email")]
 use super::notifications::Mailer;
@@ -52,6 +52,7 @@ use crate::store::Store;
 pub(crate) struct Inboxes {
     alerts: Alerts,
     sound_nodes: SoundNodes,
+    scripts: Arc<ScriptWatch>,
     #[cfg(feature = "stewards")]
     bells: Bells,
     #[cfg(feature = "stewards")]
@@ -70,6 +71,7 @@ impl Inboxes {
         let inboxes = Self {
             alerts: Alerts::new(stores, log.clone(), pbx.events.clone(), pbx.announcer.clone()),
             sound_nodes: SoundNodes::default(),
+            scripts: Arc::default(),
             #[cfg(feature = "stewards")]
             bells: Bells::default(),
             #[cfg(feature = "stewards")]
@@ -84,6 +86,7 @@ impl Inboxes {
         calls.add_service(Arc::new(inboxes.bells.clone()));
         calls.add_service(Arc::new(inboxes.alerts.clone()));
         calls.add_service(Arc::new(inboxes.sound_nodes.clone()));
+        calls.add_service(inboxes.scripts.clone());
         inboxes
     }
 }
@@ -188,6 +191,7 @@ impl Services {
             health: lookups.health.clone(),
             outages: pbx.outages.clone(),
             alerts: inboxes.alerts,
+            scripts: inboxes.scripts,
             copies: start_copies(pbx, tasks, metrics),
             #[cfg(feature = "server")]
             backups,

@@ -12,7 +12,7 @@ use crate::Error;
 use crate::cli::terminal::pinned;
 use crate::control::switch::connection::{Connection, EventSink, Traffic};
 use crate::control::switch::files::SCRIPTS;
-use crate::control::switch::{Fallback, SwitchConfig};
+use crate::control::switch::{Fallback, SwitchConfig, script_errors};
 use crate::net::Host;
 use crate::net::process::open_log;
 use crate::services::managed::folder::{Folder, Machine};
@@ -41,6 +41,9 @@ pub(super) fn command(
     let mut command = Command::new(&installation.binary);
     // No fork, no console, no UPnP, and no clock calibration, which takes up to a minute.
     command.args(["-nf", "-nc", "-nonat", "-nocal"]).current_dir(folder.path());
+    // Root's switch would run in real time, and could starve the node. Without -nf, this flag would
+    // leave it at the nice 19 of a forked process.
+    command.arg("-np");
     command.arg("-base").arg(folder.path()).arg("-mod").arg(&installation.module_folder);
     command.arg("-sounds").arg(&installation.sounds);
     let databases = databases::folder(folder, machine);
@@ -100,6 +103,16 @@ pub(super) fn login(machine: &Machine) -> SwitchConfig {
 impl Control {
     pub(crate) async fn open(host: &Host, machine: &Machine) -> Option<Self> {
         Self::listen(host, machine, Box::new(|_| {})).await
+    }
+
+    /// A connection that hears of Lua errors, which also happen while no node is attached.
+    pub(super) async fn open_with_log(host: &Host, machine: &Machine) -> Option<Self> {
+        let control = Self::open(host, machine).await?;
+        script_errors::listen(&control.0).await.ok().map(|()| control)
+    }
+
+    pub(super) async fn store_script_error(&self) -> Option<()> {
+        script_errors::store(&self.0).await.ok()
     }
 
     /// A connection whose events go to `sink`.
@@ -171,7 +184,8 @@ impl Control {
     }
 
     /// Replaces each script by a loader for its bytecode, which saves every call some milliseconds.
-    /// The switch's own Lua compiles it, so it always fits. If that fails, the source stays.
+    /// The switch's own Lua compiles it, so it always fits. If that fails, the source stays, and
+    /// the self-test tells whether it loads.
     ///
     /// Lua would open bytecode itself with `freopen`, which can deadlock in glibc with the
     /// `fflush(NULL)` of `io.popen`. Every script would then hang.
@@ -183,14 +197,21 @@ impl Control {
             "local function put(path,text) local new=path..'.new' \
              local file=assert(io.open(new,'wb')) assert(file:write(text)) assert(file:close()) \
              assert(os.rename(new,path)) end \
-             for _,name in ipairs({{{names}}}) do local path='{}/scripts/'..name \
+             local function compile(path) \
              local file=assert(io.open(path,'rb')) local source=file:read('*a') file:close() \
              local loader=([[{loader}]]):format(path..'c') if source~=loader then \
              put(path..'c',string.dump(assert((loadstring or load)(source,'@'..path)))) \
-             put(path,loader) end end",
+             put(path,loader) end end \
+             for _,name in ipairs({{{names}}}) do \
+             local ok,problem=pcall(compile,[[{}/scripts/]]..name) \
+             if not ok then stream:write(problem..'; ') end end stream:write('+OK')",
             folder.path().display()
         );
-        self.run(&format!("lua ~{lua}")).await.map(drop)
+        let answer = self.run(&format!("lua ~{lua}")).await?;
+        if !answer.starts_with("+OK") {
+            tracing::warn!("cannot compile all scripts: {}", answer.trim_end_matches("; +OK"));
+        }
+        Ok(())
     }
 }
 

@@ -225,10 +225,11 @@ impl<'a> Supervisor<'a> {
     async fn ask(&mut self, status: &mut Status) -> Option<()> {
         let control = match self.control.take() {
             Some(control) => control,
-            None => Control::open(&self.keeper.host, &self.keeper.machine).await?,
+            None => Control::open_with_log(&self.keeper.host, &self.keeper.machine).await?,
         };
         let version = control.status().await?.version;
         status.profiles = control.running(&self.changes.listeners()).await?;
+        control.store_script_error().await?;
         (status.version, self.control) = (Some(version), Some(control));
         Some(())
     }

@@ -136,6 +136,12 @@ pub(super) async fn up(data_dir: &Path, mut up: Up, json: bool) -> Result<(), Er
 async fn start(processes: &mut Processes, up: &Up, json: bool) -> Result<(), Error> {
     let mut prepared = prepare::prepare(processes, up).await?;
     up.inheritance.iter().try_for_each(|it| it.write_files(&processes.folder()))?;
+    if processes.run_as_root() {
+        eprintln!(
+            "warning: FreeSWITCH runs as root, so a flaw in it exposes the whole machine. Use the \
+             Debian package, or a data directory that belongs to an unprivileged user."
+        );
+    }
     processes.start(&prepared).await?;
     let finished = finish(processes, &mut prepared, up, json).await;
     // A machine that was removed while it was off learns that only now.

@@ -76,6 +76,10 @@ impl Processes {
         (user_id() == ROOT && directory.uid() != ROOT).then(|| (directory.uid(), directory.gid()))
     }
 
+    pub(super) fn run_as_root(&self) -> bool {
+        self.mode != Mode::Systemd && user_id() == ROOT && self.owner().is_none()
+    }
+
     /// The unit's environment file reaches the node, but not this command.
     pub(super) fn unit_variable(&self, name: &str) -> Option<String> {
         let directory = (self.mode == Mode::Systemd).then_some(Path::new("/etc/default"))?;

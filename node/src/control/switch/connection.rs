@@ -22,6 +22,7 @@ use super::identifiers::random_uuid;
 use super::login::connect_and_log_in;
 use super::loss::Loss;
 use super::pace::{Pace, SWITCH_SLOW_MS};
+use super::script_errors::{self, ScriptError};
 use crate::cluster::SwitchTrouble;
 use crate::cluster::keeper::KeeperLink;
 use crate::metrics::Counter;
@@ -90,6 +91,8 @@ struct Queues {
     /// When the switch was last known to have no command to read.
     gap_at: Option<Instant>,
     jobs: BTreeMap<String, oneshot::Sender<String>>,
+    /// The latest one in the switch's log, if this connection listens to that.
+    script_error: Option<ScriptError>,
     lost: bool,
     permit: Permit,
 }
@@ -173,6 +176,10 @@ impl Connection {
     /// Why the connection is lost, if it is.
     pub(crate) fn loss(&self) -> Option<Loss> {
         self.shared.lost.borrow().clone()
+    }
+
+    pub(super) fn take_script_error(&self) -> Option<ScriptError> {
+        self.shared.queues().script_error.take()
     }
 
     /// How long the node waits for a reply.
@@ -528,6 +535,12 @@ fn take_frame(
                     shared.traffic.gaps.inc();
                     tracing::warn!(switch = shared.switch, "cannot read an event: {error}");
                 }
+            }
+        }
+        FrameKind::LogData => {
+            if let Some(text) = script_errors::in_frame(&frame) {
+                let at_ms = shared.host.clock.unix_ms();
+                shared.queues().script_error = Some(ScriptError { at_ms, text });
             }
         }
         FrameKind::DisconnectNotice => {

@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 51] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 54] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -13,6 +13,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 51] = [
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_standby.lua", packed!("fipple_standby.lua")),
+    ("fipple_prompts.lua", packed!("fipple_prompts.lua")),
     ("fipple_privacy.lua", packed!("fipple_privacy.lua")),
     ("fipple_link.lua", packed!("fipple_link.lua")),
     ("fipple_party.lua", packed!("fipple_party.lua")),
@@ -33,6 +34,8 @@ pub(crate) const SCRIPTS: [(&str, Packed); 51] = [
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_overload.lua", packed!("fipple_overload.lua")),
+    ("fipple_erase.lua", packed!("fipple_erase.lua")),
+    ("fipple_selftest.lua", packed!("fipple_selftest.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_clock.lua", packed!("fipple_clock.lua")),

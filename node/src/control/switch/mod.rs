@@ -35,6 +35,7 @@ pub(crate) mod pace;
 mod phone_check;
 pub(crate) mod run;
 mod sample_check;
+pub(crate) mod script_errors;
 pub(crate) mod service;
 pub(crate) mod sessions;
 pub(crate) mod shown;

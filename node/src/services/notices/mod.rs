@@ -35,6 +35,7 @@ mod outages;
 mod outbound;
 #[cfg(feature = "stewards")]
 mod probes;
+mod scripts;
 mod sip;
 mod sound;
 mod storage;
@@ -76,6 +77,7 @@ use board::{Board, RENEWAL_MS, Update};
 
 pub(crate) use fipple_rest::operator::Notice;
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
+pub(crate) use scripts::ScriptWatch;
 
 /// How often a node looks at what it has in memory.
 const ROUND: Duration = Duration::from_secs(15);
@@ -103,6 +105,7 @@ pub(crate) struct Notices {
     pub(crate) alerts: Alerts,
     pub(crate) directory: Directory,
     pub(crate) health: Health,
+    pub(crate) scripts: Arc<ScriptWatch>,
     pub(crate) outages: crate::base::outages::Outages,
     #[cfg(feature = "server")]
     pub(crate) backups: crate::services::backup_schedule::Scheduler,
@@ -225,6 +228,7 @@ impl Notices {
         }
         let mut findings = self.about_machine();
         findings.extend(self.about_outages());
+        findings.extend(self.scripts.findings(self.host.clock.unix_ms()));
         findings.extend(self.about_site().await);
         findings.extend(self.about_missing_policy().await);
         for finding in &mut findings {
