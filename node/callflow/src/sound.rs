@@ -142,7 +142,7 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
     if !is_media_id(id) {
         return None;
     }
-    let media = turn.document(id)?;
+    let media = turn.media(id, None)?;
     // A media that replaces a prompt plays that prompt until somebody records it.
     let stock = || Some(stock_files(Media(media).prompt_id()?)).filter(|files| !files.is_empty());
     content(turn, media).or_else(|| Some(playlist(&stock()?)))

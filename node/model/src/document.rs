@@ -32,6 +32,17 @@ view! {
 }
 
 impl Document<'_> {
+    /// Whether it has this type. One without a type, which only the operator can write, has any.
+    pub fn is_a(self, kind: &str) -> bool {
+        ["", kind].contains(&self.kind())
+    }
+
+    /// Whether it may play as a user's greeting or music, or as the account's if there is no user.
+    /// Voicemail, call recordings and a colleague's media may not.
+    pub fn is_media_for(self, user: Option<&str>) -> bool {
+        self.is_a("media") && self.owner_id().zip(user).is_none_or(|(owner, user)| owner == user)
+    }
+
     /// Whether Kazoo's lists show this field as a feature: a flag that is on, or settings that are
     /// not off.
     pub fn has_feature(self, field: &str) -> bool {

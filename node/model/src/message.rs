@@ -30,6 +30,14 @@ view! {
     }
 }
 
+impl Message<'_> {
+    /// Whether it is a message in this mailbox. Another type of document is none, whatever its
+    /// owner has written into it.
+    pub fn is_in(self, mailbox: &str) -> bool {
+        crate::Document(self.0).is_a("message") && self.mailbox_id() == mailbox
+    }
+}
+
 words! {
     /// Where a message is in its mailbox.
     pub enum Folder {

@@ -46,6 +46,15 @@ impl<'a> Settings<'a> {
         is_enabled(self.fields)
     }
 
+    /// The user whose settings these are.
+    pub fn owner_id(self) -> Option<&'a str> {
+        match self.kind {
+            "user" => Some(self.id),
+            "device" => crate::Document(self.fields).owner_id(),
+            _ => None,
+        }
+    }
+
     /// Its own time zone.
     pub fn timezone(self) -> Option<&'a str> {
         timezone(self.fields)

@@ -27,6 +27,11 @@ impl<'a> User<'a> {
         full_name(self.first_name(), self.last_name())
     }
 
+    /// Whether a patch sets or removes the email address.
+    pub fn has_email_field(self) -> bool {
+        self.fields.contains_key("email")
+    }
+
     /// Whether the user administers the account and its sub-accounts.
     pub fn is_admin(self) -> bool {
         self.privilege() == Privilege::Admin
@@ -46,6 +51,8 @@ view! {
         last_name: &'a str = "last_name";
         /// The login name.
         username: Option<&'a str> = "username";
+        /// A new password in a request. It is never stored.
+        password: Option<&'a serde_json::Value> = "password";
         /// The email address.
         email: Option<&'a str> = "email";
         /// What the user may do.
@@ -82,5 +89,12 @@ view! {
         requires_pin: bool = "require_pin" or true;
         /// Whether earlier logins remain.
         stays_logged_in_elsewhere: bool = "keep_logged_in_elsewhere";
+    }
+}
+
+impl<'a> Hotdesk<'a> {
+    /// The number with which the user logs in; none if they cannot.
+    pub fn login(self) -> Option<&'a str> {
+        self.id().filter(|_| self.is_enabled())
     }
 }

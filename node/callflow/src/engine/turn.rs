@@ -88,6 +88,16 @@ impl<'a> Turn<'a> {
         self.look(Wanted::Document(id.to_owned())).first().map(|(_, fields)| fields)
     }
 
+    /// The same, if it has this type.
+    pub(crate) fn document_of(&self, kind: &str, id: &str) -> Option<&'a Fields> {
+        self.document(id).filter(|found| Document(found).is_a(kind))
+    }
+
+    /// A media that this user's settings may name; without a user, the account's.
+    pub(crate) fn media(&self, id: &str, user: Option<&str>) -> Option<&'a Fields> {
+        self.document(id).filter(|found| Document(found).is_media_for(user))
+    }
+
     pub(crate) fn device<'b>(&self, id: &'b str) -> Option<Device<'b>>
     where
         'a: 'b,
@@ -99,12 +109,19 @@ impl<'a> Turn<'a> {
     where
         'a: 'b,
     {
-        Some(User::new(id, self.document(id)?))
+        Some(User::new(id, self.document_of("user", id)?))
     }
 
     /// The device that calls, if one of the account does.
     pub(crate) fn calling_device(&self) -> Option<Device<'a>> {
         self.device(self.facts.device.as_deref()?)
+    }
+
+    /// The device whose settings a feature code changes: the one that calls, unless a colleague has
+    /// forwarded or transferred it here.
+    pub(crate) fn dialing_device(&self) -> Option<Device<'a>> {
+        let is_transferred = self.facts.actor.is_some() && self.facts.actor != self.facts.device;
+        self.calling_device().filter(|_| !is_transferred && self.route.forwardings() == 0)
     }
 
     /// The callflow that a number selects, other than `no_match`.

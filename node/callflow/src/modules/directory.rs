@@ -5,9 +5,10 @@ use fipple_model::{self as model, Callflow, Greeting, Mailbox, SortBy, User};
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
+use super::voicemail::greeting_of;
 use super::{Module, Refers, needs_id};
 use crate::engine::{Move, Node, Turn, Wanted, states};
-use crate::sound::{prompt, question, sound};
+use crate::sound::{prompt, question};
 use crate::spoken::digits;
 
 /// How often a caller may search.
@@ -121,8 +122,8 @@ fn again(turn: &Turn<'_>, directory: model::Directory<'_>, words: &str, time: u6
 /// Says a name and its extension.
 fn offer(turn: &Turn<'_>, one: &Match<'_>, state: State<'_>) -> Move {
     let mailbox = turn.look(Wanted::MailboxesOf(one.user.id.to_owned())).first();
-    let name = mailbox.map(|(id, fields)| Mailbox::new(id, fields).greeting_id(Greeting::Name));
-    let mut files = match name.and_then(|name| sound(turn, name)) {
+    let mailbox = mailbox.map(|(id, fields)| Mailbox::new(id, fields));
+    let mut files = match mailbox.and_then(|mailbox| greeting_of(turn, mailbox, Greeting::Name)) {
         Some(recorded) => vec![recorded],
         None => spelled(one.user.first_name(), one.user.last_name()),
     };

@@ -76,7 +76,7 @@ impl Module for DoNotDisturb {
 
 /// The user who calls, or else the device.
 pub(super) fn caller<'a>(turn: &Turn<'a>) -> Option<model::Settings<'a>> {
-    let device = turn.calling_device()?;
+    let device = turn.dialing_device()?;
     match device.user_id() {
         Some(user) => turn.user(user).map(User::settings),
         None => Some(device.settings()),

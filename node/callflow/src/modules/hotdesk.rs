@@ -62,8 +62,7 @@ impl Module for Hotdesk {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let Some(id) = turn.facts.device.as_deref() else { return Move::next() };
-        let Some(device) = turn.device(id) else { return Move::next() };
+        let Some(device @ Device { id, .. }) = turn.dialing_device() else { return Move::next() };
         let Some(state) = turn.state() else { return Move::next() };
         match state {
             State::Arrived if leaves(turn, device) => remember(turn, State::LogsOut),

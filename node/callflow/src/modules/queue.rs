@@ -177,7 +177,7 @@ impl Agent {
 
 /// None if the caller's phone is in no queue.
 fn change(turn: &Turn<'_>, queues: &[String], status: AgentStatus) -> Option<AgentChange> {
-    let username = turn.calling_device()?.sip_username()?;
+    let username = turn.dialing_device()?.sip_username()?;
     let queues: Vec<_> =
         queues.iter().filter_map(|id| Some((id.as_str(), turn.document(id)?))).collect();
     let account = (turn.program.account.id.as_str(), turn.program.account.realm.as_str());

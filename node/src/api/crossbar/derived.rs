@@ -12,7 +12,7 @@ use crate::api::accounts::request::AccountRequest;
 use crate::api::http::outcome::Failure;
 use crate::pbx::accounts::types::Type;
 use crate::pbx::accounts::{Place, Rights};
-use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
+use crate::store::documents::{TYPE_INDEX, database_of};
 
 /// The length of the IDs that fipple and Kazoo make.
 const ID_BYTES: usize = 32;
@@ -52,7 +52,7 @@ pub(in crate::api) async fn count_messages(
 ) -> Result<(), Failure> {
     let database = database_of(request.account());
     let id = Document::of(mailbox).id();
-    let messages = request.state.documents.find_all(&database, MAILBOX_INDEX, id).await?;
+    let messages = request.state.documents.messages_in(&database, id).await?;
     let [new, saved] = [Folder::New, Folder::Saved].map(|folder| {
         messages.iter().filter(|message| Message(&message.fields()).folder() == folder).count()
     });

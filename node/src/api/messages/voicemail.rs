@@ -15,7 +15,7 @@ use crate::api::http::route::Content::{Data, List, Other};
 use crate::api::http::route::{Route, account_route};
 use crate::pbx::accounts::types::type_of_collection;
 use crate::pbx::accounts::{Place, Problems, Rejection};
-use crate::store::documents::{MAILBOX_INDEX, database_of};
+use crate::store::documents::database_of;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -147,7 +147,7 @@ async fn message(request: &AccountRequest) -> Result<(&str, Fields, Mailbox<'_>)
 async fn message_in(request: &AccountRequest, mailbox: &str, id: &str) -> Result<Fields, Failure> {
     let found = request.state.documents.get(&database(request), id).await?;
     let fields = found.map(|entry| entry.fields());
-    let fields = fields.filter(|fields| Message(fields).mailbox_id() == mailbox);
+    let fields = fields.filter(|fields| Message(fields).is_in(mailbox));
     Ok(fields.ok_or_else(|| Rejection::Unknown(format!("message {id:?}")))?)
 }
 
@@ -183,8 +183,7 @@ async fn messages_in(
     address: &str,
 ) -> Result<Vec<Value>, Failure> {
     let (documents, database) = (&request.state.documents, database(request));
-    let found = documents.find_all(&database, MAILBOX_INDEX, mailbox);
-    let found = found.await?;
+    let found = documents.messages_in(&database, mailbox).await?;
     Ok(found.iter().map(|entry| shown(&entry.document, &entry.fields(), address)).collect())
 }
 

@@ -15,7 +15,7 @@ use crate::control::calls::AccountCall;
 use crate::pbx::media::SoundId;
 use crate::pbx::rates::Found;
 use crate::pbx::stream_ticket::{SCRIPT_FEATURE, seal};
-use crate::store::documents::{MAILBOX_INDEX, TYPE_INDEX, database_of};
+use crate::store::documents::{TYPE_INDEX, database_of};
 
 /// How long phones wait to ring while new hold music is copied to their switch. The copying then
 /// continues for later calls.
@@ -139,10 +139,7 @@ impl Router {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
             }
             Wanted::Hotdesk(number) => {
-                let logs_in = |fields: &Fields| {
-                    let hotdesk = User::new("", fields).hotdesk();
-                    hotdesk.id() == Some(number) && hotdesk.is_enabled()
-                };
+                let logs_in = |one: &Fields| User::new("", one).hotdesk().login() == Some(number);
                 self.all(&database, "user", logs_in).await?
             }
             Wanted::Listed(directory) => {
@@ -161,8 +158,7 @@ impl Router {
                 self.all(&database, "vmbox", |one| Mailbox::new("", one).number() == number).await?
             }
             Wanted::MessagesOf(mailbox) => {
-                let found = self.documents.find_all(&database, MAILBOX_INDEX, mailbox);
-                let found = found.await?;
+                let found = self.documents.messages_in(&database, mailbox).await?;
                 found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect()
             }
             Wanted::Prompt(name) => {

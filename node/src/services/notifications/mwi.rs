@@ -248,8 +248,7 @@ impl Lamps {
             if Mailbox::new(id, &mailbox.fields()).owner_id() != Some(user) {
                 continue;
             }
-            let messages = documents.find_all(&database, MAILBOX_INDEX, id);
-            for message in messages.await? {
+            for message in documents.messages_in(&database, id).await? {
                 match Message(&message.fields()).folder() {
                     Folder::New => new += 1,
                     Folder::Saved => saved += 1,

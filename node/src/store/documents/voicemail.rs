@@ -1,6 +1,27 @@
 //! The document of a voicemail message.
 
+use std::sync::Arc;
+
+use fipple_crdt::Entry;
+use fipple_model::Message;
 use serde::Serialize;
+
+use super::Documents;
+use super::schema::MAILBOX_INDEX;
+use crate::Error;
+
+impl Documents {
+    /// The messages in a mailbox, in all folders.
+    pub(crate) async fn messages_in(
+        &self,
+        database: &str,
+        mailbox: &str,
+    ) -> Result<Vec<Arc<Entry>>, Error> {
+        let mut found = self.find_all(database, MAILBOX_INDEX, mailbox).await?;
+        found.retain(|entry| Message(&entry.fields()).is_in(mailbox));
+        Ok(found)
+    }
+}
 
 /// A message that a caller has just left.
 #[derive(Debug, Serialize)]

@@ -54,9 +54,11 @@ fn own<'a>(turn: &Turn<'a>) -> Option<Mailbox<'a>> {
     found.map(|(id, fields)| Mailbox::new(id, fields))
 }
 
-/// The user who calls.
+/// The user who calls. A hot desk's guest counts only while they are allowed to log in.
 fn owner<'a>(turn: &Turn<'a>) -> Option<&'a str> {
-    turn.calling_device()?.user_id()
+    let device = turn.calling_device()?;
+    let may_log_in = |id: &&str| turn.user(id).is_some_and(|it| it.hotdesk().login().is_some());
+    device.user_id().filter(|id| Some(*id) == device.owner_id() || may_log_in(id))
 }
 
 fn ask_for_mailbox(turn: &Turn<'_>, time: u64) -> Move {

@@ -8,7 +8,7 @@ use super::super::do_not_disturb::say;
 use super::State::Done;
 use super::{MESSAGE, check, folder_of, make_folder, menu, named, record};
 use crate::engine::{Move, Turn, states};
-use crate::sound::{prompt, sound};
+use crate::sound::prompt;
 use crate::spoken;
 
 /// How many messages a mailbox takes, as in Kazoo.
@@ -116,7 +116,7 @@ fn menu_without_wait(files: Vec<String>) -> Move {
 
 /// The greeting that the owner has recorded: the temporary one, or the one that fits.
 fn greeting(turn: &Turn<'_>, mailbox: Mailbox<'_>, is_busy: bool) -> Vec<String> {
-    let own = |which| sound(turn, mailbox.greeting_id(which));
+    let own = |which| super::greeting_of(turn, mailbox, which);
     let busy = || if is_busy { own(Greeting::Busy) } else { None };
     if let Some(greeting) =
         own(Greeting::Temporary).or_else(busy).or_else(|| own(Greeting::Unavailable))

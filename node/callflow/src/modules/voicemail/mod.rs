@@ -8,13 +8,13 @@ mod forward;
 mod listen;
 mod settings;
 
-use fipple_model::{Mailbox, words};
+use fipple_model::{Greeting, Mailbox, is_media_id, words};
 
 use super::collect_dtmf::Question;
 use super::transfer::capture;
 use super::{Module, Refers};
 use crate::engine::{Application, Move, Node, Stored, Turn, Wanted, states};
-use crate::sound::{folder, question};
+use crate::sound::{folder, question, sound};
 use crate::text::is_plain;
 
 /// A channel variable for each message: this name and the step, with the path of the sound. Call
@@ -87,7 +87,18 @@ impl Module for Voicemail {
 }
 
 fn mailbox<'a>(turn: &Turn<'a>, id: &'a str) -> Option<Mailbox<'a>> {
-    Some(Mailbox::new(id, turn.document(id)?))
+    Some(Mailbox::new(id, turn.document_of("vmbox", id)?))
+}
+
+/// A mailbox's greeting, if it has one that its owner may play.
+pub(super) fn greeting_of(
+    turn: &Turn<'_>,
+    mailbox: Mailbox<'_>,
+    which: Greeting,
+) -> Option<String> {
+    let id = mailbox.greeting_id(which);
+    let may_play = !is_media_id(id) || turn.media(id, mailbox.owner_id()).is_some();
+    may_play.then(|| sound(turn, id))?
 }
 
 /// The mailbox that the step names, or else the one whose number the caller has dialled after a

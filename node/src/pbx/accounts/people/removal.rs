@@ -11,7 +11,7 @@ use super::kind;
 use super::office::{Office, Person, owned};
 use crate::Error;
 use crate::pbx::accounts::{Accounts, Edit, Place, Rejection, Requester, Rights};
-use crate::store::documents::{MAILBOX_INDEX, database_of};
+use crate::store::documents::database_of;
 
 /// A document of somebody else that names a person, or something of his.
 #[derive(Debug)]
@@ -195,7 +195,7 @@ impl Accounts {
 
     async fn delete_messages(&self, account: &str, mailbox: &str) -> Result<usize, Error> {
         let (documents, database) = (self.documents(), database_of(account));
-        let messages = documents.find_all(&database, MAILBOX_INDEX, mailbox).await?;
+        let messages = documents.messages_in(&database, mailbox).await?;
         let deletes = messages.iter().map(|message| {
             documents.write(Write::new(&database, &message.document, fipple_crdt::Edit::Delete))
         });
