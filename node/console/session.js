@@ -72,7 +72,7 @@ const changes = { open: 0, begun: 0 };
  */
 export async function changeLogin(method, path, data) {
   Object.assign(changes, { open: changes.open + 1, begun: changes.begun + 1 });
-  const result = await ask(method, `/v2/session/${path}`, data, 30).finally(() => changes.open--);
+  const result = await ask(method, path, data, 30).finally(() => changes.open--);
   await adopt(await ask("GET", "/v2/session"));
   return result;
 }

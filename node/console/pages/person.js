@@ -9,7 +9,7 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Confirm, Panel, Waiting } from "../parts/layers.js";
 import { PhoneZoneField } from "../parts/phone-servers.js";
 import { PhoneSetup, Ring } from "../parts/phone-setup.js";
-import { below } from "../session.js";
+import { below, changeLogin, session } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -48,7 +48,7 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       <${Panel} title=${t`Person`} back="/people"><${Waiting} refusal=${why} /></${Panel}>`;
   }
   const change = async (/** @type {object} */ wanted) => {
-    const changed = await ask("PATCH", path, wanted);
+    const changed = await ("current_password" in wanted ? changeLogin : ask)("PATCH", path, wanted);
     setPin(changed.pin ?? pin);
     if ("numbers" in wanted) setUnassigned(changed.unassigned_numbers?.join(", "));
     await refresh(/people/);
@@ -78,9 +78,9 @@ function PersonForm({ person, save, beside }) {
     values.numbers = entriesIn(values.numbers);
     const isEdited = ([name, value]) =>
       `${value}` !== `${saved.current[name]}` &&
-      (value !== "" || !["pin", "password"].includes(name));
+      (value !== "" || !["pin", "password", "current_password"].includes(name));
     await save(Object.fromEntries(Object.entries(values).filter(isEdited)));
-    saved.current = values;
+    saved.current = { ...values, current_password: "" };
   };
   const roles = [
     ["", t`Employee`],
@@ -126,6 +126,13 @@ function PersonForm({ person, save, beside }) {
           autocomplete="new-password"
           hint=${person?.can_log_in ? unchanged : t`At least 10 characters.`} />
       </div>
+      ${
+        person &&
+        person.id === session.owner_id &&
+        html`
+        <${Field} name="current_password" type="password" label=${t`Current password`}
+          autocomplete="off" hint=${t`Needed to change your own password or email address.`} />`
+      }
       <${Field} name="role" label=${t`Role`} options=${roles} initial=${person?.role}
         hint=${t`Both roles see all calls, but nobody else’s voicemail. Receptionists edit contacts
           and block callers. Supervisors run the queues.`} />

@@ -7,6 +7,8 @@ import { Copy } from "./copy.js";
 import { Field, Form, Refused, useAction } from "./form.js";
 import { Dialog } from "./layers.js";
 
+const FACTOR = "/v2/session/second_factor";
+
 const CurrentPassword = () => html`
   <${Field} name="current_password" type="password" label=${t`Current password`}
     autocomplete="current-password" required />`;
@@ -14,17 +16,17 @@ const CurrentPassword = () => html`
 export function OwnLogin() {
   const [[open, setOpen], { run, result: key, refusal }] = [useState(""), useAction()];
   const [left, close] = [session?.recovery_codes ?? null, () => setOpen("")];
-  const enroll = () =>
-    run(() => ask("POST", "/v2/session/second_factor", {}).finally(() => setOpen("on")));
+  const enroll = () => run(() => ask("POST", FACTOR, {}).finally(() => setOpen("on")));
   /** @param {string} title @param {View} content */
   const dialog = (title, content) => html`
     <${Dialog} label=${title} close=${close} kind="confirm" keepsInput>
       <h2>${title}</h2>${content}
     </${Dialog}>`;
   const closing = html`<button type="button" onClick=${close}>${t`Close`}</button>`;
-  const change = (/** @type {object} */ values) => changeLogin("POST", "password", values);
+  const change = (/** @type {object} */ values) =>
+    changeLogin("POST", "/v2/session/password", values);
   const turnOff = (/** @type {object} */ values) =>
-    changeLogin("DELETE", "second_factor", values).then(close);
+    changeLogin("DELETE", FACTOR, values).then(close);
   return html`
     <h2>${t`Your login`}</h2>
     <section class="card fields">
@@ -85,7 +87,7 @@ export function OwnLogin() {
 function Enrollment({ secret, qr_svg, closing }) {
   const [codes, setCodes] = useState("");
   const submit = async (/** @type {object} */ values) => {
-    const { recovery_codes } = await changeLogin("PUT", "second_factor", { ...values, secret });
+    const { recovery_codes } = await changeLogin("PUT", FACTOR, { ...values, secret });
     setCodes(recovery_codes.join("\n"));
   };
   if (codes) {

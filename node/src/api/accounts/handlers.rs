@@ -7,15 +7,16 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
 use serde_json::{Map, json};
 
+use super::own_login::LoginChange;
 use super::request::AccountRequest;
 use crate::api::crossbar::recovery::Welcome;
 use crate::api::crossbar::{derived, secrets, speech};
-use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::outcome::{Failure, Success, to_the_end};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{LIST, Route, account_route};
 use crate::api::phones::registered::registered_devices;
-use crate::pbx::accounts::types::{TYPES, Type, type_of_collection};
+use crate::pbx::accounts::types::{TYPES, Type, USER, type_of_collection};
 use crate::pbx::accounts::{Below, Caller, Edit, Place, Rejection, Shown, checked};
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -352,7 +353,7 @@ pub(crate) async fn replace(
     request: AccountRequest,
     kind: &'static Type,
 ) -> Result<Response, Failure> {
-    change_at(&request, request.place(kind), Edit::Replace).await
+    change(request, kind, Edit::Replace).await
 }
 
 /// `PATCH` on a document.
@@ -360,7 +361,28 @@ pub(crate) async fn patch(
     request: AccountRequest,
     kind: &'static Type,
 ) -> Result<Response, Failure> {
-    change_at(&request, request.place(kind), Edit::Patch).await
+    change(request, kind, Edit::Patch).await
+}
+
+async fn change(
+    request: AccountRequest,
+    kind: &'static Type,
+    edit: Edit,
+) -> Result<Response, Failure> {
+    let work = Box::pin(async move {
+        let place = request.place(kind);
+        let login = LoginChange::of(&request, place, edit).await?;
+        if let Some(login) = &login {
+            request.state.accounts.count_login_change(login.session)?;
+        }
+        let response = change_at(&request, place, edit).await?;
+        if let Some(login) = login {
+            login.report(&request).await?;
+        }
+        Ok(response)
+    });
+    // Closing the connection must not suppress the report.
+    if kind.name == USER { to_the_end(work).await } else { work.await }
 }
 
 async fn change_at(

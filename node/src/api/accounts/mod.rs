@@ -8,6 +8,7 @@ pub(super) mod handlers;
 pub(super) mod history;
 pub(super) mod kinds;
 pub(super) mod logins;
+pub(super) mod own_login;
 pub(super) mod request;
 #[cfg(feature = "rates")]
 pub(crate) mod spreadsheets;

@@ -3,9 +3,8 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 
-use super::people::to_the_end;
 use crate::api::accounts::request::AccountRequest;
-use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::outcome::{Failure, Success, to_the_end};
 use crate::api::http::route::Access::AccountAdmin;
 use crate::api::http::route::{Route, account_route};
 

@@ -4,15 +4,17 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_rest::account::Person;
 
-use super::phone_setup;
+use super::{phone_setup, session};
+use crate::api::accounts::own_login::LoginChange;
 use crate::api::accounts::request::AccountRequest;
-use crate::api::http::outcome::{Failure, Success};
+use crate::api::http::outcome::{Failure, Success, to_the_end};
 use crate::api::http::route::Access::{AccountAdmin, AccountUser};
 use crate::api::http::route::Content::{Data, List};
 use crate::api::http::route::{Route, account_route};
 use crate::api::phones::servers::default_zone;
-use crate::pbx::accounts::Rights;
 use crate::pbx::accounts::people::{PersonChange, Saved};
+use crate::pbx::accounts::visitors::Visitor;
+use crate::pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 
 const ALL: &str = "/v2/accounts/{account_id}/people";
 const ONE: &str = "/v2/accounts/{account_id}/people/{id}";
@@ -47,15 +49,6 @@ fn part(request: &AccountRequest, place: usize) -> Option<&str> {
     request.path.get(place).map(String::as_str)
 }
 
-/// Goes on if the client leaves, so that no half of a change remains.
-pub(super) async fn to_the_end(
-    work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
-) -> Result<Response, Failure> {
-    let message = "The request has failed. Look at the result before you repeat it.";
-    let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
-    crate::spawn(work).await.map_err(failed)?
-}
-
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, query) = (&request.state.accounts, request.query()?);
     request.page(&accounts.people(request.rights()?, request.account(), &query).await?)
@@ -76,12 +69,33 @@ async fn save(request: AccountRequest) -> Result<Response, Failure> {
         if present.is_none() && wanted.zone.is_none() {
             wanted.zone = default_zone(&request.state, account);
         }
+        let own = confirm_own_login(&request, wanted.current_password.as_deref()).await?;
         let saved = accounts.save_person(&requester, account, present, wanted).await?;
         let person = shown(&request, account, saved).await?;
         let status = if present.is_some() { StatusCode::OK } else { StatusCode::CREATED };
-        Ok(Success::ok(&person)?.status(status).into_response())
+        let success = Success::ok(&person)?.status(status);
+        // A new password ends the user's sessions. The one in this browser continues.
+        match own.filter(|_| request.browser().token().is_some() && person.can_log_in) {
+            Some(own) => Ok(session::with_cookie(&request, success, &accounts.renew(&own).await?)),
+            None => Ok(success.into_response()),
+        }
     })
     .await
+}
+
+/// If admins change their own login, checks their password and returns them.
+async fn confirm_own_login(
+    request: &AccountRequest,
+    password: Option<&str>,
+) -> Result<Option<Visitor>, Failure> {
+    const FIELD: &str = "current_password";
+    let place = Place::of_user(request.account(), part(request, 3).unwrap_or_default());
+    let Some(change) = LoginChange::of(request, place, Edit::Patch).await? else { return Ok(None) };
+    let why = "is needed to change your own password or email address";
+    let password = password.ok_or(Rejection::Invalid(Problems::one(FIELD, "required", why)))?;
+    let visitor = Visitor::Member(change.session.clone());
+    request.state.accounts.confirm_password(&visitor, (FIELD, password)).await?;
+    Ok(Some(visitor))
 }
 
 /// A person who has just been saved, with the new passwords.

@@ -8,6 +8,15 @@ use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
+/// Continues if the client leaves, so that no half of a change remains.
+pub(crate) async fn to_the_end(
+    work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
+) -> Result<Response, Failure> {
+    let message = "The request has failed. Look at the result before you repeat it.";
+    let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
+    crate::spawn(work).await.map_err(failed)?
+}
+
 /// The response to a request that was carried out.
 #[derive(Clone, Debug)]
 pub(crate) struct Success {

@@ -9,7 +9,7 @@ use fipple_crdt::Entry;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
-use super::{Accounts, Caller, Place, Rejection};
+use super::{Accounts, Caller, Place, Rejection, Session};
 use crate::Error;
 use crate::net::Locked;
 use crate::store::documents::database_of;
@@ -266,6 +266,11 @@ impl Accounts {
             sleep(LOGIN_PAUSE).await;
         }
         Err(Rejection::TooManyRequests)
+    }
+
+    /// Each change of one's own login sends an email, so it is limited like a wrong password.
+    pub(crate) fn count_login_change(&self, session: &Session) -> Result<(), Rejection> {
+        self.take(&format!("own login {} {}", session.account, session.subject), 1.0, FAILURES)
     }
 }
 

@@ -52,6 +52,8 @@ pub(crate) struct PersonChange {
     role: Option<String>,
     username: Option<String>,
     password: Option<String>,
+    /// The sender's, if they change their own login.
+    pub(crate) current_password: Option<String>,
     /// Whether he is to have a phone. New people get one.
     phone: Option<bool>,
     /// The MAC address of his new phone.
