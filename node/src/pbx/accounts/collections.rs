@@ -325,6 +325,7 @@ impl Accounts {
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_site(place.account, &Map::new(), &fields).await?;
         self.check_effects(place, &Map::new(), &fields).await?;
+        self.check_references(&Rights::All, place, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
@@ -415,8 +416,8 @@ impl Accounts {
             }
             correct(place.kind.fields, &mut after);
             self.tidy_callbacks(place, &mut after).await?;
+            rights.check_change(place.kind, &before, &after)?;
             check(place.kind, &before, &after)?;
-            rights.check_change(place.kind.name, &before, &after)?;
             check_from_above(&requester.caller, place, &before, &after)?;
             self.check_may_permit(&requester.caller, &before, &after).await?;
             self.check_ratedeck(&requester.caller, place, &before, &after).await?;
@@ -426,6 +427,7 @@ impl Accounts {
             check_claims(place.kind, &before, &after)?;
             self.check_site(place.account, &before, &after).await?;
             self.check_effects(place, &before, &after).await?;
+            self.check_references(rights, place, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;

@@ -23,6 +23,11 @@ pub struct Field {
     pub is_required: bool,
     /// Its value in new documents, if the client sends none.
     pub default: Preset,
+    /// Whether users may change it, and everything in it, in their own documents. Otherwise only
+    /// admins may.
+    pub is_self_service: bool,
+    /// The `pvt_type` of the documents that it names: in its text, its items or its keys.
+    pub refers_to: Option<&'static str>,
 }
 
 /// Which values a field can have.
@@ -114,7 +119,15 @@ const TEXT_MAX: usize = 2048;
 
 impl Field {
     const fn new(name: &'static str, about: &'static str, kind: Kind) -> Self {
-        Self { name, about, kind, is_required: false, default: Preset::Absent }
+        Self {
+            name,
+            about,
+            kind,
+            is_required: false,
+            default: Preset::Absent,
+            is_self_service: false,
+            refers_to: None,
+        }
     }
 
     /// Every document must have it.
@@ -125,6 +138,20 @@ impl Field {
     /// Sets the default.
     pub(super) const fn or(self, default: Preset) -> Self {
         Self { default, ..self }
+    }
+
+    pub(super) const fn self_service(self) -> Self {
+        Self { is_self_service: true, ..self }
+    }
+
+    pub(super) const fn refers_to(self, kind: &'static str) -> Self {
+        Self { refers_to: Some(kind), ..self }
+    }
+
+    /// Whether users may change it or a field in it.
+    pub(super) fn has_self_service(&self) -> bool {
+        self.is_self_service
+            || matches!(self.kind, Kind::Object(inner) if inner.iter().any(Self::has_self_service))
     }
 }
 
@@ -346,6 +373,9 @@ impl Field {
         schema["description"] = self.about.into();
         if let Some(default) = self.default.value() {
             schema["default"] = default;
+        }
+        if self.is_self_service {
+            schema["x-self-service"] = true.into();
         }
         schema
     }

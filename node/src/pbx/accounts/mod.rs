@@ -46,6 +46,7 @@ mod ratedecks;
 mod recordings;
 mod recovery;
 mod recurrence;
+mod references;
 pub(crate) mod reviews;
 mod rights;
 mod second_factor;
@@ -67,6 +68,8 @@ mod login_tests;
 mod merging_tests;
 #[cfg(test)]
 mod reserve_tests;
+#[cfg(test)]
+mod rights_tests;
 #[cfg(test)]
 mod tests;
 

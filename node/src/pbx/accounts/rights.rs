@@ -1,19 +1,21 @@
 //! Who may do what.
 //!
 //! The operator, who has the node's admin key or a login, may do everything. An admin of an account
-//! may do everything in the account and the accounts below it. Other users can see and change what
-//! belongs to them, and a role adds the routes that name it. For everyone else, an account that
-//! exists looks like one that does not.
+//! may do everything in the account and the accounts below it. Other users can see what belongs to
+//! them and change its self-service fields, and a role adds the routes that name it. For everyone
+//! else, an account that exists looks like one that does not.
 
 use fipple_crdt::Entry;
 use fipple_model::{Account, Document, Principal};
 use serde_json::{Map, Value};
 
+use super::field::{Field, Kind};
 use super::numbers::MAY_ADD;
-use super::types::{ACCOUNT, CONTACT, RATE, USER, WHITELABEL};
+use super::types::{ACCOUNT, CONTACT, RATE, Type, USER, WHITELABEL};
 use super::{Accounts, Place, Rejection, Session};
 use crate::Error;
 use crate::base::fair_share::Who;
+use crate::store::documents::redacted;
 
 /// Who sends a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,23 +68,33 @@ impl Standing {
     }
 }
 
-/// The kinds of documents that users may change if they own them. Other kinds determine what calls
-/// cost and where they go.
-const WRITABLE_FOR_USERS: [&str; 3] = [USER, "device", "vmbox"];
-
-/// The fields that users may not change even there, because they define rights, the caller ID, and
-/// names and numbers that nobody else can have then.
-const READ_ONLY_FOR_USERS: [&str; 10] = [
-    "priv_level",
-    "enabled",
-    "owner_id",
-    "username",
+/// What fipple reads in a user, device or mailbox although its kind may not declare it. It is for
+/// admins, like any declared field that is not self-service.
+pub(super) const UNDECLARED: [&str; 20] = [
+    // Devices and users are read through one view.
+    "access_lists",
     "call_restriction",
     "caller_id",
+    "enabled",
+    "owner_id",
+    "priv_level",
     crate::pbx::location::LOCATION,
-    "realm",
-    "numbers",
+    // Indexes cover documents of all kinds.
     "mailbox",
+    "mailbox_id",
+    "notify",
+    "numbers",
+    "realm",
+    "sip",
+    "username",
+    // Nodes collect and keep the audio that any document names.
+    "path",
+    "sound",
+    "uncollected",
+    // A mailbox's quota and lockout.
+    "locked_until",
+    "max_message_count",
+    "wrong_pins",
 ];
 
 /// The kinds of documents that only someone above the account writes: what limits it, and the
@@ -169,18 +181,34 @@ impl Rights {
     /// [`Rejection::Forbidden`], or [`Rejection::Invalid`] with the field that it may not change.
     pub(super) fn check_change(
         &self,
-        kind: &str,
+        kind: &Type,
         before: &Map<String, Value>,
         after: &Map<String, Value>,
     ) -> Result<(), Rejection> {
         if *self == Self::All {
             return Ok(());
         }
-        if !WRITABLE_FOR_USERS.contains(&kind) {
+        if !kind.is_self_service() {
             return Err(Rejection::Forbidden);
         }
-        let mut changed =
-            READ_ONLY_FOR_USERS.into_iter().filter(|name| before.get(*name) != after.get(*name));
-        changed.next().map_or(Ok(()), |name| Err(Rejection::read_only(name)))
+        // Clients send secrets back as they were shown.
+        let [before, after] = [before, after].map(|fields| redacted(fields.clone().into()));
+        let undeclared = UNDECLARED.into_iter().find(|name| before[name] != after[name]);
+        let changed = change_for_admins(kind.fields, &before, &after);
+        changed.as_deref().or(undeclared).map_or(Ok(()), |path| Err(Rejection::read_only(path)))
     }
+}
+
+/// The path of a changed field that is not self-service. An object without any self-service field
+/// is protected whole: Kazoo has more ways to write `call_recording` than are declared.
+fn change_for_admins(fields: &[Field], before: &Value, after: &Value) -> Option<String> {
+    fields.iter().filter(|field| !field.is_self_service).find_map(|field| {
+        let (before, after) = (&before[field.name], &after[field.name]);
+        match field.kind {
+            Kind::Object(inner) if field.has_self_service() => {
+                Some(format!("{}.{}", field.name, change_for_admins(inner, before, after)?))
+            }
+            _ => (before != after).then(|| field.name.to_owned()),
+        }
+    })
 }

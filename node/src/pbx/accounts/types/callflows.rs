@@ -3,7 +3,7 @@
 use fipple_callflow::SPEECH_MAX;
 
 use super::shared::{ANY_TEXT, ID, INTEGER_MAX, LANGUAGE, OWNER, name};
-use super::{CALLFLOW, Type, kind};
+use super::{CALLFLOW, Type, USER, kind};
 use crate::pbx::accounts::field::{
     Field, Form, Kind, Preset, flag, formed, integer, list, map, object, step, text, text_of, word,
 };
@@ -47,7 +47,11 @@ static MENU_FIELDS: [Field; 11] = [
     text_of("hunt_deny", "A regular expression for the extensions they cannot dial", 1, 256),
     text_of("record_pin", "The PIN for recording the greeting (only admins read it)", 3, 15),
     flag("allow_record_from_offnet", "Whether the greeting can be recorded from outside"),
-    object("media", "Prompts", &[text_of("greeting", "The media ID of the greeting", 1, 2048)]),
+    object(
+        "media",
+        "Prompts",
+        &[text_of("greeting", "The media ID of the greeting", 1, 2048).refers_to(super::MEDIA)],
+    ),
 ];
 pub(super) const MENUS: Type = kind(
     ("menu", "menus"),
@@ -114,7 +118,7 @@ static DIRECTORY_FIELDS: [Field; 6] = [
     word("sort_by", "Which name callers spell", &["first_name", "last_name"])
         .or(Preset::Word("last_name")),
     flag("confirm_match", "Whether to ask the caller to confirm a single match"),
-    list("users", "The IDs of the users in it", &ID),
+    list("users", "The IDs of the users in it", &ID).refers_to(USER),
 ];
 pub(super) const DIRECTORIES: Type = kind(
     ("directory", "directories"),
@@ -131,7 +135,7 @@ static QUEUE_FIELDS: [Field; 12] = [
         "Who rings: all free agents, each in turn, the longest idle, or the first in agent_order",
         &["ring_all", "round_robin", "most_idle", "agent_order"],
     ),
-    list("agent_order", "The IDs of the users that ring first", &ID),
+    list("agent_order", "The IDs of the users that ring first", &ID).refers_to(USER),
     flag("show_queue_name", "Whether agents see the queue's name before the caller's"),
     integer("service_level_seconds", "The longest wait that meets the service level", 1, 3_600),
     integer("agent_ring_timeout", "How long an agent's phone rings, in seconds", 1, 600)
@@ -144,7 +148,7 @@ static QUEUE_FIELDS: [Field; 12] = [
         .or(Preset::Integer(0)),
     flag("enter_when_empty", "Whether callers may wait although no agent has logged in")
         .or(Preset::Flag(true)),
-    text_of("moh", "The ID of the media with the hold music", 0, 2048),
+    text_of("moh", "The ID of the media with the hold music", 0, 2048).refers_to(super::MEDIA),
     object(
         "announcements",
         "What callers hear while they wait",
@@ -223,7 +227,7 @@ pub(super) const TEMPORAL_RULES: Type = kind(
 
 static RULE_SET_FIELDS: [Field; 4] = [
     name("The name"),
-    list("temporal_rules", "The IDs of the time rules", &ID),
+    list("temporal_rules", "The IDs of the time rules", &ID).refers_to("temporal_rule"),
     OVERRIDE,
     OVERRIDE_UNTIL,
 ];

@@ -1,5 +1,6 @@
 //! Dispatchable addresses, and whom an emergency call alerts.
 
+use super::USER;
 use super::shared::ID;
 use crate::pbx::accounts::field::{Field, Form, Kind, list, map, object, text_of};
 use crate::pbx::location::{LOCATION, SITES};
@@ -17,7 +18,8 @@ const ADDRESS: &[Field] = OF_DEVICE.split_at(1).1;
 static SITE: Kind = Kind::Object(ADDRESS);
 static EMAIL: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
 const RECIPIENTS: &[Field] = &[
-    list("users", "The IDs of users who get an email and see the alert in the console", &ID),
+    list("users", "The IDs of users who get an email and see the alert in the console", &ID)
+        .refers_to(USER),
     list("emails", "Other email addresses", &EMAIL),
 ];
 

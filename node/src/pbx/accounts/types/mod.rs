@@ -64,6 +64,8 @@ pub const ACCOUNT: &str = "account";
 pub const USER: &str = "user";
 /// The kind for call flows.
 pub const CALLFLOW: &str = "callflow";
+/// The kind for greetings, prompts and music.
+pub const MEDIA: &str = "media";
 /// The kind for entries of the shared phone book.
 pub const CONTACT: &str = "contact";
 /// The kind for API keys.
@@ -153,6 +155,11 @@ impl Type {
         schema["description"] = json!(self.about);
         stored_only::mark(self.collection, &mut schema);
         schema
+    }
+
+    /// Whether users may change anything in their own documents of this kind.
+    pub(crate) fn is_self_service(&self) -> bool {
+        self.fields.iter().any(Field::has_self_service)
     }
 
     /// The paths of its fields, such as `sip.username`.

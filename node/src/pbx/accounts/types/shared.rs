@@ -1,5 +1,6 @@
 //! Fields that several kinds of documents have.
 
+use super::{MEDIA, USER};
 use crate::pbx::accounts::field::{
     Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
 };
@@ -64,12 +65,13 @@ pub(super) const METAFLOWS: Field =
 pub(super) const MUSIC_ON_HOLD: Field = object(
     "music_on_hold",
     "Music on hold",
-    &[text_of("media_id", "The ID of a media file", 0, 2048)],
+    &[text_of("media_id", "The ID of a media file", 0, 2048).refers_to(MEDIA)],
 );
 pub(super) const DO_NOT_DISTURB: Field =
     object("do_not_disturb", "Do not disturb", &[flag("enabled", "Whether to block all calls")]);
 pub(super) const ENABLED: Field = flag("enabled", "Whether it is active").or(Preset::Flag(true));
-pub(super) const OWNER: Field = text_of("owner_id", "The ID of the user that it belongs to", 1, 64);
+pub(super) const OWNER: Field =
+    text_of("owner_id", "The ID of the user that it belongs to", 1, 64).refers_to(USER);
 pub(super) const TIMEZONE: Field =
     formed("timezone", "The time zone, such as America/Chicago", 3, 64, Form::Timezone);
 pub(super) const LANGUAGE: Field =

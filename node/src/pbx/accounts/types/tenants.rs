@@ -63,7 +63,8 @@ static ACCOUNT_FIELDS: [Field; 27] = [
         ],
     ),
     integer("recording_days", "How many days call recordings are kept", 0, 36_500),
-    list("blacklists", "The IDs of the blacklists for calls from outside", &ID),
+    list("blacklists", "The IDs of the blacklists for calls from outside", &ID)
+        .refers_to("blacklist"),
     flag(
         "wnm_allow_additions",
         "Whether its admins may add any phone number. Only the account above can change this",
