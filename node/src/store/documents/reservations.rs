@@ -3,6 +3,9 @@
 //! All nodes with the same view of the members pick the same home, so if two people want a number
 //! at once, only one gets it. If the home is unreachable, the write proceeds: two partitioned sites
 //! may both assign a number, which is listed as a conflict when they reconnect.
+//!
+//! The home can lag behind the node that asks, which therefore overrules a refusal that it knows to
+//! be outdated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,6 +13,7 @@ use fipple_crdt::{Edit, Revision, Store, Write};
 use fipple_protocol::NodeId;
 use fipple_protocol::ownership::{Candidate, owner};
 use minicbor::{Decode, Encode};
+use serde_json::json;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
@@ -28,6 +32,9 @@ pub const RESERVATION_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The most reservations at a time. Further values may end in a conflict that has to be resolved.
 pub const RESERVATIONS_MAX: usize = 4_096;
+
+/// How many of a document's changes a home is expected to lack. Each costs a read of its history.
+const LAGGING_CHANGES: usize = 4;
 
 /// A document that wants a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
@@ -52,6 +59,8 @@ pub(super) struct Reservations {
     waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Option<Claim>>>,
     /// Values that were promised lately, by index and value.
     promised: BTreeMap<(String, String), Promise>,
+    /// What this node has asked for lately, and until when a home may hold it.
+    own: BTreeMap<Claim, Instant>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -88,6 +97,14 @@ impl Reservations {
     pub(super) fn answered(&mut self, from: NodeId, number: u64, taken: Option<Claim>) {
         // The writer may have continued without the answer.
         let _too_late = self.waiting.remove(&(from, number)).map(|waiting| waiting.send(taken));
+    }
+
+    fn note_own(&mut self, claims: &[Claim], now: Instant) {
+        self.own.retain(|_, until| *until > now);
+        // A slow home begins to count later.
+        let until = now + 2 * RESERVATION;
+        let room = RESERVATIONS_MAX - self.own.len();
+        self.own.extend(claims.iter().take(room).map(|claim| (claim.clone(), until)));
     }
 
     /// Reserves these values, unless another document has one; that document's claim is returned.
@@ -127,6 +144,31 @@ impl Claim {
             ..self.clone()
         });
         Ok((self, owner))
+    }
+
+    /// Whether this store has seen the document give the value up.
+    fn is_released(&self, store: &Store) -> Result<bool, fipple_crdt::Error> {
+        let Self { index, value, database, document } = self;
+        let Some(present) = store.get(database, document)? else {
+            return store.was_deleted(database, document);
+        };
+        let has_it =
+            |fields: &_| SCHEMA.unique_values(fields).any(|it| it.0 == index && it.1 == *value);
+        if has_it(&present.fields()) {
+            return Ok(false);
+        }
+        let history = store.history(database, document)?;
+        // A compacted history no longer has the write that added the value.
+        for change in history.iter().rev().take(LAGGING_CHANGES) {
+            if store.fields_after(database, document, change.id)?.as_ref().is_some_and(has_it) {
+                return Ok(true);
+            }
+        }
+        let mut writes = history.into_iter().flat_map(|it| it.writes);
+        Ok(writes.any(|(path, written)| {
+            let fields = path.iter().rfold(json!(written), |inner, name| json!({ name: inner }));
+            fields.as_object().is_some_and(has_it)
+        }))
     }
 
     fn revision(&self, store: &Store) -> Option<Revision> {
@@ -190,10 +232,38 @@ impl Documents {
             homes.entry(home_of(&cluster, &scope, &claim)).or_default().push(claim);
         }
         for (home, claims) in homes {
-            if let Some(Claim { index, value, database, document }) =
-                self.ask(&cluster, home, claims).await?
-            {
+            self.reserve_at(claims, |claims| self.ask(&cluster, home, claims)).await?;
+        }
+        Ok(())
+    }
+
+    /// Reserves values at their home, which `ask` asks.
+    async fn reserve_at<F>(
+        &self,
+        mut claims: Vec<Claim>,
+        ask: impl Fn(Vec<Claim>) -> F,
+    ) -> Result<(), Error>
+    where
+        F: Future<Output = Result<Option<Claim>, Error>>,
+    {
+        self.reservations().note_own(&claims, Instant::now());
+        let mut is_repeated = false;
+        while !claims.is_empty()
+            && let Some(holder) = ask(claims.clone()).await?
+        {
+            let refused = claims.iter().position(|claim| claim.key() == holder.key());
+            // Between this node's own writes, its store decides. The other one may have failed.
+            let is_own = self.reservations().own.contains_key(&holder);
+            let other = holder.clone();
+            let is_outdated =
+                is_own || self.on_read_thread(move |store| other.is_released(store)).await?;
+            let Some(refused) = refused.filter(|_| is_outdated) else {
+                let Claim { index, value, database, document } = holder;
                 return Err(fipple_crdt::Error::Taken { index, value, database, document }.into());
+            };
+            // The home has usually caught up by the second time, and can then reserve the value.
+            if std::mem::replace(&mut is_repeated, true) {
+                claims.swap_remove(refused);
             }
         }
         Ok(())
@@ -268,85 +338,5 @@ fn home_of(cluster: &Cluster, scope: &Scope, claim: &Claim) -> NodeId {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use serde_json::json;
-
-    use super::*;
-    use crate::base::testing::TestDirectory;
-    use crate::cluster::{Members, Registry, node_id};
-    use crate::store::documents::tests::{create, open, signer, write};
-
-    #[test]
-    fn an_edge_asks_for_its_own_zone_only() {
-        let keys = [[1; 32], [2; 32]];
-        let registry = Registry::of(&[(keys[0], Role::Full), (keys[1], Role::Edge)]);
-        let scope = Scope::new(Arc::new(registry), &Members::default(), Arc::default());
-        let [index, value, database, document] =
-            ["number", "100", "account.1", "desk"].map(str::to_owned);
-        let claim = Claim { index, value, database, document };
-        assert_eq!(keys.map(|key| claim.may_come_from(node_id(&key), &scope)), [true, false]);
-    }
-
-    #[test]
-    fn only_the_node_that_was_asked_answers() {
-        let [home, thief] = [[1; 32], [2; 32]].map(|key| node_id(&key));
-        let (mut reservations, (sender, mut answer)) =
-            (Reservations::default(), oneshot::channel());
-        reservations.waiting.insert((home, 1), sender);
-        let [index, value, database, document] = ["realm", "a", "b", "c"].map(str::to_owned);
-        reservations.answered(thief, 1, Some(Claim { index, value, database, document }));
-        reservations.answered(home, 1, None);
-        assert_eq!(answer.try_recv(), Ok(None));
-    }
-
-    #[tokio::test]
-    async fn a_value_is_free_after_its_document_is_deleted_and_forgotten() {
-        let directory = TestDirectory::new("forgotten-reservation");
-        let documents = open(&directory);
-        let holder = async |document: &str| {
-            let [index, value, database, document] =
-                ["number", "100", "account.1", document].map(str::to_owned);
-            let taken = documents.promise(vec![Claim { index, value, database, document }]).await;
-            taken.unwrap().map(|claim| claim.document)
-        };
-        assert_eq!(holder("sales").await, None);
-        documents.write(write("account.1", "other", json!({"name": "Other"}))).await.unwrap();
-        assert_eq!(holder("support").await.as_deref(), Some("sales"));
-        documents.write(write("account.1", "sales", json!({"numbers": ["100"]}))).await.unwrap();
-        documents.write(Write::new("account.1", "sales", Edit::Delete)).await.unwrap();
-        documents.inner.store.forget("account.1", u64::MAX, 1).unwrap();
-        assert!(!documents.is_deleted("account.1", "sales").await.unwrap(), "it is forgotten");
-        assert_eq!(holder("support").await, None);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_value_is_promised_to_one_document_for_a_while() {
-        let store = Store::in_memory(SCHEMA).unwrap();
-        create(&store, &signer(1), "account.1", "sales", json!({"numbers": ["100"]}));
-        let claim = |database: &str, document: &str, value: &str| Claim {
-            index: "number".into(),
-            value: value.into(),
-            database: database.into(),
-            document: document.into(),
-        };
-        let mut reservations = Reservations::default();
-        let mut promise = |claim: Claim| {
-            let claims = vec![claim.with_owner(&store).unwrap()];
-            reservations.promise(claims, None, 0, Instant::now())
-        };
-        let taken = promise(claim("account.1", "support", "100")).unwrap();
-        assert_eq!(taken.document, "sales");
-        assert_eq!(
-            promise(claim("account.2", "support", "100")),
-            None,
-            "numbers are an account's own"
-        );
-        assert_eq!(promise(claim("account.1", "support", "200")), None);
-        assert_eq!(promise(claim("account.1", "support", "200")), None, "asked again");
-        assert_eq!(promise(claim("account.1", "other", "200")).unwrap().document, "support");
-        tokio::time::advance(RESERVATION).await;
-        assert_eq!(promise(claim("account.1", "other", "200")), None, "it was never written");
-    }
-}
+#[path = "reservations_tests.rs"]
+mod tests;
