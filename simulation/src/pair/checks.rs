@@ -9,6 +9,7 @@ use super::pot::Totals;
 use super::{Overspend, PairReport, PairViolation};
 
 pub(super) const ONE_SWITCH: &str = "one switch serves";
+pub(super) const SOMEBODY_SERVES: &str = "a pair in contact serves";
 pub(super) const CALLS_SURVIVE: &str = "calls survive a fault";
 pub(super) const ONE_RECORD: &str = "one record a leg";
 const ONE_WEBHOOK: &str = "one webhook a leg";
@@ -27,13 +28,15 @@ pub(super) struct Checks {
     only_fault: Option<Fault>,
     /// The longest time without an acknowledged batch.
     apart_ms: u64,
+    /// Since when the machines have heard each other, without a switch or a new fault.
+    idle_since_ms: u64,
     report: PairReport,
 }
 
 impl Checks {
     pub(super) fn new(faults: &[Fault]) -> Self {
         let only_fault = faults.first().copied().filter(|_| faults.len() == 1);
-        Self { only_fault, apart_ms: 0, report: PairReport::default() }
+        Self { only_fault, apart_ms: 0, idle_since_ms: 0, report: PairReport::default() }
     }
 
     fn require(&mut self, invariant: &'static str, holds: bool, detail: impl FnOnce() -> String) {
@@ -72,6 +75,24 @@ impl Checks {
             });
         }
         heard.iter().for_each(|leg| phones.update(leg, |call| call.heard_ms = now_ms));
+    }
+
+    /// Call it after each tick. It holds during any number of faults.
+    pub(super) fn somebody_serves(
+        &mut self,
+        machines: &[Machine; 2],
+        faults: &[Fault],
+        now_ms: u64,
+    ) {
+        if machines.iter().any(|it| it.answers() || it.keeper.partner(now_ms).is_none())
+            || faults.iter().any(|fault| fault.from_ms == now_ms)
+        {
+            self.idle_since_ms = now_ms;
+        }
+        let since_ms = self.idle_since_ms;
+        self.require(SOMEBODY_SERVES, now_ms <= since_ms + SILENCE_MAX_MS, || {
+            format!("the machines hear each other, and neither has served since {since_ms} ms")
+        });
     }
 
     /// Call it when the pair has had time to heal.

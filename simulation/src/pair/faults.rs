@@ -90,6 +90,16 @@ pub(super) fn draw(seed: u64) -> Vec<Fault> {
     (0..count).map(fault).collect()
 }
 
+/// In some seeds the router is off from the start. Calls must survive a single fault, which without
+/// a router they can only if the machines stay in contact.
+pub(super) fn has_router(seed: u64, faults: &[Fault]) -> bool {
+    let keeps_contact = |fault: &Fault| {
+        matches!(fault.kind, Kind::Crash | Kind::Hang | Kind::Move | Kind::VrrpBlocked)
+    };
+    let may_lack_it = faults.len() > 1 || faults.iter().all(keeps_contact);
+    !(may_lack_it && Stream::new(seed, "router").happens(250_000))
+}
+
 fn span_ms(dice: &mut Stream, most_ms: u64) -> u64 {
     dice.in_range(1..=most_ms / TICK_MS) * TICK_MS
 }

@@ -75,11 +75,12 @@ impl Machine {
             self.start_keeper();
         }
         self.watch_switch(outside);
-        let is_routed = self.has_link || outside.has(PairBug::NoRouterTest);
+        let is_routed = self.has_link && outside.has_router || outside.has(PairBug::NoRouterTest);
         self.keeper.address = match self.keeper.address {
             _ if !self.vrrp.is_master() => Address::Absent,
             Address::Absent => Address::Unconfirmed,
             _ if is_routed => Address::Confirmed,
+            _ if outside.has(PairBug::NeedsRouter) => Address::Unconfirmed,
             _ => Address::CutOff,
         };
         self.listen(outside)?;

@@ -61,6 +61,7 @@ pub(super) struct Outside {
     pub(super) dice: Stream,
     pub(super) rules: Rules,
     pub(super) wire: Wire,
+    pub(super) has_router: bool,
     pub(super) phones: Phones,
     pub(super) books: Books,
     /// The pot with which each term began.

@@ -34,6 +34,8 @@ pub enum PairBug {
     NoKill,
     /// Balances and bookings carry no term, and takeovers are not announced
     NoTerm,
+    /// A machine that gets the address waits for the router, although it hears its partner
+    NeedsRouter,
 }
 
 /// What to simulate.
@@ -129,5 +131,8 @@ mod tests {
                 |seed| play(seed, Some(bug)).violations.iter().any(|it| it.invariant == invariant);
             assert!((0..400).filter(is_short_cut).any(finds), "{bug:?}");
         }
+        let lacks_router = |seed: &u64| !faults::has_router(*seed, &faults::draw(*seed));
+        let report = play((0..400).find(lacks_router).unwrap(), Some(PairBug::NeedsRouter));
+        assert_eq!(report.violations[0].invariant, checks::SOMEBODY_SERVES);
     }
 }

@@ -53,6 +53,7 @@ impl World {
             dice: Stream::new(plan.seed, "delays"),
             rules: Rules::load()?,
             wire: Default::default(),
+            has_router: faults::has_router(plan.seed, &faults),
             phones: Default::default(),
             books: Default::default(),
             takeovers: Vec::new(),
@@ -72,6 +73,7 @@ impl World {
             self.outside.now_ms += TICK_MS;
             self.tick()?;
             checks.watch(&self.machines, &mut self.outside);
+            checks.somebody_serves(&self.machines, &self.faults, self.outside.now_ms);
             if self.outside.now_ms == healed_ms {
                 checks.one_switch(&self.machines);
             }
