@@ -1,11 +1,13 @@
 //! How far each erasure is on every node and switch, and what none can reach.
 
+use std::collections::BTreeMap;
+
 use fipple_rest::account::{Erasure, ErasureProgress};
 
 use crate::api::http::outcome::{Failure, Success};
 use crate::api::state::ApiState;
 use crate::cluster::{MemberState, REPAIR_FORMAT};
-use crate::services::purge::progress::{Obstacle, Progress};
+use crate::services::purge::progress::{Mark, Obstacle, Progress};
 use crate::store::retention::{Order, Subject};
 
 pub(crate) const OUT_OF_REACH: [&str; 6] = [
@@ -37,10 +39,14 @@ pub(crate) async fn list(state: &ApiState, account: Option<&str>) -> Result<Succ
     let nodes =
         reports.iter().map(|(name, it, why)| (*name, "node", *why, it.node.pending(orders)));
     let switches = switches.iter().map(|switch| {
-        let marks = reports.iter().filter_map(|(_, it, _)| it.switches.get(&switch.name));
-        let least = marks.map(|mark| mark.pending(orders)).min_by_key(Vec::len);
-        let mut pending = least.unwrap_or_else(|| orders.values().collect());
-        pending.retain(|order| order.is_audio());
+        let pending_by = |marks: fn(&Progress) -> &BTreeMap<String, Mark>| {
+            let marks = reports.iter().filter_map(|(_, it, _)| marks(it).get(&switch.name));
+            let least = marks.map(|mark| mark.pending(orders)).min_by_key(Vec::len);
+            least.unwrap_or_else(|| orders.values().collect()).into_iter()
+        };
+        let audio = pending_by(|it| &it.switches).filter(|it| it.is_audio());
+        let files = pending_by(|it| &it.switch_files).filter(|it| it.subject == Subject::Account);
+        let pending = audio.chain(files).collect();
         (&switch.name, "switch", "It needs an attached node and current scripts.", pending)
     });
     let all: Vec<_> = nodes.chain(switches).collect();

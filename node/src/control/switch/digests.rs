@@ -14,6 +14,10 @@ impl Digests {
         Self(pairs.map(|(name, digest)| (name.to_owned(), digest.to_owned())).collect())
     }
 
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        self.0.keys()
+    }
+
     /// Whether a file had this text. If not, it is forgotten, since the caller may then write it.
     pub(crate) fn had(&mut self, name: &str, text: &str) -> bool {
         let is_same = self.0.get(name).is_some_and(|digest| *digest == Self::of(text));

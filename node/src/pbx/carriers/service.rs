@@ -451,7 +451,8 @@ where
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => return Ok(false),
             found => drop(found?),
         }
-        let was_deleted = !documents.history(&database, &id.1).await?.is_empty();
+        let was_deleted = documents.was_deleted(&database, &id.1).await?
+            || !documents.history(&database, &id.1).await?.is_empty();
         Ok(was_deleted || self.since.elapsed() >= UNKNOWN_FOR)
     }
 

@@ -150,6 +150,9 @@ impl Directory {
     ) -> Result<(), Error> {
         *copies = Copies::new();
         copies.digests = Digests::read(&api.run("lua fipple_phones.lua digests").await?);
+        // An account may have changed or been deleted while no node was attached.
+        let stored = copies.digests.names().filter(|name| *name != shared_logins::COPY);
+        self.seen().entry(switch.to_owned()).or_default().extend(stored.cloned());
         let until = Instant::now() + COPYING_FIRST;
         while Instant::now() < until && self.copy_one(switch, api, copies).await? {}
         copies.read_by(api).await

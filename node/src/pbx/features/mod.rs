@@ -19,7 +19,7 @@ use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::net::Clock;
 use crate::pbx::directory::Routes;
 use crate::pbx::routing::Router;
-use crate::store::documents::Documents;
+use crate::store::documents::{Documents, database_of};
 
 /// The word of `fipple_step.lua features` on a switch that reads these files.
 const SCRIPT_FEATURE: &str = "homes";
@@ -60,6 +60,12 @@ impl SwitchService for Features {
         };
         let mut served = self.routes.catalog.servable_by(switch);
         let mut reviews: BTreeMap<String, Instant> = BTreeMap::new();
+        for account in attached.files.keys() {
+            // `served` does not report one that was deleted before this node attached.
+            if self.documents.was_deleted(&database_of(account), account).await.unwrap_or(false) {
+                reviews.insert(account.clone(), Instant::now());
+            }
+        }
         loop {
             let next = reviews.values().min().copied();
             let mut accounts = tokio::select! {

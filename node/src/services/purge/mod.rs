@@ -1,8 +1,8 @@
 //! Carries out the rules of `retention` on this node and on the switches that it is attached to.
 //!
 //! Every node works alone and can repeat any step. `lines` rewrites the log, after `closing` has
-//! stored the totals. `documents` deletes documents and histories. `progress` tells the others how
-//! far this node is, and `preview` what an order would erase.
+//! stored the totals. `documents` deletes documents and histories, and `switches` their files.
+//! `progress` tells the others how far this node is, and `preview` what an order would erase.
 
 mod closing;
 mod documents;
@@ -10,8 +10,9 @@ mod lines;
 #[cfg(feature = "server")]
 pub(crate) mod preview;
 pub(crate) mod progress;
+mod switches;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -164,7 +165,7 @@ impl Purge {
         if [state.lines, state.documents, state.audio] == [all; 3] && !state.has_old_audio {
             state.progress.node = all;
         }
-        self.purge_switches(&rules, &mut state.progress.switches).await;
+        self.purge_switches(&rules, &mut state.progress).await;
         if let Err(error) = state.progress.publish(&self.documents, self.cluster.local()).await {
             tracing::warn!(%error, "cannot report the progress of erasures, retrying");
         }
@@ -194,20 +195,5 @@ impl Purge {
         }
         state.audio = Mark::of(rules.orders());
         Ok(state.has_old_audio.then_some(Obstacle::OldAudioStore))
-    }
-
-    async fn purge_switches(&self, rules: &Rules, done: &mut BTreeMap<String, Mark>) {
-        'switches: for (switch, api) in self.sounds.attached_switches() {
-            let mark = done.entry(switch.clone()).or_default();
-            for order in mark.pending(rules.orders()) {
-                if let Subject::Audio(audio) = &order.subject
-                    && let Err(problem) = Sounds::erase_on_switch(&api, &order.account, audio).await
-                {
-                    tracing::warn!(switch, problem, "cannot erase audio on the switch, retrying");
-                    continue 'switches;
-                }
-            }
-            *mark = Mark::of(rules.orders());
-        }
     }
 }

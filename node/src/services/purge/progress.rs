@@ -48,7 +48,11 @@ pub(crate) enum Obstacle {
 #[serde(default)]
 pub(crate) struct Progress {
     pub(crate) node: Mark,
+    /// The orders whose audio is gone from each switch.
     pub(crate) switches: BTreeMap<String, Mark>,
+    /// The orders whose accounts have no file left on each switch.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) switch_files: BTreeMap<String, Mark>,
     pub(crate) obstacle: Option<Obstacle>,
 }
 

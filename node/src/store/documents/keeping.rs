@@ -103,7 +103,7 @@ impl Documents {
     pub(crate) async fn has_heard_of(&self, database: &str, document: &str) -> Result<bool, Error> {
         let [place, name] = [database, document].map(str::to_owned);
         self.on_store_thread(move |store| {
-            Ok(store.get(&place, &name)?.is_some() || store.is_deleted(&place, &name)?)
+            Ok(store.get(&place, &name)?.is_some() || store.was_deleted(&place, &name)?)
         })
         .await
     }

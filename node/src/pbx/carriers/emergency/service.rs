@@ -15,6 +15,7 @@ use crate::control::switch::service::{SwitchApi, SwitchService};
 use crate::pbx::carriers::Carriers;
 use crate::pbx::carriers::service::{COMMANDS_AT_ONCE, PROFILE, SETTLE_PAUSE, put, succeeded};
 use crate::pbx::catalog::Catalog;
+use crate::store::documents::database_of;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -110,7 +111,18 @@ impl EmergencyService {
         }
         // Files that this node has never heard of stay: it may lack their documents.
         for name in &present {
-            if wanted.get(*name).map_or(known.files.contains_key(*name), String::is_empty) {
+            let account = name
+                .strip_prefix("routes.")
+                .or_else(|| name.strip_prefix("trunk.")?.split('-').next());
+            let is_obsolete = match (wanted.get(*name), account) {
+                (Some(text), _) => text.is_empty(),
+                (None, Some(id)) => {
+                    known.files.contains_key(*name)
+                        || self.carriers.documents.was_deleted(&database_of(id), id).await?
+                }
+                (None, None) => false,
+            };
+            if is_obsolete {
                 // A gateway's addresses go with its settings.
                 let addresses = name.replace("trunk.", "resolved.");
                 let delete = format!("lua fipple_carriers.lua delete {name} {addresses}");
