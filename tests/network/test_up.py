@@ -171,6 +171,16 @@ def test_a_dead_keeper_is_reported_and_calls_work(office, desks):
     wait_for("a notice", lambda: "keeper is not running" in office.pbx.fipple("notices", False), 90)
 
 
+def test_root_is_warned_and_its_switch_has_normal_priority(router, office):
+    pbx = Managed(router.host("root", 9))
+    assert "runs as root" in pbx.host.sh("fipple up") and "runs as root" not in office.printed
+    switch = (pbx.data / "switch/run/freeswitch.pid").read_text().strip()
+    for thread in map(int, os.listdir(f"/proc/{switch}/task")):
+        assert os.sched_getscheduler(thread) == os.SCHED_OTHER
+    assert os.getpriority(os.PRIO_PROCESS, int(switch)) == os.getpriority(os.PRIO_PROCESS, 0)
+    pbx.power_off()
+
+
 def test_down_ends_everything(office):
     assert "Stopped" in office.pbx.fipple("down")
     assert not processes(office.pbx)
