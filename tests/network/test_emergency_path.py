@@ -80,6 +80,18 @@ def internal(site):
     return calls[::-1]
 
 
+def test_the_call_is_complete_in_its_accounts_list(site):
+    site.reaches(site.tenant.call("911"), site.first)
+
+    def complete():
+        calls = site.pbx.rest("GET", f"accounts/{site.child}/calls")
+        return [call for call in calls if not call["is_partial"]]
+
+    (call,) = wait_for("the call is complete", complete, 30)
+    assert call["talk_ms"] and len(call["legs"]) == 2
+    assert len(site.pbx.rest("GET", f"records?account={site.child}")) == 2
+
+
 @pytest.mark.parametrize("number", ["911", "110"])
 def test_it_has_the_trunks_settings(site, number):
     takes_the_path(site, site.desk.call(number, headers=["Privacy: id"]), number)
@@ -180,12 +192,16 @@ def test_a_suspension_stops_only_other_calls(site, request):
     assert wait_for("it is refused", lambda: refused.status) == 403
 
 
+def ordinary_limit(site):
+    return int(site.pbx.api("eval ${fipple_max_sessions}"))
+
+
 def fill(site, kind):
     if kind is Managed:
         site.pbx.fipple("switch set --max-sessions 10")
     else:
         site.pbx.api("fsctl max_sessions 12")
-    wait_for("the limit applies", lambda: site.pbx.api("eval ${fipple_max_sessions}") == "10")
+    wait_for("the limit applies", lambda: ordinary_limit(site) == 10)
     for _ in range(5):
         wait_for("a call is up", site.desk.call(MOBILE).is_up)
 
@@ -218,20 +234,60 @@ def test_a_full_switch_takes_the_callback(site, kind, number):
     inbound(site, site.other, number)
 
 
-def test_an_overloaded_switch_takes_three_callbacks(site, request):
+def test_an_overloaded_switch_takes_the_callback_after_other_callers(site, kind, request):
     expect_callback(site)
+    site.pbx.api("fsctl max_sessions 120")
+    wait_for("the limit applies", lambda: kind is Managed or ordinary_limit(site) == 108)
     # One digit of the time makes the overload last. tests/cost has a real one.
     for name, value in [("fipple_overloaded", "0,0,0"), ("fipple_sheds_at", str(time.time())[0])]:
         site.pbx.api(f"global_setvar {name}={value}")
         request.addfinalizer(lambda name=name: site.pbx.api(f"global_setvar {name}="))
     is_refused(site, site.pstn, DID, legs=0)
     is_refused(site, site.desk, CALLBACK, legs=0)
-    for _ in range(3):
+    for _ in range(5):
         inbound(site, site.other, CALLBACK)
-    is_refused(site, site.pstn, CALLBACK, legs=6)
+
+
+@pytest.fixture
+def crowded(site, kind):
+    """A full switch with a reserve of 40 legs, of which calls to the callback number get half."""
+    expect_callback(site)
+    fill(site, kind)
+    site.pbx.api("fsctl max_sessions 50")
+    wait_for("the limit applies", lambda: kind is Managed or ordinary_limit(site) == 45)
+    site.pbx.api("global_setvar fipple_max_sessions=10")
+    yield site
+    site.pbx.api("fsctl max_sessions 120")
+    wait_for("the limit applies", lambda: kind is Managed or ordinary_limit(site) == 108)
+
+
+def test_each_emergency_call_brings_slots_for_its_callback(crowded):
+    site = crowded
+    for _ in range(10 + 3):
+        wait_for("a call is up", site.pstn.call(CALLBACK, caller=MOBILE).is_up)
+    is_refused(site, site.pstn, CALLBACK, legs=36)
     takes_the_path(site, site.desk.call("112"), "112")
     time.sleep(SETTLE_SECONDS)
-    is_refused(site, site.pstn, CALLBACK, legs=len(site.pbx.legs()))
+    site.desk.received.clear()
+    inbound(site, site.desk, CALLBACK)
+
+
+def test_a_callback_displaces_a_caller_who_has_reached_nobody(crowded, request):
+    site = crowded
+    flow = {"module": "sleep", "data": {"duration": 120}}
+    flow = {"module": "play", "data": {"id": "silence_stream://100"}, "children": {"_": flow}}
+    made = site.office.rest("PUT", "callflows", {"numbers": [CALLBACK], "flow": flow})
+    request.addfinalizer(lambda: site.office.rest("DELETE", f"callflows/{made['id']}"))
+    talking = inbound(site, site.other, CALLBACK)
+    site.desk.script = site.other.script = [Answer(0, 486)]
+    waiting = []
+    while not any(one.has_ended for one in waiting):
+        waiting.append(site.pstn.call(CALLBACK, caller=MOBILE))
+        wait_for("the IVR answers", waiting[-1].is_up)
+    assert waiting[0].has_ended
+    site.other.script, site.other.received = answers(), []
+    inbound(site, site.other, CALLBACK)
+    talk(*talking)
 
 
 def test_a_callback_is_expected_for_an_hour(site, kind):

@@ -4,13 +4,25 @@
 --          An emergency call has gone out with this caller ID.
 --   API: lua fipple_callback.lua admit <uuid>
 --          Answers "admitted" or nothing. dialplan/fipple/overload.xml asks before it refuses.
+--
+-- Nothing tells a callback from other calls to that number. It is often the main number, which
+-- everybody calls in an emergency, and they must not use up the reserve for emergency calls. So
+-- a call gets in
+--
+--   while half of the reserve is free,
+--   or else in one of the slots that each emergency call brings,
+--   or else in place of an admitted caller who has reached nobody.
 
 -- As long as nodes route callbacks: see node/src/pbx/emergency_callback.rs.
 local WINDOW_SECONDS = 3600
 
--- Calls to one number at a time. It is often the main number, and everybody calls that in an
--- emergency. They must not use up the reserve for further emergency calls.
-local PLACES = 3
+-- Calls to one number in the first half of the reserve. More would prolong a CPU overload.
+local CALLS_MAX = 30
+
+local SLOTS = 3
+
+-- In the hash, each number has the time and the admitted calls. Those in a slot have this prefix.
+local IN_SLOT = "+"
 
 local api = freeswitch.API()
 
@@ -24,8 +36,25 @@ local function is_recent(time)
   return math.abs(os.time() - time) < WINDOW_SECONDS
 end
 
+-- Whether this share of the reserve is free, in sessions and in RTP ports.
+local function is_free(share)
+  local status = api:execute("status")
+  local used = tonumber(status:match("(%d+) session%(s%) %- peak") or "") or 0
+  local most = tonumber(status:match("(%d+) session%(s%) max") or "") or 0
+  local core = api:execute("xml_locate", "configuration configuration name switch.conf")
+  local first = core:match('"rtp%-start%-port" value="(%d+)"') or 16384
+  local last = core:match('"rtp%-end%-port" value="(%d+)"') or 32768
+  most = math.min(most, (last - first) / 2)
+  local ordinary = tonumber(api:execute("global_getvar", "fipple_max_sessions")) or most
+  return most - used > (most - ordinary) * share
+end
+
 local function expect(key)
   local admitted = api:execute("hash", "select/" .. key):match("^%d+(.*)") or ""
+  -- The last quarter stays free, however many emergency calls there are.
+  if admitted ~= "" and is_free(1 / 4) then
+    admitted = admitted:gsub("%" .. IN_SLOT, "")
+  end
   api:execute("hash", ("insert/%s/%d%s"):format(key, os.time(), admitted))
   for digits, time in api:execute("hash_dump", "db fipple_callbacks"):gmatch("s_(%d+)/(%d+)") do
     if not is_recent(time) then
@@ -34,23 +63,49 @@ local function expect(key)
   end
 end
 
--- There is no lock: calls that arrive together may share a place.
+-- Whether a caller is in an IVR, a queue or a mailbox, and has reached nobody so far.
+local function is_waiting(uuid)
+  local channel = api:execute("uuid_dump", uuid)
+  return channel:find("\nAnswer%-State: answered") and channel:find("Bridged%-Time: 0\n")
+    and not channel:find("\nvariable_current_application: bridge\n")
+    and not channel:find("\nvariable_conference_name:")
+end
+
+-- Hangs up on the caller who has waited longest, and returns that call's prefix.
+local function preempt(calls)
+  for index, call in ipairs(calls) do
+    if is_waiting(call.uuid) then
+      api:execute("uuid_kill", call.uuid .. " SWITCH_CONGESTION")
+      return table.remove(calls, index).prefix
+    end
+  end
+end
+
+-- There is no lock: calls that arrive together may share a slot.
 local function admit(key, new)
   local time, admitted = api:execute("hash", "select/" .. key):match("^(%d+)(.*)")
   if not (time and is_recent(time)) then
-    return
+    return false
   end
-  local calls = { new }
-  for uuid in admitted:gmatch("%S+") do
+  local calls, taken = {}, 0
+  for prefix, uuid in admitted:gmatch("(%" .. IN_SLOT .. "?)(%S+)") do
     -- A carrier's call passes through several contexts.
-    if uuid ~= new and api:execute("uuid_exists", uuid) == "true" then
-      calls[#calls + 1] = uuid
+    if uuid == new then
+      return true
+    elseif api:execute("uuid_exists", uuid) == "true" then
+      calls[#calls + 1], taken = { prefix = prefix, uuid = uuid }, taken + #prefix
     end
   end
-  if #calls <= PLACES then
-    api:execute("hash", ("insert/%s/%s %s"):format(key, time, table.concat(calls, " ")))
-    stream:write("admitted")
+  local prefix = #calls < CALLS_MAX and is_free(1 / 2) and ""
+    or taken < SLOTS and IN_SLOT or preempt(calls)
+  if prefix then
+    local words = { time }
+    for _, call in ipairs(calls) do
+      words[#words + 1] = call.prefix .. call.uuid
+    end
+    api:execute("hash", ("insert/%s/%s %s%s"):format(key, table.concat(words, " "), prefix, new))
   end
+  return prefix ~= nil
 end
 
 if argv[1] == "expect" then
@@ -58,5 +113,7 @@ if argv[1] == "expect" then
   return key and expect(key)
 elseif argv[1] == "admit" and argv[2] then
   local key = key_of(api:execute("uuid_getvar", argv[2] .. " destination_number") or "")
-  return key and admit(key, argv[2])
+  if key and admit(key, argv[2]) then
+    stream:write("admitted")
+  end
 end
