@@ -44,6 +44,7 @@ class Audit:
         records = self.records()
         # Of the oldest calls, some legs may be beyond the limit.
         since_ms = records[RECORDS_MAX // 2]["ended_at_ms"] if len(records) == RECORDS_MAX else 0
+        yield from self.of_accounts(records)
         for account in {record["account"] for record in records} - {""}:
             try:
                 calls = self.calls(account)
@@ -59,8 +60,15 @@ class Audit:
                 if not self.get(f"accounts/{account}/calls/{call['id']}/story")["data"]["moments"]:
                     yield f"{call['id']} has no timeline"
 
+    def of_accounts(self, records):
+        """Each leg of an account's call names the account."""
+        accounts = {record["uuid"]: record["account"] for record in records}
+        for record in records:
+            if not record["account"] and accounts.get(record.get("facts", {}).get("parent")):
+                yield f"no account: {record}"
+
     def of_legs(self, records, calls, since_ms):
-        """Each leg that was answered is in one call, and a conversation is not missed."""
+        """Each leg that was answered is in one call, which is complete, and not wrongly missed."""
         listed = Counter(leg["id"] for call in calls for leg in call["legs"])
         events = [event for record in records for event in record.get("events", [])]
         consultations = {event.get("leg") for event in events if event["kind"] == "transferred"}
@@ -76,6 +84,8 @@ class Audit:
             if counts and record["answered_at_ms"] and listed[record["uuid"]] != 1:
                 yield f"{listed[record['uuid']]} calls have {record}"
         for call in calls:
+            if call["is_partial"]:
+                yield f"an ended call is partial: {call}"
             if call["is_missed"] and call["talk_ms"]:
                 yield f"a conversation is missed: {call}"
 
