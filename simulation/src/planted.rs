@@ -221,9 +221,7 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::BookedOtherLength => {
             (credit, "variable_answer_uepoch", "variable_start_uepoch")
         }
-        PlantedBug::SweepNeedsNode => {
-            (credit, "if Files.is_missing(folder) then", "if true then")
-        }
+        PlantedBug::SweepNeedsNode => (credit, "if Files.is_missing(folder) then", "if true then"),
         PlantedBug::SingleCarrier => ("fipple_stream.lua", "LOSSES_MAX = 20", "LOSSES_MAX = 1"),
         PlantedBug::SharedSlot => ("fipple_park.lua", r#"place:gsub("%.", " ")"#, "1"),
         PlantedBug::BlindPickup => ("fipple_pickup.lua", r#"lamps[value("presence_id")]"#, "true"),

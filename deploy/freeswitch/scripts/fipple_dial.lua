@@ -42,7 +42,7 @@ function Dial.outside(variables, account, places, dial_strings)
     own, cause = outside:add(target, own, false)
     if own then
       local all = variables .. ",fipple_account=" .. account
-      leg, cause = Dial.directly(all, "[" .. own .. "]" .. target)
+      leg, cause = Dial.directly(all, (Common.script("fipple_gateway.lua").leg(own, target)))
       if leg then
         return leg, nil, true
       end

@@ -50,11 +50,11 @@ local function global_var(name)
   return api:execute("global_getvar", name) or ""
 end
 
-local resolver = Common.script("fipple_resolver.lua")
+local Gateway = Common.script("fipple_gateway.lua")
 
 local function settings(kind, name)
   local all = {}
-  for key, value in resolver.read(kind, name):gmatch("([%l_]+) ([^\n]+)\n") do
+  for key, value in Gateway.read(kind, name):gmatch("([%l_]+) ([^\n]+)\n") do
     all[key] = value
   end
   return all
@@ -96,7 +96,7 @@ end
 
 local function has_gateway(all)
   for _, route in ipairs(all) do
-    if resolver.find(route.name) or is_elsewhere(route) then
+    if Gateway.find(route.name) or is_elsewhere(route) then
       return true
     end
   end
@@ -118,51 +118,38 @@ local function look_up(route, wait_ms)
     until result ~= "" or now_ms() >= deadline or not session:ready()
   end
   session:setVariable(route.result, "")
-  return result ~= "" and resolver.words(result:sub(2)) or nil, result:sub(1, 1) == "+"
-end
-
--- With TLS the URI keeps the server's name, because the certificate is checked against that.
-local function uri_of(gateway, address)
-  local ip, port = address:match("^(.*):(%d+)$")
-  if gateway.transport == "tls" then
-    address = gateway.server:gsub(":%d+$", "") .. ":" .. port .. ";maddr=" .. ip
-  end
-  return "sip:" .. address .. ";transport=" .. gateway.transport
-end
-
-local function via_proxy(gateway, address)
-  return "sip_route_uri=" .. uri_of(gateway, address)
-end
-
--- Unlike a proxy, a Route header leaves the rest of the dialog to the carrier.
-local function via_route(gateway, address)
-  return "sip_invite_route_uri=<" .. uri_of(gateway, address) .. ";lr>"
+  return result ~= "" and Common.words(result:sub(2)) or nil, result:sub(1, 1) == "+"
 end
 
 -- After one lookup has timed out, no gateway with a known address waits for its own.
 local dns_ms = DNS_MS
 
 -- Returns the gateway to dial, and the variable that sends the INVITE to one address. Returns nil
--- if the attempt would hang in DNS.
+-- if the attempt would hang in DNS, or a pinned gateway has no address yet.
 local function next_hop(route)
-  local own, lifeline = resolver.find(route.name), resolver.find(route.name .. "-lifeline")
+  local own, lifeline = Gateway.find(route.name), Gateway.find(route.name .. "-lifeline")
   local gateway = own and own.is_up and own or lifeline
+  route.own = own
   if not (own and gateway) then
-    return route.name
+    return not (own and own.is_pinned) and route.name or nil
   elseif not own.needs_dns then
     return gateway.name
+  elseif own.is_pinned then
+    -- Without DNS, the names in the carrier's response are of no use either.
+    local has_dns = look_up(route, dns_ms)
+    dns_ms = has_dns and dns_ms or 0
+    return Gateway.pinned_hop(own, not has_dns, route.attempts)
   end
   -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
-  local known = (lifeline or not own.has_password) and resolver.remembered(own) or {}
+  local known = (lifeline or not own.has_password) and Gateway.remembered(own) or {}
   local found, has_several = look_up(route, known[1] and dns_ms or DNS_NEEDED_MS)
   dns_ms = found and dns_ms or 0
   if known[1] and not (found and found[1]) then
-    return (lifeline or own).name, via_proxy(own, known[route.attempts % #known + 1])
+    return (lifeline or own).name, Gateway.via(own, known[route.attempts % #known + 1], true)
   elseif found then
     -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
     local address = has_several and found[route.attempts % (#found + 1) + 1]
-    local via = own.has_outbound_proxy and via_proxy or via_route
-    return gateway.name, address and via(own, address) or nil
+    return gateway.name, address and Gateway.via(own, address) or nil
   end
 end
 
@@ -183,11 +170,11 @@ local function caller_id(route, trunk)
 end
 
 -- Returns whether the call is over.
-local function bridge(route, variables, target)
+local function bridge(route, leg)
   session:setVariable("fipple_emergency_route", route.name)
   session:setVariable("sip_invite_failure_status", "")
   route.attempts = route.attempts + 1
-  session:execute("bridge", COMMON .. "[" .. variables .. "]" .. target)
+  session:execute("bridge", COMMON .. leg)
   -- Early media counts as a success, and the gateway can still refuse the call after it.
   local cause, status = variable("originate_disposition"), variable("sip_invite_failure_status")
   if cause == "SUCCESS" and status == "" then
@@ -199,9 +186,16 @@ local function bridge(route, variables, target)
   return not session:ready()
 end
 
+-- A trunk's own list of codecs may lack G.711.
+local function with_g711(variables)
+  return (variables:gsub("^absolute_codec_string=[^,]+", function(codecs)
+    return not codecs:upper():find(":PCM") and codecs .. ":" .. Common.g711()
+  end))
+end
+
 local function attempt(route, gateway, via)
   local trunk, variables = settings("trunk", route.name), { LEG }
-  variables[#variables + 1] = trunk.variables
+  variables[#variables + 1] = trunk.variables and with_g711(trunk.variables)
   variables[#variables + 1] = via
   variables[#variables + 1] = is_relayed and "process_cdr=false,sip_sticky_contact=false" or nil
   local number = (trunk.prefix or "") .. variable("fipple_emergency_number") .. (trunk.suffix or "")
@@ -214,7 +208,8 @@ local function attempt(route, gateway, via)
     -- mod_lua pastes arguments into Lua source, and this can be an outside caller's number.
     api:execute("luarun", "fipple_callback.lua expect " .. caller:gsub("%D", ""))
   end
-  return bridge(route, table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
+  local leg = Gateway.dial_string(route.own, gateway, table.concat(variables, ","), number)
+  return bridge(route, leg)
 end
 
 -- The same through each switch that has the gateway.
@@ -224,7 +219,7 @@ local function attempt_elsewhere(route)
   local words = { "emergency", route.name, number, caller_id(route, trunk) }
   while true do
     local variables, target, switch = Trunk.leg(trunk.owner, route.name, words, tried)
-    if not variables or bridge(route, LEG .. "," .. variables, target) then
+    if not variables or bridge(route, ("[%s,%s]%s"):format(LEG, variables, target)) then
       return variables ~= nil
     end
     tried[switch] = true
@@ -236,13 +231,16 @@ local function round(all)
   local unresolved, has_others = nil, false
   for _, route in ipairs(all) do
     local gateway, via = next_hop(route)
-    if not gateway then
-      unresolved = unresolved or route
-    elseif resolver.find(gateway) then
+    if gateway and route.own then
       has_others = true
       if attempt(route, gateway, via) then
         return true
       end
+    end
+    if route.own and route.own.is_pinned then
+      Gateway.move(route.own)
+    elseif not gateway then
+      unresolved = unresolved or route
     end
   end
   for _, route in ipairs(all) do
@@ -307,7 +305,7 @@ if argv[1] == "dial" then
 elseif is_relayed then
   session:execute("multiset", "continue_on_fail=true call_timeout=86400")
   local route = { name = argv[2], result = "fipple_dns_0", attempts = 0 }
-  local is_over = resolver.find(route.name) and round({ route })
+  local is_over = Gateway.find(route.name) and round({ route })
   session:hangup(is_over and "NORMAL_CLEARING" or "NORMAL_TEMPORARY_FAILURE")
 end
 return { take_over = take_over }

@@ -7,6 +7,10 @@
 --   API: luarun fipple_resolver.lua lookup <gateway> <uuid> <variable>
 --          Does so for one gateway, and sets the channel's variable to the addresses. They follow
 --          "+" if the server may have several, and "=" otherwise.
+--   API: luarun fipple_resolver.lua registered <gateway>
+--          Stores the registrar of a pinned gateway: see fipple_gateway.lua.
+--   API: luarun fipple_resolver.lua register <gateway>
+--          The same after a new registration, which needs no node.
 --   API: lua fipple_resolver.lua list
 --          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
 --          with its present server.
@@ -16,8 +20,6 @@
 --          Answers +OK, then "slow" if a handwritten gateway's profile delays failover, and "dns"
 --          if the gateway cannot do without DNS.
 --   API: lua fipple_resolver.lua version
---
--- fipple_emergency.lua loads this file.
 
 local VERSION = "fipple_resolver 1"
 
@@ -31,89 +33,14 @@ local TIMEOUT_MS_MAX = 5500
 local REFRESH_SECONDS_MAX = 900
 local REFRESHING = "fipple_resolver/refreshing"
 
--- Where the attached node notes the address that has accepted each registration.
-local REGISTRARS = "fipple_registrar/"
-
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local Files = Common.script("fipple_files.lua")
+local Gateway = Common.script("fipple_gateway.lua")
+local read, find, remembered = Gateway.read, Gateway.find, Gateway.remembered
 
-local function file_name(kind, name)
-  return kind .. "." .. name:gsub("[^%w_-]", "_")
-end
-
--- A file of fipple_carriers.lua; empty if it is missing.
-local function read(kind, name)
-  local unwritten = api:execute("hash", "select/fipple_unwritten/" .. file_name(kind, name))
-  if unwritten:find("^%x+$") then
-    return Common.from_hex(unwritten)
-  end
-  local folder = api:execute("global_getvar", "storage_dir")
-  return Files.read(folder .. "/fipple_" .. file_name(kind, name) .. ".txt") or ""
-end
-
-local words = Common.words
-
-local configuration
-
-local function sofia_configuration()
-  configuration = configuration
-    or api:execute("xml_locate", "configuration configuration name sofia.conf")
-  return configuration
-end
-
-local function is_handwritten(name)
-  return not api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):find("^%x+%s*$")
-end
-
--- A gateway's status does not show it.
-local function outbound_proxy(name)
-  if not is_handwritten(name) then
-    return api:execute("sofia_gateway_data", name .. " ivar fipple_proxy"):match("^[%w%[]%S*")
-  end
-  local start = sofia_configuration():find('<gateway name="' .. name .. '"', 1, true)
-  local settings = start and configuration:match(".-</gateway>", start) or ""
-  return settings:match('name="outbound%-proxy" value="([^"]+)"')
-end
-
-local function needs_dns(server)
-  return server:find("^[^%[]*%a") ~= nil
-end
-
--- A gateway, from its XML status. `server` is the next hop: `host` or `host:port`.
-local function parse(name, status)
-  local proxy = status:match("<proxy>(.-)</proxy>")
-  local contact = status:match("<contact>(.-)</contact>") or ""
-  local outbound = proxy and outbound_proxy(name)
-  local server = (outbound or proxy or ""):gsub("^sips?:", ""):match("^[%w._:%[%]-]*")
-  return {
-    name = name,
-    profile = status:match("<profile>(.-)</profile>"),
-    server = server,
-    needs_dns = needs_dns(server),
-    has_outbound_proxy = outbound ~= nil,
-    has_password = status:find("<password>yes<") ~= nil,
-    registers = not status:find("<state>NOREG<"),
-    is_up = not status:find("<status>DOWN<"),
-    transport = contact:match("transport=(%a+)") or "udp",
-    family = contact:find("@%[") and "-6" or "-4",
-  }
-end
-
--- Returns nil if the switch has no such gateway.
-local function find(name)
-  local status = api:execute("sofia", "xmlstatus gateway " .. name)
-  return not status:find("^Invalid") and parse(name, status) or nil
-end
-
--- The addresses that a gateway had when it was last up.
-local function remembered(gateway)
-  local addresses = words(read("resolved", gateway.name))
-  return table.remove(addresses, 1) == gateway.server and addresses or {}
-end
-
+-- During an upgrade, the previous fipple_emergency.lua loads this file.
 if session then
-  return { read = read, words = words, find = find, remembered = remembered }
+  return { read = read, words = Common.words, find = find, remembered = remembered }
 end
 
 local answers = {}
@@ -131,10 +58,10 @@ local function resolve(gateway)
   local scheme = gateway.transport == "tls" and " sips:" or " sip:"
   local question = gateway.family .. " --" .. gateway.transport .. scheme .. gateway.server
   answers[question] = answers[question] or api:execute("sofia_dig", question)
-  local registrar = api:execute("hash", "select/" .. REGISTRARS .. gateway.name)
-  local best = gateway.registers and registrar:match("^%S+:%d+$") or remembered(gateway)[1]
+  local registrar = Gateway.registrar(gateway)
+  local best = registrar or remembered(gateway)[1]
   local is_partial = answers[question]:find(" 0%.000\t") ~= nil
-  local addresses, has_best = {}, is_partial and gateway.registers and best == registrar
+  local addresses, has_best = {}, is_partial and registrar
   for port, ip in answers[question]:gmatch("%a\t *(%d+)\t *([%x.:]+)\n") do
     local address = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
     if address == best then
@@ -152,12 +79,13 @@ local function resolve(gateway)
 end
 
 local function remember(gateway, addresses)
+  addresses = gateway.is_pinned and Gateway.accepted(gateway) or addresses
   local text = gateway.server .. " " .. table.concat(addresses, " ") .. "\n"
   if not gateway.is_up or #addresses == 0 or text == read("resolved", gateway.name) then
     return
   end
   local hex = Common.to_hex(text)
-  local name = file_name("resolved", gateway.name)
+  local name = Gateway.file_name("resolved", gateway.name)
   api:execute("lua", "fipple_carriers.lua put " .. name .. " " .. hex)
   api:execute("global_setvar", "fipple_resolved=" .. api:execute("create_uuid", ""))
 end
@@ -167,7 +95,7 @@ local function trunks()
   for status in api:execute("sofia", "xmlstatus gateway"):gmatch("<gateway>(.-)</gateway>") do
     local name = status:match("<name>(.-)</name>")
     if not (name:find("%-ping$") or name:find("%-lifeline$") or name:find("^fipple_tie_")) then
-      all[#all + 1] = parse(name, status)
+      all[#all + 1] = Gateway.parse(name, status)
     end
   end
   return all
@@ -181,7 +109,9 @@ local function refresh()
   -- Only one thread may wait for a silent DNS server.
   local may_wait = not progress or tonumber(now()) - progress > REFRESH_SECONDS_MAX
   for _, gateway in ipairs(trunks()) do
-    if gateway.is_up and not gateway.needs_dns then
+    if gateway.is_pinned then
+      remember(gateway)
+    elseif gateway.is_up and not gateway.needs_dns then
       remember(gateway, resolve(gateway))
     elseif gateway.is_up and may_wait then
       api:execute("hash", "insert/" .. REFRESHING .. "/" .. now())
@@ -201,6 +131,30 @@ local function lookup(name, uuid, variable)
   end
 end
 
+local function registered(name)
+  local gateway = Gateway.find_managed(name)
+  if gateway and gateway.is_pinned then
+    remember(gateway)
+  end
+end
+
+local function register(name)
+  local events = freeswitch.EventConsumer("CUSTOM", "sofia::gateway_state")
+  local began, state = Common.tick(), nil
+  api:execute("sofia", "profile external register " .. name)
+  while state ~= "REGED" and state ~= "FAILED"
+    and Common.ms_since(began) < Gateway.MOVE_SECONDS * 1000 do
+    local event = events:pop(1, 200)
+    state = event and event:getHeader("Gateway") == name and event:getHeader("State")
+    if state == "REGED" then
+      Common.hash("insert", Gateway.REGISTRARS, name,
+        event:getHeader("Register-Network-IP") .. ":" .. event:getHeader("Register-Network-Port"))
+      registered(name)
+    end
+  end
+  Common.hash("delete", Gateway.MOVING, name)
+end
+
 local function list()
   local lines = { "+OK" }
   for _, gateway in ipairs(trunks()) do
@@ -214,17 +168,18 @@ end
 
 local function dig(transport, server)
   local addresses = resolve({
-    name = "", server = server, needs_dns = needs_dns(server), transport = transport, family = "-4",
+    name = "", server = server, needs_dns = Gateway.needs_dns(server), transport = transport,
+    family = "-4",
   })
   return "+OK " .. table.concat(addresses, " ")
 end
 
 local function flaws(name)
   local gateway = find(name)
-  if not (gateway and gateway.profile and is_handwritten(name)) then
+  if not (gateway and gateway.profile and gateway.is_handwritten) then
     return "+OK"
   end
-  local xml = sofia_configuration()
+  local xml = Gateway.sofia_configuration()
   local start = xml:find('<profile name="' .. gateway.profile .. '"', 1, true)
   local profile = start and xml:match(".-</profile>", start)
   local timeout = profile and tonumber(profile:match('"timer%-T1X64" value="(%d+)"') or "32000")
@@ -243,10 +198,14 @@ elseif command == "dig" and argv[3] then
   reply = dig(argv[2], argv[3])
 elseif command == "refresh" then
   refresh()
+elseif command == "registered" and argv[2] then
+  registered(argv[2])
+elseif command == "register" and argv[2] then
+  register(argv[2])
 elseif command == "lookup" and argv[4] then
   lookup(argv[2], argv[3], argv[4])
 else
-  reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway>"
+  reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway> | register[ed] <gateway>"
     .. " | dig <transport> <server> | lookup <gateway> <uuid> <variable>"
 end
 if stream then

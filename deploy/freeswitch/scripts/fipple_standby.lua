@@ -84,8 +84,9 @@ local function dial(caller, placeholder)
     local own = spare:gsub(",leg_delay_start=%d+", "")
       :gsub("^leg_timeout=%d+", "leg_timeout=" .. rings)
     local outside = Dial.legs_of(get(caller, "fipple_account"), get(caller, "fipple_places"))
+    outside.waiting.caller = { ready = function() return exists(placeholder) end }
     own, cause = outside:add(target, own, false, caller)
-    local leg = own and "[" .. own .. "]" .. target
+    local leg = own and script("fipple_gateway.lua").leg(own, target)
     if not leg then
       tries_next = not Dial.FINAL[cause]
     elseif exists(placeholder) and originate(caller, placeholder, leg, rings) then

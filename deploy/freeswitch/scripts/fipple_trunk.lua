@@ -63,8 +63,9 @@ function Trunk.dial(features, words)
       variables[#variables + 1] = is_for_carrier(words[index]) and words[index] or nil
     end
     session:execute("multiset", "process_cdr=false hangup_after_bridge=true call_timeout=3600")
-    session:execute("bridge",
-      ("[%s]sofia/gateway/%s/%s"):format(table.concat(variables, ","), gateway, number))
+    local leg = Common.script("fipple_gateway.lua")
+      .leg(table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
+    session:execute("bridge", leg)
     return true
   end
 end

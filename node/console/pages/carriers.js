@@ -131,7 +131,9 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       const hops = [server, hostAndPort(values.outbound_proxy).server].filter(Boolean);
       const trusted = username && values.register ? [] : hops;
       const allowed = new Set([...entriesIn(values.addresses), ...trusted]);
-      await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed] });
+      // A tenant may have chosen the names of an existing trunk.
+      const names = carrier ? {} : { pvt_trusted_names: hops };
+      await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed], ...names });
     }
     if (isOperator() && isPinned && !fields.emergency) await pin(null);
     if (isOperator() && server && fields.emergency && !takesEmergencies) {

@@ -1,5 +1,7 @@
 //! How a switch registers a trunk, and what it sends there apart from calls.
 
+use std::net::SocketAddr;
+
 use crate::fields::at;
 use crate::{Gateway, Trunk, words};
 
@@ -15,6 +17,12 @@ impl Trunk<'_> {
     /// Whether this server, `host` or `host:port`, has accepted a registration.
     pub fn is_verified(self, server: &str) -> bool {
         self.verified_servers().any(|own| own == server)
+    }
+
+    /// The addresses at which it has done so, the newest first.
+    pub fn registrars(self, server: &str) -> Vec<SocketAddr> {
+        let address = |own: &str| own.strip_prefix(server)?.strip_prefix(' ')?.parse().ok();
+        self.verified_servers().filter_map(address).collect()
     }
 }
 

@@ -167,7 +167,9 @@ view! {
         registration: Option<Registration> = "registration";
         /// The addresses, networks and servers that the operator trusts without a registration.
         trusted_addresses: List<'a, &'a str> = "pvt_addresses";
-        /// The servers that have accepted a registration.
+        /// The host names whose DNS records the operator trusts.
+        trusted_names: List<'a, &'a str> = "pvt_trusted_names";
+        /// The servers that have accepted a registration. `SERVER ADDRESS` says where a name did.
         verified_servers: List<'a, &'a str> = "pvt_verified_servers";
         /// Its rewrite rules, by what they rewrite.
         formatters: Entries<'a, &'a Value> = "formatters";

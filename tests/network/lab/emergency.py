@@ -4,7 +4,9 @@ import contextlib
 import json
 import os
 import signal
+import socket
 import time
+import uuid
 from pathlib import Path
 
 from company import hears, talk
@@ -24,6 +26,46 @@ SETTLE_SECONDS = 3
 
 def rings(caller):
     hears(caller, "ringing")
+
+
+class Carrier(Peer):
+    """Wants a digest for each registration and call, unless it `trusts` the switch's address."""
+
+    def __init__(self, name, host, realm, trusts=False):
+        self.trusts, self.invites = trusts, []
+        self.challenge = f'realm="{realm}", nonce="{uuid.uuid4()}", algorithm=MD5, qop="auth"'
+        with host.inside():
+            super().__init__(name, "telco", host.ip, None, 5060, realm)
+        self.machine = host
+
+    def next_hop(self, _message):
+        return self.sender
+
+    def answer(self, one, *rest):
+        sound, receive = one.sound, one.sound.receive
+
+        def latch(now):
+            """The switch is behind NAT."""
+            with contextlib.suppress(OSError):
+                sound.there = sound.socket.recvfrom(1, socket.MSG_PEEK)[1]
+            receive(now)
+
+        sound.receive = latch
+        super().answer(one, *rest)
+
+    def asked(self, one, request):
+        method = request.start.split()[0]
+        if method == "INVITE":
+            self.invites.append(request)
+        if self.trusts and method == "REGISTER":
+            self.post(request.answer("403 Forbidden"))
+        elif method in ("INVITE", "REGISTER") and not (
+            self.trusts or one or request.header("Proxy-Authorization")
+        ):
+            self.post(request.answer("407 Who", f"Proxy-Authenticate: Digest {self.challenge}\r\n"))
+        else:
+            with self.machine.inside():
+                super().asked(one, request)
 
 
 class Site:
@@ -52,6 +94,14 @@ class Site:
         wait_for(f"the switch has {name}", lambda: peer.gateway in self.pbx.api("sofia status"))
         self.peers.append(peer)
         return peer
+
+    def tenants_trunk(self, server, **settings):
+        """Adds an emergency trunk that registers, as an account's admin does. Returns its path."""
+        gateway = {"server": server, "username": "3125550100", "password": "secret", **settings}
+        trunk = {"name": server, "gateways": [gateway], "emergency": True}
+        made = self.office.rest("PUT", "resources", trunk)["id"]
+        wait_for("it has a lifeline", lambda: f"{made}-1-lifeline" in self.pbx.api("sofia status"))
+        return f"resources/{made}"
 
     def phone(self, name, account="Office", flags="", pbx=None):
         added = self.pbx.json(f"person add {account} 'Desk {name}' {flags}")

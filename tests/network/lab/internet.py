@@ -71,7 +71,7 @@ class Internet(Gateway):
         relay = f"{Path(__file__).with_name('uplink.py')} {port} far{port} {delay_ms} {loss}"
         self.start(f"uplink-{port}", f"{sys.executable} {relay}")
 
-    def publish(self, zone_file):
+    def publish(self, zone_file, ttl=30):
         """Serves its SRV and A records, besides `NAMES`."""
         records = [f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items()]
         for line in zone_file.splitlines():
@@ -83,7 +83,9 @@ class Internet(Gateway):
         if self.dns:
             self.dns.terminate()
             self.dns.wait()
-        flags = "-d -C /dev/null --no-resolv --no-hosts --local=/#/ --local-ttl=30 --log-queries"
+        flags = (
+            f"-d -C /dev/null --no-resolv --no-hosts --local=/#/ --local-ttl={ttl} --log-queries"
+        )
         self.dns = self.start("dns", f"dnsmasq {flags} {' '.join(records)}")
         wait_for("DNS starts", lambda: "started" in (self.folder / "dns.log").read_text())
 

@@ -34,7 +34,7 @@ passwd={password}
 class Linphone(Phone):
     def start(self, server, transport="udp", mediaenc=None):
         server, encryption = f"sip:{server};transport={transport}", "srtp" if mediaenc else "none"
-        config = CONFIG.format(server=server, encryption=encryption, **self.login)
+        config = CONFIG.format_map(self.login | {"server": server, "encryption": encryption})
         (self.folder / "rc").write_text(config)
         (self.folder / ".local/share/linphone").mkdir(parents=True)
         os.mkfifo(self.folder / "commands")

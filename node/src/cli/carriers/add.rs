@@ -190,6 +190,9 @@ pub(super) async fn create(
         return Err(Error::Usage(problem.to_string()));
     }
     carrier.remove(ADDRESSES);
+    let allowed = [(ADDRESSES, addresses), ("pvt_trusted_names", trusted_names(&carrier))];
+    let allowed = allowed.into_iter().filter(|(_, list)| !list.is_empty());
+    let allowed: Fields = allowed.map(|(field, list)| (field.to_owned(), json!(list))).collect();
     let namesakes = ids_of(client, &account, &add.name).await?;
     let created = client.put(&format!("{path}/resources"), carrier.into()).await?;
     for older in namesakes {
@@ -199,10 +202,10 @@ pub(super) async fn create(
         );
     }
     let carrier = Summary::of(&created).id();
-    if !addresses.is_empty() {
-        let document = document_path(id, carrier);
-        let allowed = json!({ ADDRESSES: addresses });
-        client.write(Method::PATCH, &document, &allowed, None).await?;
+    if !allowed.is_empty() {
+        client
+            .write(Method::PATCH, &document_path(id, carrier), &Value::from(allowed), None)
+            .await?;
     }
     let has_outside_line = open_outside_line(client, &path).await?;
     let mut states = Vec::new();
@@ -234,6 +237,13 @@ pub(super) async fn create(
         )?;
     }
     Ok(())
+}
+
+/// The name at which the trunk registers. The operator has chosen it, so calls may follow its DNS.
+fn trusted_names(carrier: &Fields) -> Vec<String> {
+    let gateways = Trunk::new("", carrier).gateways().filter(|it| it.registers());
+    let hops = gateways.flat_map(Server::of).map(|(server, proxy)| proxy.unwrap_or(server));
+    hops.map(|hop| hop.name().to_owned()).filter(|it| it.parse::<IpAddr>().is_err()).collect()
 }
 
 /// What the operator allows with the command: the addresses that it names, and without a

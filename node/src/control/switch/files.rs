@@ -4,12 +4,14 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 54] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 56] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
+    ("fipple_invite.lua", packed!("fipple_invite.lua")),
+    ("fipple_gateway.lua", packed!("fipple_gateway.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_standby.lua", packed!("fipple_standby.lua")),

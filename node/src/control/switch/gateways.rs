@@ -15,8 +15,8 @@ use crate::net::Locked;
 /// itself reports the reason only once, in an event.
 pub(crate) const REASONS: &str = "fipple_gateway";
 
-/// Where it stores the address that has accepted a registration: see `fipple_resolver.lua`.
-const REGISTRARS: &str = "fipple_registrar";
+/// Where it stores the address that has accepted a registration: see `fipple_gateway.lua`.
+pub(crate) const REGISTRARS: &str = "fipple_registrar";
 
 /// The name suffix of a probe: a second gateway that pings the server of a registered one. It takes
 /// no calls.
@@ -148,9 +148,9 @@ impl GatewayWatch {
             if of != switch {
                 return true;
             }
-            if let News::Up(registrar) = news {
-                commands
-                    .extend(registrar.map(|it| format!("hash insert/{REGISTRARS}/{gateway}/{it}")));
+            if let News::Up(Some(registrar)) = news {
+                commands.push(format!("hash insert/{REGISTRARS}/{gateway}/{registrar}"));
+                commands.push(format!("luarun fipple_resolver.lua registered {gateway}"));
             }
             commands.push(match news {
                 News::Up(_) => format!("hash delete/{REASONS}/{gateway}"),

@@ -56,6 +56,6 @@ pub use fallback::Fallback;
 pub use fence::Fence;
 pub use folders::Folders;
 pub(crate) use gateways::{
-    EMERGENCY_GATEWAYS, GatewayState, LIFELINE, PROBE, REASONS, emergency_problem, is_tie_line,
-    is_trunk, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, LIFELINE, PROBE, REASONS, REGISTRARS, emergency_problem,
+    is_tie_line, is_trunk, states_of_gateways,
 };

@@ -3,7 +3,8 @@
 //! There is no election: a standby watches the switches ahead of it. Its gateways show what was
 //! decided last, so the next node to attach continues from there.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use fipple_crdt::{Edit, Write};
@@ -33,6 +34,9 @@ const PLACE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// FreeSWITCH sends a removed gateway's un-REGISTER within a second, and may retransmit it.
 const UNREGISTER_TIME: Duration = Duration::from_secs(2);
+
+/// The addresses that are kept for a pinned gateway: as many as `fipple_resolver.lua` remembers.
+const REGISTRARS_MAX: usize = 16;
 
 /// How far a switch is in giving up a registration. Its un-REGISTER can remove the carrier's only
 /// binding, so the switch ahead has to register again afterwards.
@@ -77,7 +81,7 @@ impl Carriers {
                 let mut survey = Survey::new(&calls, &all);
                 let duties = assign(&mut survey, &trunks, &own, &mut posts).await;
                 self.duties.send_if_modified(|old| std::mem::replace(old, duties) != *old);
-                if let Err(error) = self.verify(&mut survey, &trunks).await {
+                if let Err(error) = self.verify(&mut survey, &trunks, is_outdated).await {
                     tracing::debug!(%error, "cannot note that a trunk has registered, retrying");
                 }
             }
@@ -94,20 +98,33 @@ impl Carriers {
         }
     }
 
-    /// Notes which servers have accepted a registration: see [`VERIFIED`].
-    async fn verify(&self, survey: &mut Survey<'_>, trunks: &[Trunk]) -> Result<(), Error> {
+    /// Notes which servers have accepted a registration: see [`VERIFIED`]. `rechecks` also looks
+    /// for further addresses of those that have.
+    async fn verify(
+        &self,
+        survey: &mut Survey<'_>,
+        trunks: &[Trunk],
+        rechecks: bool,
+    ) -> Result<(), Error> {
         for siblings in trunks.chunk_by(|a, b| (&a.account, &a.carrier) == (&b.account, &b.carrier))
         {
-            let mut servers = BTreeSet::new();
-            for trunk in siblings.iter().filter(|it| it.has_standby() && !it.is_verified) {
-                if let Some(switch) = survey.first_able(&trunk.succession, &trunk.gateway).await
-                    && survey.is_registered(switch, trunk).await
+            let mut news = BTreeMap::new();
+            for trunk in siblings.iter().filter(|it| it.has_standby()) {
+                if (!trunk.is_verified || rechecks && trunk.registrars.is_some())
+                    && let Some(addresses) = newly_verified(survey, trunk).await
                 {
-                    servers.insert(&trunk.server);
+                    news.insert(&trunk.server, addresses);
                 }
             }
-            if !servers.is_empty() {
-                servers.extend(siblings.iter().filter(|it| it.is_verified).map(|it| &it.server));
+            if !news.is_empty() {
+                for old in siblings.iter().filter(|it| it.is_verified) {
+                    news.entry(&old.server).or_insert(old.registrars.clone().unwrap_or_default());
+                }
+                let mut servers = Vec::new();
+                for (server, addresses) in news {
+                    servers.push(server.clone());
+                    servers.extend(addresses.iter().map(|address| format!("{server} {address}")));
+                }
                 let edit = Edit::Patch(Map::from_iter([(VERIFIED.to_owned(), json!(servers))]));
                 let Trunk { account, carrier, .. } = &siblings[0];
                 self.documents.write(Write::new(database_of(account), carrier, edit)).await?;
@@ -115,6 +132,18 @@ impl Carriers {
         }
         Ok(())
     }
+}
+
+/// A trunk's registrars, if it has a registration that its document does not show yet.
+async fn newly_verified(survey: &mut Survey<'_>, trunk: &Trunk) -> Option<Vec<SocketAddr>> {
+    let switch = survey.first_able(&trunk.succession, &trunk.gateway).await?;
+    let mut addresses = Vec::new();
+    if let Some(known) = &trunk.registrars {
+        let current = survey.registrar(switch, &trunk.gateway).await;
+        addresses.push(current.filter(|it| !trunk.is_verified || !known.contains(it))?);
+        addresses.extend(known.iter().take(REGISTRARS_MAX - 1));
+    }
+    survey.is_registered(switch, trunk).await.then_some(addresses)
 }
 
 /// The duties of these switches.

@@ -11,7 +11,7 @@ use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
-use self::Setting::{Param, Variable};
+use self::Setting::{Note, Param, Variable};
 use super::addresses::Network;
 use super::server::Server;
 use crate::base::hex::to_hex;
@@ -63,6 +63,8 @@ enum Setting {
     Param(&'static str, String),
     /// For its calls in both directions.
     Variable(&'static str, String),
+    /// For `fipple_gateway.lua`, which reads the file. A change needs no restart.
+    Note(&'static str, String),
 }
 
 /// A gateway that a switch has to have.
@@ -74,6 +76,8 @@ pub(super) struct Gateway {
     pub(super) xml: String,
     /// Where its requests go, as `host` or `host:port`.
     pub(super) server: String,
+    /// See [`Server::is_pinned_by`].
+    pub(super) is_pinned: bool,
     /// The same gateway without its registration, if it has one and may do without it.
     pub(super) standby: Option<Box<Gateway>>,
     /// What finds out whether the server answers, if it registers there: see [`PROBE`].
@@ -227,7 +231,9 @@ pub(super) fn gateway(
     if !registers && proxy.as_ref().is_some_and(|proxy| !proxy.is_trusted_by(trunk)) {
         return Err(GatewayProblem::ProxyNotAllowed);
     }
-    let next_hop = proxy.as_ref().unwrap_or(&server).to_string();
+    let next_hop = proxy.as_ref().unwrap_or(&server);
+    let (is_pinned, next_hop) = (next_hop.is_pinned_by(trunk), next_hop.to_string());
+    let registrars: Vec<_> = trunk.registrars(&next_hop).iter().map(ToString::to_string).collect();
     let domain = settings.realms().map(str::trim).find_map(Server::host);
     let (shows_caller, is_pinged) = (settings.has_caller_in_from(), settings.is_pinged());
     let (transport, seconds) = (settings.transport(), settings.expire_seconds());
@@ -258,13 +264,17 @@ pub(super) fn gateway(
         ];
         let variables = [
             settings.requires_srtp().then(|| ("rtp_secure_media", SRTP.to_owned())),
-            // For `fipple_resolver.lua`.
+            // For `fipple_gateway.lua`.
             proxy.as_ref().map(|proxy| ("fipple_proxy", proxy.to_string())),
             // Only for the mark, which ignores the parameter.
             seconds.map(|seconds| ("fipple_expires", seconds.to_string())),
         ];
         let params = params.into_iter().flatten().map(|(name, value)| Param(name, value));
-        params.chain(variables.into_iter().flatten().map(|(name, value)| Variable(name, value)))
+        let variables = variables.into_iter().flatten().map(|(name, value)| Variable(name, value));
+        let notes = is_pinned.then(|| {
+            [Note("fipple-pinned", "true".into()), Note("fipple-registrars", registrars.join(" "))]
+        });
+        params.chain(variables).chain(notes.into_iter().flatten())
     };
     let password = (settings.password().unwrap_or(&Value::Null), secret);
     let probe = (is_pinged && registers)
@@ -273,7 +283,7 @@ pub(super) fn gateway(
     let standby = (registers && trunk.is_verified(&next_hop))
         .then(|| Box::new(written(&name, params(false, false), password)));
     let passive = params(false, false).collect();
-    Ok(Gateway { probe, standby, passive, server: next_hop, ..gateway })
+    Ok(Gateway { probe, standby, passive, server: next_hop, is_pinned, ..gateway })
 }
 
 /// A gateway with these settings. The password is given as the document has it and in plain text.
@@ -293,6 +303,7 @@ fn written(
                 params += &line("param", name, &value);
                 marked += &line("param", name, fixed.map_or(&value, |(_, fixed)| fixed));
             }
+            Note(name, value) => params += &line("param", name, &value),
             Variable(name, value) => variables += &line("variable", name, &value),
         }
     }
@@ -445,6 +456,21 @@ mod tests {
         assert_eq!(problem(&carrier, PLACE, None), Some(GatewayProblem::ProxyNotAllowed));
         carrier[ADDRESSES] = json!(["sip.telco.example", "192.0.2.0/24"]);
         assert_eq!(problem(&carrier, PLACE, None), None);
+    }
+
+    #[test]
+    fn a_name_is_pinned_unless_the_operator_trusts_it() {
+        let is_pinned = |change, field: &str| {
+            let mut carrier = with_login(change);
+            carrier.insert(field.into(), json!(["sip.telco.example"]));
+            gateway(&carrier, PLACE, None, false).unwrap().xml.contains("fipple-pinned")
+        };
+        assert!(is_pinned(json!({}), VERIFIED));
+        assert!(!is_pinned(json!({ "outbound_proxy": "192.0.2.9" }), VERIFIED));
+        for field in [ADDRESSES, "pvt_trusted_names"] {
+            assert!(!is_pinned(json!({}), field));
+            assert!(is_pinned(json!({ "outbound_proxy": "tenant.example" }), field));
+        }
     }
 
     #[test]

@@ -73,6 +73,13 @@ impl Server {
         })
     }
 
+    /// Whether calls may go only to addresses that have accepted a registration. A tenant could
+    /// point this name at a carrier that trusts the switch's address.
+    pub(super) fn is_pinned_by(&self, trunk: Trunk<'_>) -> bool {
+        let is_named = trunk.trusted_names().any(|name| name.eq_ignore_ascii_case(&self.host));
+        self.network().is_none() && !is_named && !self.is_trusted_by(trunk)
+    }
+
     /// mod_sofia accepts challenges only from what precedes the last colon
     /// (`sofia_glue_get_host_from_cfg`). Even an empty port would turn SRV off, so a name is
     /// repeated as a user with an empty password. That is never sent.

@@ -1,15 +1,17 @@
 //! Asks switches about their gateways, through whichever nodes are attached.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use tokio::time::timeout;
 
+use super::gateway::MARK;
 use super::service::PROFILE;
 use super::trunk::Trunk;
 use crate::cluster::{MemberState, Members, SwitchLink};
 use crate::control::calls::Calls;
-use crate::control::switch::{PROBE, states_of_gateways};
+use crate::control::switch::{PROBE, REGISTRARS, states_of_gateways};
 
 /// How long a switch may take to reply. It normally takes milliseconds.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -21,6 +23,8 @@ pub(super) struct Survey<'a> {
     reachable: BTreeSet<String>,
     /// Whether each gateway of a switch is up.
     lists: BTreeMap<String, BTreeMap<String, bool>>,
+    /// Where each gateway of a switch has last registered.
+    registrars: BTreeMap<String, BTreeMap<String, SocketAddr>>,
 }
 
 impl<'a> Survey<'a> {
@@ -29,7 +33,7 @@ impl<'a> Survey<'a> {
         let facts = alive.flat_map(|member| &member.switches);
         let attached = facts.filter(|fact| fact.link == SwitchLink::Attached);
         let reachable = attached.map(|fact| fact.name.clone()).collect();
-        Self { calls, reachable, lists: BTreeMap::new() }
+        Self { calls, reachable, lists: BTreeMap::new(), registrars: BTreeMap::new() }
     }
 
     async fn run(&mut self, switch: &str, command: String) -> Option<String> {
@@ -77,16 +81,28 @@ impl<'a> Survey<'a> {
         Some(states_of_gateways(&xml).get(gateway).is_some_and(|state| state.registers()))
     }
 
-    /// Whether a switch is registered at the trunk's current server, and not at an earlier one.
+    /// Whether a switch is registered with the trunk's current settings, and not earlier ones.
     pub(super) async fn is_registered(&mut self, switch: &str, trunk: &Trunk) -> bool {
-        let Trunk { gateway, server, .. } = trunk;
-        let is_current = |xml: String| {
-            xml.contains("<state>REGED</state>")
-                && xml.contains(&format!("<proxy>sip:{server}</proxy>"))
-        };
-        let command = format!("sofia xmlstatus gateway {gateway}");
+        let Trunk { gateway, mark, .. } = trunk;
+        let settings = format!("sofia_gateway_data {gateway} ivar {MARK}");
+        let status = format!("sofia xmlstatus gateway {gateway}");
         self.is_up(switch, gateway).await == Some(true)
-            && self.run(switch, command).await.is_some_and(is_current)
+            && self.run(switch, settings).await.is_some_and(|running| running.trim() == mark)
+            && self.run(switch, status).await.is_some_and(|xml| xml.contains("<state>REGED<"))
+    }
+
+    /// The address that has last accepted a switch's registration.
+    pub(super) async fn registrar(&mut self, switch: &str, gateway: &str) -> Option<SocketAddr> {
+        if !self.registrars.contains_key(switch) {
+            let dump = self.run(switch, format!("hash_dump db {REGISTRARS}")).await?;
+            let prefix = format!("D/{REGISTRARS}_");
+            let all = dump.lines().filter_map(|line| {
+                let (gateway, address) = line.strip_prefix(&prefix)?.split_once('/')?;
+                Some((gateway.to_owned(), address.parse().ok()?))
+            });
+            self.registrars.insert(switch.to_owned(), all.collect());
+        }
+        self.registrars.get(switch)?.get(gateway).copied()
     }
 
     /// Makes a switch register now. If this gets lost, it does so within two minutes.

@@ -1,5 +1,7 @@
 //! Which switches use a trunk, and which of them register it. Outages do not change this.
 
+use std::net::SocketAddr;
+
 use fipple_model::Registration;
 use serde_json::{Map, Value};
 
@@ -20,6 +22,10 @@ pub(crate) struct Trunk {
     pub(super) server: String,
     /// Whether a switch may call out through it without a registration of its own.
     pub(super) is_verified: bool,
+    /// The addresses to which it may do so; none if the gateway is not pinned.
+    pub(super) registrars: Option<Vec<SocketAddr>>,
+    /// The mark of the gateway that registers.
+    pub(super) mark: String,
     /// All switches that use it.
     pub(crate) switches: Vec<String>,
     /// Those that never stand by.
@@ -115,6 +121,8 @@ pub(crate) fn trunks_of(
             carrier: carrier.to_owned(),
             gateway: gateway.name,
             is_verified: settings.trunk.is_verified(&gateway.server),
+            registrars: gateway.is_pinned.then(|| settings.trunk.registrars(&gateway.server)),
+            mark: gateway.mark,
             server: gateway.server,
             active: if settings.registers() { &placed.active } else { &placed.switches }.clone(),
             ..placed.clone()

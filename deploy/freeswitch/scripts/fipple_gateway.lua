@@ -1,0 +1,314 @@
+-- Reads a gateway's state, and writes the legs through it. Each script that dials a trunk loads
+-- this file.
+--
+-- Whoever controls a server's name can point it at a carrier that trusts this switch's address. So
+-- unless the operator trusts the name, its gateway is pinned: calls go only to addresses that have
+-- accepted its registration, whatever DNS says.
+
+-- Realms of mod_hash, by gateway: where it is registered, how often a standby has moved on to the
+-- next address, and whether fipple_resolver.lua is registering it again.
+local REGISTRARS, TURNS, MOVING = "fipple_registrar", "fipple_turns", "fipple_moving"
+
+-- Enough for a REGISTER to give up on a silent address, before and after its challenge. No gateway
+-- moves more often than this.
+local MOVE_SECONDS = 15
+local POLL_MS = 100
+
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Files = Common.script("fipple_files.lua")
+
+---@class Gateway
+---@field name string
+---@field server string the next hop: `host` or `host:port`
+---@field params table<string, string>? nil if it is handwritten, or about to be replaced
+
+local Gateway = { REGISTRARS = REGISTRARS, MOVING = MOVING, MOVE_SECONDS = MOVE_SECONDS }
+
+---@param kind string
+---@param name string
+---@return string
+function Gateway.file_name(kind, name)
+  return kind .. "." .. name:gsub("[^%w_-]", "_")
+end
+
+---@param name string
+---@return string
+local function stored(name)
+  return Files.read(api:execute("global_getvar", "storage_dir") .. "/fipple_" .. name) or ""
+end
+
+-- A text file of fipple_carriers.lua; empty if it is missing.
+---@param kind string
+---@param name string
+---@return string
+function Gateway.read(kind, name)
+  local file = Gateway.file_name(kind, name)
+  local unwritten = Common.hash("select/fipple_unwritten", file)
+  return unwritten:find("^%x+$") and Common.from_hex(unwritten) or stored(file .. ".txt")
+end
+
+local configuration
+
+---@return string
+function Gateway.sofia_configuration()
+  configuration = configuration
+    or api:execute("xml_locate", "configuration configuration name sofia.conf")
+  return configuration
+end
+
+---@param xml string
+---@param name string
+---@return table<string, string>
+local function params_in(xml, name)
+  local params, start = {}, xml:find('<gateway name="' .. name .. '"', 1, true)
+  local element = start and xml:match(".-</gateway>", start) or ""
+  for key, value in element:gmatch('name="([^"]+)" value="([^"]+)"') do
+    params[key] = value:gsub("&#(%d%d?);", string.char)
+  end
+  return params
+end
+
+---@param name string
+---@return string? mark nil if the gateway is handwritten or missing
+local function mark_of(name)
+  return api:execute("sofia_gateway_data", name .. " ivar fipple_settings"):match("^(%x+)%s*$")
+end
+
+-- A gateway's status shows few of its settings, so these are from its file.
+---@param name string
+---@param mark string?
+---@return table<string, string>?
+local function params_of(name, mark)
+  local trunk = mark and name:match("^([%w_-]+)%-%d+[%l-]*$")
+  local params = trunk and params_in(stored("gateways." .. trunk .. ".xml"), name)
+  return params and params.fipple_settings == mark and params or nil
+end
+
+---@param server string
+---@return boolean
+function Gateway.needs_dns(server)
+  return server:find("^[^%[]*%a") ~= nil
+end
+
+---@param name string
+---@param status string its XML status
+---@return Gateway
+function Gateway.parse(name, status)
+  local proxy, mark, outbound = status:match("<proxy>(.-)</proxy>"), mark_of(name), nil
+  if mark then
+    outbound = api:execute("sofia_gateway_data", name .. " ivar fipple_proxy"):match("^[%w%[]%S*")
+  elseif proxy then
+    outbound = params_in(Gateway.sofia_configuration(), name)["outbound-proxy"]
+  end
+  local contact, params = status:match("<contact>(.-)</contact>") or "", params_of(name, mark)
+  local server = (outbound or proxy or ""):gsub("^sips?:", ""):match("^[%w._:%[%]-]*")
+  local needs_dns = Gateway.needs_dns(server)
+  return {
+    name = name,
+    profile = status:match("<profile>(.-)</profile>"),
+    server = server,
+    params = params,
+    needs_dns = needs_dns,
+    is_handwritten = not mark,
+    -- An edit must not unpin it for a moment.
+    is_pinned = mark and needs_dns and (not params or params["fipple-pinned"]),
+    has_outbound_proxy = outbound ~= nil,
+    has_password = status:find("<password>yes<") ~= nil,
+    registers = not status:find("<state>NOREG<"),
+    is_up = not status:find("<status>DOWN<"),
+    transport = contact:match("transport=(%a+)") or "udp",
+    family = contact:find("@%[") and "-6" or "-4",
+  }
+end
+
+---@param name string
+---@return Gateway?
+function Gateway.find(name)
+  local status = api:execute("sofia", "xmlstatus gateway " .. name)
+  return not status:find("^Invalid") and Gateway.parse(name, status) or nil
+end
+
+-- The same if a node has written it. Finding any other reads the whole configuration.
+---@param name string
+---@return Gateway?
+function Gateway.find_managed(name)
+  return mark_of(name) and Gateway.find(name)
+end
+
+-- The addresses that a gateway had when it was last up.
+---@param gateway Gateway
+---@return string[]
+function Gateway.remembered(gateway)
+  local addresses = Common.words(Gateway.read("resolved", gateway.name))
+  return table.remove(addresses, 1) == gateway.server and addresses or {}
+end
+
+---@param gateway Gateway
+---@return string? address where it is registered, if that is known
+function Gateway.registrar(gateway)
+  return gateway.registers and Common.hash("select", REGISTRARS, gateway.name):match("^%S+:%d+$")
+    or nil
+end
+
+-- Where a pinned gateway may send calls: to this switch's registrar, then to those of others.
+---@param gateway Gateway
+---@return string[]
+function Gateway.accepted(gateway)
+  local own = gateway.is_up and Gateway.registrar(gateway) or ""
+  local others = gateway.params and gateway.params["fipple-registrars"] or ""
+  local addresses, seen = {}, {}
+  for ip, port in (own .. " " .. others):gmatch("(%S+)(:%d+)") do
+    -- Some servers respond from another port.
+    local address = ip .. (gateway.server:match(":%d+$") or port)
+    addresses[#addresses + 1], seen[address] = not seen[address] and address or nil, true
+  end
+  return addresses[1] and addresses or Gateway.remembered(gateway)
+end
+
+-- The variable that sends an INVITE to one address. Unlike a proxy, a Route header leaves the rest
+-- of the dialog to the carrier.
+---@param gateway Gateway
+---@param address string
+---@param as_proxy boolean?
+---@return string
+function Gateway.via(gateway, address, as_proxy)
+  local ip, port = address:match("^(.*):(%d+)$")
+  local transport = gateway.transport
+  if transport == "tls" then
+    -- The certificate is checked against the name.
+    address = gateway.server:gsub(":%d+$", "") .. ":" .. port .. ";maddr=" .. ip
+  end
+  local uri = "sip:" .. address .. (transport == "udp" and "" or ";transport=" .. transport)
+  return (as_proxy or gateway.has_outbound_proxy) and "sip_route_uri=" .. uri
+    or "sip_invite_route_uri=<" .. uri .. ";lr>"
+end
+
+---@param gateway Gateway
+---@return integer
+local function turn_of(gateway)
+  return not gateway.registers and tonumber(Common.hash("select", TURNS, gateway.name)) or 0
+end
+
+-- Has a pinned gateway look for another address, after one has failed.
+---@param gateway Gateway
+function Gateway.move(gateway)
+  if not gateway.registers then
+    Common.hash("insert", TURNS, gateway.name, ("%d"):format(turn_of(gateway) + 1))
+  elseif Common.claim("fipple_moved/" .. gateway.name, MOVE_SECONDS) then
+    Common.hash("insert", MOVING, gateway.name, "1")
+    api:execute("luarun", "fipple_resolver.lua register " .. gateway.name)
+  end
+end
+
+---@param gateway Gateway a pinned one
+---@param as_proxy boolean?
+---@param attempts integer? how often this call has tried it
+---@return string? name the gateway that answers challenges; nil if no address is known yet
+---@return string? via
+function Gateway.pinned_hop(gateway, as_proxy, attempts)
+  local addresses, lifeline = Gateway.accepted(gateway), gateway.name .. "-lifeline"
+  if not addresses[1] then
+    return nil
+  end
+  local address = addresses[(gateway.registers and attempts or turn_of(gateway)) % #addresses + 1]
+  -- The gateway itself ignores challenges from an address that DNS no longer lists.
+  local acl = (params_of(lifeline, mark_of(lifeline)) or {})["gw-auth-acl"] or ""
+  local is_listed = ("," .. acl):find("," .. address:match("([%x.:]+)%]?:%d+$") .. "/", 1, true)
+  return is_listed and lifeline or gateway.name, Gateway.via(gateway, address, as_proxy)
+end
+
+-- What `sofia/gateway/` would set up, for a leg that dials the server's URI instead. That is the
+-- only way to use a lifeline's login, or to send a Contact that has the gateway's long name once.
+---@param gateway Gateway
+---@param login string the gateway that answers challenges
+---@return table<string, string>
+local function settings_of(gateway, login)
+  local params = gateway.params
+  local settings = {
+    sip_gateway_name = gateway.name, sip_use_gateway = login, sip_cid_type = "pid",
+    sip_contact_user = "gw+" .. gateway.name, sip_transport = gateway.transport,
+    sip_invite_domain = params["from-domain"], sip_route_uri = params["outbound-proxy"],
+    rtp_secure_media = params.rtp_secure_media, sofia_suppress_url_encoding = "true",
+  }
+  if params["caller-id-in-from"] ~= "true" then
+    settings.sip_invite_domain = params["from-domain"] or params.proxy
+    settings.sip_invite_from_uri = "sip:" .. params.username .. "@" .. settings.sip_invite_domain
+  end
+  return settings
+end
+
+-- The dial string of a leg whose next hop has been chosen.
+---@param gateway Gateway?
+---@param name string its name, or that of its lifeline
+---@param variables string
+---@param number string
+---@return string
+function Gateway.dial_string(gateway, name, variables, number)
+  local all, target = { variables }, "sofia/gateway/" .. name .. "/" .. number
+  local is_udp = not gateway or gateway.transport == "udp"
+  if gateway and gateway.params and gateway.params.username and (is_udp or gateway.is_pinned)
+    and (gateway.is_up or name ~= gateway.name) then
+    target = ("sofia/%s/sip:%s@%s"):format(gateway.profile, number, gateway.params.proxy)
+    for key, value in pairs(settings_of(gateway, name)) do
+      all[#all + 1] = not variables:find("," .. key .. "=", 1, true) and key .. "=" .. value or nil
+    end
+  end
+  if is_udp then
+    local hook = "execute_on_originate_fipple_invite=lua fipple_invite.lua"
+    for header in variables:gmatch(",sip_h_([%w_-]+)=") do
+      hook = hook .. " " .. header
+    end
+    all[#all + 1] = hook
+  end
+  return "[" .. table.concat(all, ",") .. "]" .. target
+end
+
+-- Waits for the outcome of a move. Returns the next hop as `pinned_hop` does.
+---@param gateway Gateway
+local function hop_after_move(gateway)
+  Gateway.move(gateway)
+  for _ = 1, MOVE_SECONDS * 1000 / POLL_MS do
+    if Common.hash("select", MOVING, gateway.name) ~= "1" then
+      break
+    end
+    freeswitch.msleep(POLL_MS)
+  end
+  return Gateway.pinned_hop(gateway)
+end
+
+-- The dial string of an ordinary leg.
+---@param variables string
+---@param target string any but a gateway stays as it is
+---@return string
+---@return (fun(status: string?): boolean)? fails_over for a pinned gateway: takes the leg's SIP
+--- status, and says whether to dial it again, as FreeSWITCH would try a name's next address
+function Gateway.leg(variables, target)
+  local name, number = target:match("^sofia/gateway/([^/]+)/(.*)$")
+  if not name then
+    return "[" .. variables .. "]" .. target
+  end
+  local gateway = Gateway.find_managed(name)
+  if not (gateway and gateway.is_pinned) then
+    return Gateway.dial_string(gateway, name, variables, number)
+  end
+  local login, via = Gateway.pinned_hop(gateway)
+  if gateway.is_up and not login then
+    login, via = hop_after_move(gateway)
+  end
+  if not (gateway.is_up and login) then
+    return "[" .. variables .. "]error/GATEWAY_DOWN"
+  end
+  return Gateway.dial_string(gateway, login, variables .. "," .. via, number), function(status)
+    if status ~= "408" and status ~= "503" then
+      return false
+    elseif variables:find(",fipple_may_rest=true", 1, true) then
+      -- The next gateway is quicker.
+      Gateway.move(gateway)
+      return false
+    end
+    return select(2, hop_after_move(gateway)) ~= via
+  end
+end
+
+return Gateway
