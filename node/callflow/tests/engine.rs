@@ -115,13 +115,14 @@ fn steps_are_planned_up_to_the_next_decision() {
     let tone = ("play", json!({ "id": "tone_stream://%(500,0,440)" }));
     let pause = ("sleep", json!({ "duration": 1 }));
     assert_eq!(planned(&[tone.clone(), pause.clone()]), ["playback", "sleep", "hangup"]);
-    // The time of day, the caller's keys and a document that was not looked up.
-    for (name, data) in [
-        ("temporal_route", json!({})),
-        ("menu", json!({ "id": "main" })),
-        ("play", json!({ "id": "greeting" })),
-    ] {
+    // The time of day, and a document that was not looked up.
+    for (name, data) in [("temporal_route", json!({})), ("play", json!({ "id": "greeting" }))] {
         assert_eq!(planned(&[tone.clone(), (name, data), pause.clone()]), ["playback"], "{name}");
     }
+    // A prompt is never sent ahead without the question that it belongs to.
+    let menu = ("menu", json!({ "id": "main" }));
+    let notice = ("play", json!({ "id": "silence_stream://500", "terminators": [] }));
+    assert_eq!(planned(&[notice, tone.clone(), menu]), ["playback"]);
+    assert_eq!(planned(&[tone, ("conference", json!({}))]), [""; 0]);
     assert_eq!(planned(&vec![pause; 20]).len(), 7);
 }

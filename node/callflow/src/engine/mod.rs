@@ -5,6 +5,7 @@
 //! same step. The node that owns the call asks for the next step once, and keeps the answer until
 //! the switch has confirmed it.
 
+mod barge_in;
 mod check;
 mod compile;
 mod cursor;
@@ -202,7 +203,7 @@ pub fn explain(
 ) -> (Decision, Vec<Verdict>) {
     let mut verdicts = Vec::new();
     let decision = next_among(program, cursor, outcome, facts, |_| true, &mut verdicts);
-    (decision, verdicts)
+    (barge_in::join(program, decision, facts), verdicts)
 }
 
 /// Sends an emergency call out before its callflow starts, so that none can delay or refuse it.

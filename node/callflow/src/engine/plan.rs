@@ -2,8 +2,8 @@
 //! saves the switch a command for each, and the caller a pause.
 
 use super::{
-    Application, Cursor, Decision, END, Facts, Outcome, Program, Then, Wanted, next_among,
-    uses_variables,
+    Application, Cursor, Decision, END, Facts, Outcome, Program, Then, Wanted, barge_in,
+    next_among, uses_variables,
 };
 use crate::modules::Module;
 
@@ -39,8 +39,14 @@ pub fn planned_after(
             if is_at_once { |_| true } else { |module| module.is_predictable() };
         facts.is_answered |= answers;
         facts.step = facts.step.saturating_add(1);
-        match next_among(program, cursor, &Outcome::default(), &facts, may_decide, &mut Vec::new())
-        {
+        let next =
+            next_among(program, cursor, &Outcome::default(), &facts, may_decide, &mut Vec::new());
+        // Which question a prompt belongs to can depend on the time.
+        let asks = matches!(&next.then, Then::Run(_, at) if barge_in::may_be_question(program, at));
+        if asks && !is_at_once {
+            break;
+        }
+        match barge_in::join(program, next, &facts) {
             Decision { writes, then: Then::Run(application, cursor) } if writes.is_empty() => {
                 planned.push((application, cursor));
             }

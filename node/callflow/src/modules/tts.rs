@@ -59,7 +59,8 @@ impl Module for Tts {
     }
 }
 
-/// The `collect_dtmf` that follows. As in Kazoo, it gets the key that interrupts the text.
+/// The `collect_dtmf` that follows. As in Kazoo, it gets the key that interrupts the text. The
+/// engine does that for all prompts, but this pair has a stored state of its own.
 fn collection_after<'a>(turn: &Turn<'a>) -> Option<&'a Node> {
     let next = turn.program.nodes.get(turn.node.child("_")? as usize)?;
     let playing = play::Settings(turn.data);

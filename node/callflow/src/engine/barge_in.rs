@@ -1,0 +1,151 @@
+//! Makes a run of prompts and the digit collection after it one question, so that the digit that
+//! interrupts a prompt counts.
+//!
+//! The prompts become the beginning of the collection's playlist. The step has the collection's own
+//! cursor, so a node of any release can take the call over, and no digit falls between two steps.
+
+use std::collections::BTreeSet;
+
+use super::{Application, Cursor, Decision, Facts, Node, Outcome, Program, Then, next_among};
+use crate::STEP_MAX_BYTES;
+use crate::modules::Module;
+use crate::sound::{playlist, question};
+
+const PROMPTS: [&str; 3] = ["play", "sleep", "tts"];
+
+/// Modules that can stand between a prompt and its collection.
+const SILENT: [&str; 5] = ["answer", "branch_variable", "callflow", "noop", "temporal_route"];
+
+/// Modules that can begin by collecting digits.
+const COLLECTORS: [&str; 8] = [
+    "call_forward",
+    "collect_dtmf",
+    "conference",
+    "directory",
+    "disa",
+    "hotdesk",
+    "menu",
+    "voicemail",
+];
+
+/// How many prompts a question can begin with. A playlist has room for 128 files, and a prompt can
+/// consist of several.
+const PROMPTS_MAX: usize = 32;
+
+/// After a longer pause, a time condition that is decided in advance could be out of date.
+const PAUSE_MAX_MS: u64 = 60_000;
+
+/// Variables and the cursor need the rest of a step.
+const ARGUMENT_MAX_BYTES: usize = STEP_MAX_BYTES - 1_024;
+
+/// Whether the step at this cursor is a prompt from which some branch leads to a collection.
+pub(super) fn may_be_question(program: &Program, cursor: &Cursor) -> bool {
+    let node = |index: u32| program.nodes.get(index as usize);
+    if node(cursor.node).is_none_or(|at| !PROMPTS.contains(&at.module.as_str())) {
+        return false;
+    }
+    let (mut open, mut seen) = (vec![cursor.node], BTreeSet::new());
+    while let Some(index) = open.pop() {
+        let Some(at) = node(index).filter(|_| seen.insert(index)) else { continue };
+        if is_passed(&at.module) || at.settings().is_skipped() {
+            open.extend(at.children.values().chain(program.callflows.get(at.id())));
+        } else if COLLECTORS.contains(&at.module.as_str()) && !takes_message(at) {
+            return true;
+        }
+    }
+    false
+}
+
+fn is_passed(module: &str) -> bool {
+    PROMPTS.contains(&module) || SILENT.contains(&module)
+}
+
+/// A digit would skip the mailbox's greeting too, and start the recording.
+fn takes_message(at: &Node) -> bool {
+    at.module == "voicemail" && at.action() != "check"
+}
+
+/// The decision with the whole question in place of its first prompt, if it has one.
+pub(super) fn join(program: &Program, decision: Decision, facts: &Facts) -> Decision {
+    let Then::Run(first, cursor) = &decision.then else { return decision };
+    let is_prompt = terminators(first).is_some() || first.name == "sleep";
+    if !(is_prompt && may_be_question(program, cursor)) {
+        return decision;
+    }
+    match ask(program, first, cursor, facts) {
+        Some(then @ Then::Look(_)) => Decision { writes: Vec::new(), then },
+        Some(then) => Decision { then, ..decision },
+        None => decision,
+    }
+}
+
+/// None if the steps after `first` lead to no collection.
+fn ask(program: &Program, first: &Application, start: &Cursor, facts: &Facts) -> Option<Then> {
+    let may_decide = |it: &dyn Module| is_passed(it.name()) || COLLECTORS.contains(&it.name());
+    let (mut cursor, mut later, nothing) = (start.clone(), Vec::new(), Outcome::default());
+    for _ in 0..PROMPTS_MAX {
+        let next = next_among(program, &cursor, &nothing, facts, may_decide, &mut Vec::new());
+        let (step, at) = match next.then {
+            Then::Run(step, at) if next.writes.is_empty() => (step, at),
+            look @ Then::Look(_) => return Some(look),
+            _ => return None,
+        };
+        match step.name.as_str() {
+            _ if program.nodes.get(at.node as usize).is_some_and(takes_message) => return None,
+            "read" => {
+                let own = files(first).filter(|_| facts.is_answered);
+                return match own.and_then(|own| preceded([own, later].concat(), step)) {
+                    Some(whole) => Some(Then::Run(whole, at)),
+                    None => Some(Then::Run(keeping_digit(first)?, start.clone())),
+                };
+            }
+            "answer" | "eval" if step.variables.is_empty() => {}
+            _ => later.extend(files(&step)?),
+        }
+        cursor = at;
+    }
+    None
+}
+
+/// The digits that stop a playback; none if no digit does.
+fn terminators(step: &Application) -> Option<&str> {
+    let (_, keys) = step.variables.iter().find(|(name, _)| name == "playback_terminators")?;
+    (keys != "none").then_some(keys.as_str())
+}
+
+/// A step as part of a playlist, which ends by itself or at any digit. None if it differs in that.
+fn files(step: &Application) -> Option<Vec<String>> {
+    match (step.name.as_str(), terminators(step)) {
+        ("playback", Some("any")) => Some(vec![step.argument.clone()]),
+        ("loop_playback", Some("any")) => {
+            let (loops, file) = step.argument.split_once(' ')?;
+            Some(vec![file.to_owned(); loops.parse().ok().filter(|it| *it <= PROMPTS_MAX)?])
+        }
+        ("sleep", _) => {
+            let ms: u64 = step.argument.parse().ok()?;
+            (ms <= PAUSE_MAX_MS).then(|| vec![format!("silence_stream://{ms}")])
+        }
+        _ => None,
+    }
+}
+
+/// A `read` that plays these files before its own; none if they do not fit.
+fn preceded(mut files: Vec<String>, read: Application) -> Option<Application> {
+    let words: Vec<_> = read.argument.splitn(4, ' ').collect();
+    let [least, most, own, rest] = words[..] else { return None };
+    let fits = files.len() <= PROMPTS_MAX;
+    let sound = if own == "silence" {
+        question(files)
+    } else {
+        files.push(own.to_owned());
+        playlist(&files)
+    };
+    let argument = format!("{least} {most} {sound} {rest}");
+    (fits && argument.len() <= ARGUMENT_MAX_BYTES).then_some(Application { argument, ..read })
+}
+
+/// A prompt that needs a step of its own. `fipple_step.lua` gives its digit to the next `read`.
+fn keeping_digit(prompt: &Application) -> Option<Application> {
+    terminators(prompt)?;
+    Some(prompt.clone().with("fipple_barge_in", "true").with("playback_terminator_used", ""))
+}
