@@ -4,6 +4,8 @@ import re
 import time
 from pathlib import Path
 
+import pytest
+
 from company import hears, talk
 from tenant import MOBILE, step
 from waiting import wait_for
@@ -57,6 +59,31 @@ def test_call_waits_for_a_slow_node_to_open_the_balance(tenant, provider):
     assert not provider.trunk.received
     switch.ask(f"hash delete/{lock}")
     talk(caller, provider.trunk.gets_call())
+
+
+@pytest.mark.parametrize("way", ["dialed", "ring group", "queue"])
+def test_a_wait_for_credit_ends_when_the_caller_hangs_up(tenant, provider, way):
+    office, switch, number = tenant(cents=500), provider.switch, MOBILE
+    if way == "ring group":
+        office.phones["101"].script, number = [], office.group()
+    elif way == "queue":
+        number = office.queue("101")
+        forward = {"enabled": True, "number": MOBILE}
+        office.change(f"users/{office.users['101']}", call_forward=forward)
+        time.sleep(2)
+    lock = f"fipplelock/credit.{office.id}"
+    switch.ask(f"hash insert/{lock}/test")
+    switch.ask(f"hash delete/fipple_open/{office.id}")
+    caller = office.call("102", number)
+    wait_for("the call asks for credit", provider.slots)
+    time.sleep(1)
+    caller.hang_up()
+    try:
+        wait_for("the slot is free", lambda: not provider.slots(), 2)
+    finally:
+        switch.ask(f"hash delete/{lock}")
+    time.sleep(2)
+    assert not provider.trunk.received
 
 
 def test_restored_leg_keeps_no_timer_from_before_its_renewal(tenant, provider):

@@ -254,7 +254,8 @@ local function reads_of(account)
   return tonumber(hash("select/fipple_reads/" .. account)) or 0
 end
 
--- Waits until a pot has money for a new leg, or the caller is gone. Returns whether it has.
+-- Waits until a pot has money for a new leg, or the caller is gone. Returns whether it has, and
+-- if not, whether the leg has a hold there.
 local function reserve(account, hold, waiting)
   local is_placed, reads, income = false, reads_of(account), nil
   -- By the clock, because a round takes much longer than its pause on a busy switch.
@@ -262,7 +263,7 @@ local function reserve(account, hold, waiting)
   repeat
     -- A channel notices a CANCEL only when its own thread asks.
     if caller.ready and not caller:ready() then
-      return false
+      return false, is_placed
     end
     local pot
     if is_placed then
@@ -281,7 +282,7 @@ local function reserve(account, hold, waiting)
     if own and own.seconds > 0 then
       return true
     elseif waiting.is_forbidden then
-      return false
+      return false, is_placed
     elseif pot then
       -- Other calls have taken what came. The next attempt may bring more.
       reads = income and pot:income() > income and reads_of(account) or reads
@@ -291,7 +292,7 @@ local function reserve(account, hold, waiting)
     waiting.ms = math.max(waiting.ms + LOOK_MS, Common.ms_since(began))
   until waiting.ms >= PATIENCE_MAX_MS
     or waiting.ms >= PATIENCE_MS and reads_of(account) >= reads + READS_ENOUGH
-  return false
+  return false, is_placed
 end
 
 local Credit = {}
@@ -306,13 +307,14 @@ function Credit.hold(leg, number, payers, waiting)
   for account, per_minute, fee, minimum, increment, free_seconds in
     payers:gmatch("([%w_-]+)/(%d+)/(%d+)/(%d+)/(%d+)/(%d+)")
   do
-    accounts[#accounts + 1] = account
     local hold = {
       leg = leg, number = number, seconds = 0, created = now(), answered = 0,
       per_minute = tonumber(per_minute), fee = tonumber(fee), minimum = tonumber(minimum),
       increment = tonumber(increment), free_seconds = tonumber(free_seconds),
     }
-    if not reserve(account, hold, waiting) then
+    local is_paid, is_placed = reserve(account, hold, waiting)
+    accounts[#accounts + 1] = (is_paid or is_placed) and account or nil
+    if not is_paid then
       return settle(table.concat(accounts, "+"), leg, 0)
     end
   end
