@@ -67,6 +67,7 @@ const SOURCES = [
   "services/notices/backup.rs",
   "services/notices/branches.rs",
   "services/notices/callbacks.rs",
+  "services/notices/callers.rs",
   "services/notices/clock.rs",
   "services/notices/collisions.rs",
   "services/notices/copies.rs",

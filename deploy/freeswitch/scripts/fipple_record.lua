@@ -226,8 +226,16 @@ end
 -- While a bridge runs, the caller's leg plays nothing by itself. So the file is mixed into what
 -- both hear.
 local function tell(leg, sound)
-  for _, uuid in ipairs({ leg, api:execute("uuid_getvar", leg .. " signal_bond") }) do
-    api:execute("uuid_displace", uuid .. " start " .. sound .. " 0 mux")
+  local Prompts = Common.script("fipple_prompts.lua")
+  local function play(uuid, file)
+    file = Prompts.complete(file, get(uuid, "sound_prefix"))
+    return api:execute("uuid_displace", uuid .. " start " .. file .. " 0 mux"):find("^%+OK")
+  end
+  for _, uuid in ipairs({ leg, get(leg, "signal_bond") }) do
+    -- The account's own announcement may be a text, on a switch that cannot speak.
+    if Common.exists(uuid) and not play(uuid, sound) then
+      play(uuid, Prompts.ANNOUNCEMENT)
+    end
   end
 end
 

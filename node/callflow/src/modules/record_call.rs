@@ -3,11 +3,10 @@
 use fipple_model::{RecordingRule, words};
 
 use super::answer::answer;
-use super::do_not_disturb::say;
 use super::{Module, Refers};
 use crate::engine::{Application, Move, Node, Turn, states};
 use crate::recording::script;
-use crate::sound::folder;
+use crate::sound::{folder, playlist, prompt};
 use crate::text::is_plain;
 
 /// A channel variable for each recording: this name and the step, with the path of the file. The
@@ -57,9 +56,10 @@ impl Module for RecordCall {
                 let stop = stop.with("fipple_recorded", "");
                 Move::run(stop.with("execute_on_pre_bridge_fipple_follow", ""), State::Done)
             }
-            State::Arrived if rule.is_announced() => answer(turn, State::Answered)
-                .unwrap_or_else(|| say(turn, "call-recorded", State::Announced)),
-            State::Answered => say(turn, "call-recorded", State::Announced),
+            State::Arrived if rule.is_announced() => {
+                answer(turn, State::Answered).unwrap_or_else(|| announce(turn))
+            }
+            State::Answered => announce(turn),
             State::Arrived | State::Announced => {
                 // The folder's step comes first.
                 let step = turn.facts.step + 1;
@@ -81,4 +81,10 @@ impl Module for RecordCall {
         let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
         (!is_valid).then(|| "set `action` to start or stop".to_owned())
     }
+}
+
+/// No digit stops it: the caller may still be typing for the menu before it.
+fn announce(turn: &Turn<'_>) -> Move {
+    let playback = Application::new("playback", playlist(&prompt(turn, "call-recorded")));
+    Move::run(playback.with("playback_terminators", "none"), State::Announced)
 }

@@ -12,6 +12,7 @@ mod backup;
 mod board;
 mod branches;
 mod callbacks;
+mod callers;
 mod clock;
 mod collisions;
 mod copies;
@@ -286,6 +287,7 @@ impl Notices {
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_dropped_calls().await?);
         findings.extend(self.about_phones().await);
+        findings.extend(self.about_callers().await);
         #[cfg(feature = "stewards")]
         findings.extend(self.about_probes().await?);
         #[cfg(feature = "stewards")]
