@@ -10,7 +10,7 @@ import pytest
 
 from media import SOUNDS
 from office import Office, transfer
-from peer import answers
+from peer import Answer, answers
 from provider import address
 from tenant import step
 from test_histories import Killer
@@ -65,6 +65,10 @@ class Center(Office):
         wait_for("an agent rings", self.ringing)
         time.sleep(0.5)
         return self.ringing()
+
+    def miss(self, *names):
+        legs = [self.rung(name) for name in names]
+        wait_for("the phones ring out", lambda: all(leg.has_ended for leg in legs))
 
     def serve_one(self):
         """Returns the agent who rings for a customer, after they have talked."""
@@ -138,6 +142,74 @@ def test_dnd_pause_and_other_calls_keep_agents_from_ringing(center):
     assert office.board()["today"]["longest_wait_seconds"] >= 2
     busy.hang_up()
     wait_for("both ring", lambda: office.ringing() == ["102", "104"])
+
+
+def test_unanswered_callers_log_nobody_out(center):
+    office = center(["101", "102"], agent_ring_timeout=1, enter_when_empty=False)
+    for rings in (4, 1, 1, 1):
+        caller = office.dial("customer", "300")
+        for _ in range(rings):
+            office.miss("101", "102")
+        caller.hang_up()
+    office.configure_queue(agent_ring_timeout=15)
+    office.connect("customer", "300", "102")
+
+
+def test_automatic_logout_counts_callers_and_raises_a_notice(center):
+    office = center(["101"], agent_ring_timeout=1, enter_when_empty=False)
+    office.change("", max_connect_failures=2)
+    first = office.dial("customer", "300")
+    for _ in range(4):
+        office.miss("101")
+    first.hang_up()
+    office.connect("customer", "300", "108")
+    office.shows("101", "logged_out")
+    office.hang_up()
+
+    def titles():
+        notices = office.rest("GET", "notices")
+        return [it["title"] for it in notices if it["key"].startswith("agents_logged_out")]
+
+    [title] = wait_for("there is a notice", titles, 150, 2)
+    assert title.endswith(": User 101")
+    office.status("101", "login")
+    wait_for("the notice is cleared", lambda: not titles(), 150, 2)
+
+
+def test_a_phone_that_declines_is_not_rung_every_second(center):
+    office = center(["101"])
+    office.phones["101"].script = [Answer(0, 486)]
+    office.dial("customer", "300")
+    first, second = (office.phones["101"].gets_call(within=20) for _ in range(2))
+    assert second.began - first.began >= 9
+
+
+def test_a_caller_waits_through_a_pause_but_not_for_a_closed_queue(center):
+    office = center(["101"], agent_ring_timeout=2, enter_when_empty=False)
+    caller, _ = office.dial("customer", "300"), office.rung("101")
+    office.status("101", "pause")
+    time.sleep(2 * SETTLES_S)
+    assert office.board()["waiting"] and not office.ringing()
+    office.status("101", "resume")
+    office.rung("101")
+    office.status("101", "logout")
+    office.talk(caller, office.answer(office.rung("108")))
+
+
+def test_permanent_agents_need_no_login_and_are_never_logged_out(center):
+    office = center(["101"], agent_ring_timeout=2, enter_when_empty=False)
+    office.status("101", "logout")
+    office.change("", max_connect_failures=1)
+    office.rest("POST", f"queues/{office.queue}/roster", office.ids(["101", "102"]))
+    office.configure_queue(permanent_agents=True)
+    caller = office.dial("customer", "300")
+    for _ in range(2):
+        office.miss("101", "102")
+    caller.hang_up()
+    office.status("101", "logout")
+    office.shows("101", "paused")
+    office.configure_queue(permanent_agents=False)
+    office.shows("102", "logged_out")
 
 
 def test_wrap_up_delays_the_next_caller(center):

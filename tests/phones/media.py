@@ -52,6 +52,9 @@ SOUNDS = {
     "music": (2950,),
 }
 
+# In the order of their RFC 4733 codes.
+KEYS = "0123456789*#ABCD"
+
 SILENCE, OTHER = "silence", "speech or music"
 
 
@@ -151,7 +154,7 @@ class Sound:
             began = self.sent * PACKET
             for step in range(1, 9):
                 is_end = step > 5
-                event = ["0123456789*#".index(digit), 0x80 * is_end | 10]
+                event = [KEYS.index(digit), 0x80 * is_end | 10]
                 length = min(step, 6) * PACKET
                 self.post(101 | 0x80 * (step == 1), began, bytes(event) + length.to_bytes(2, "big"))
                 time.sleep(PACKET_S)
@@ -165,7 +168,7 @@ class Sound:
             except (BlockingIOError, ConnectionRefusedError):
                 return
             if data[1] & 0x7F == 101:
-                self.digits[data[4:8]] = "0123456789*#ABCD"[data[12] % 16]
+                self.digits[data[4:8]] = KEYS[data[12] % 16]
             elif data[1] & 0x7F == 0:
                 if self.frames is not None:
                     self.frames.append((time.monotonic(), data[12:]))

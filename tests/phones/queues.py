@@ -8,9 +8,6 @@ from peer import RINGS, answers
 from transfers import connected
 from waiting import wait_for
 
-# After how many calls that he has not answered an agent is logged out.
-MISSES = 3
-
 
 def log_in(agent):
     """An agent comes to work."""
@@ -19,15 +16,13 @@ def log_in(agent):
 
 
 def agent_does_not_answer(company):
-    """An agent has gone without logging out: he is not rung for ever, and another one comes."""
+    """An agent has gone without logging out: the caller waits on, and another one comes."""
     gone, other = company.phone("102"), company.phone("103")
     log_in(gone)
     gone.script = [RINGS]
     customer = company.customer_calls("queue")
-    for _ in range(MISSES):
+    for _ in range(4):
         gone.gets_call(within=20)
-    time.sleep(8)
-    assert not gone.received, "the agent is rung again"
     log_in(other)
     talk(customer, other.gets_call(within=20))
 

@@ -15,14 +15,15 @@
 -- How `guard` refuses. A phone's own 486 counts as a missed call.
 local IN_USE = "CHANNEL_UNACCEPTABLE"
 
-local MISSED = {
-  NO_ANSWER = true, ALLOTTED_TIMEOUT = true, NO_USER_RESPONSE = true, USER_BUSY = true,
-  CALL_REJECTED = true,
-}
+local UNANSWERED = { NO_ANSWER = true, ALLOTTED_TIMEOUT = true }
+local DECLINED = { NO_USER_RESPONSE = true, USER_BUSY = true, CALL_REJECTED = true }
 local CANCELED = { ORIGINATOR_CANCEL = true, LOSE_RACE = true, PICKED_OFF = true }
 
 -- The pause after an attempt that has failed, and after one that could not reach the phone.
 local RETRY_MS, UNREACHABLE_MS = 1000, 5000
+
+-- The same after a refusal. A phone on its own DND would otherwise get a call every second.
+local DECLINED_MS = 10000
 
 -- A state ends by itself this long after its thread should have changed it.
 local GRACE_MS = 30000
@@ -39,6 +40,10 @@ local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_com
 local states, misses = Common.realm("fippleagents"), Common.realm("fipplemisses")
 local get = Common.variable_of
 
+-- Has "<account> <agent>" for each <queue>/<login>, in hex, from an automatic logout until the next
+-- change of that login. A node raises a notice for them.
+local logged_out = Common.realm("fipple_logged_out")
+
 local Agents = { LEAVE_KEY = LEAVE_KEY }
 
 local function login_of(phone)
@@ -47,6 +52,7 @@ end
 
 function Agents.leave(queue, phone)
   api:execute("fifo_member", "del " .. queue .. " " .. phone)
+  logged_out("delete", Common.to_hex(queue .. "/" .. login_of(phone)))
 end
 
 -- `phone` is {fipple_account=<account>}user/<login>. The times count if the account has no file.
@@ -78,6 +84,17 @@ function Agents.list(queue)
     callers[#callers + 1] = caller
   end
   return members, callers
+end
+
+-- Whether a queue without members has an agent who is only on a break. The account's file tells a
+-- pause from a logout a moment after the phone has left.
+function Agents.are_expected(queue, features)
+  for key, login in pairs(features.login) do
+    if key:match("^[^/]*") == queue and login[1] ~= "leave"
+      and logged_out("select", Common.to_hex(key)) == "" then
+      return true
+    end
+  end
 end
 
 -- Lets these callers continue in their callflows.
@@ -194,6 +211,7 @@ local function ring(account, text, queue, caller, agent, rings, login)
     getVariable = function(_, key) return variables[key] end,
     setVariable = function(_, key, value) variables[key] = value end,
     get_uuid = function() return caller end,
+    ready = function() return get(caller, "fifo_status") == "WAITING" end,
   }
   local name, number = Agents.caller_id(caller)
   local shown = { name = get(caller, "fipple_queue_label") .. name, number = number }
@@ -212,29 +230,34 @@ local function ring(account, text, queue, caller, agent, rings, login)
   return nil, cause
 end
 
-local function log_out(phone)
+local function log_out(account, features, agent, login)
+  local phone = ("{fipple_account=%s}user/%s"):format(account, login)
   for queue, members in api:execute("fifo", "list"):gmatch('<fifo name="([^"]+)"(.-)</fifo>') do
+    local settings = features.queue[queue] or {}
+    local is_permanent = settings[#settings] == "0"
     -- mod_fifo lists all agents in a queue of its own, too.
-    if queue ~= "manual_calls" and members:find(phone, 1, true) then
+    if queue ~= "manual_calls" and not is_permanent and members:find(phone, 1, true) then
       Agents.leave(queue, phone)
-      freeswitch.consoleLog("NOTICE", "fipple: " .. login_of(phone)
+      logged_out("insert", Common.to_hex(queue .. "/" .. login), account .. " " .. agent)
+      freeswitch.consoleLog("NOTICE", "fipple: " .. login
         .. " does not answer, and is logged out of the queue " .. queue .. "\n")
       local left, callers = Agents.list(queue)
-      if not left[1] and not Common.hash("select", "fipplequeue", queue):find("^always") then
+      if not (left[1] or Agents.are_expected(queue, features)
+        or Common.hash("select", "fipplequeue", queue):find("^always")) then
         Agents.dismiss(callers)
       end
     end
   end
 end
 
-local function count_miss(account, logins, most)
-  for _, login in ipairs(logins) do
-    local times = (tonumber(misses("select", login)) or 0) + 1
-    misses("insert", login, string.format("%d", times))
-    if most > 0 and times >= most then
-      log_out(("{fipple_account=%s}user/%s"):format(account, login))
-    end
+-- Returns how many callers in a row a phone has missed, however often it has rung for each.
+local function count_miss(login, caller)
+  local missed, mark = misses("select", login), "+" .. Common.to_hex(caller:sub(-8))
+  if not missed:find(mark, 1, true) then
+    missed = missed .. mark
+    misses("insert", login, missed)
   end
+  return select(2, missed:gsub("%+", ""))
 end
 
 local function offer(account, agent, queue, caller, rings, rests, most)
@@ -257,16 +280,36 @@ local function offer(account, agent, queue, caller, rings, rests, most)
   elseif CANCELED[cause] then
     return keep(agent, state, "resting", 0)
   end
+  local has_rung = UNANSWERED[cause] or DECLINED[cause]
   -- An outage between switches must not log anybody out.
-  if MISSED[cause] or cause == "USER_NOT_REGISTERED" and not features.sites[1] then
-    count_miss(account, logins, tonumber(most))
+  if most > 0 and (has_rung or cause == "USER_NOT_REGISTERED" and not features.sites[1]) then
+    for _, login in ipairs(logins) do
+      if count_miss(login, caller) >= most then
+        log_out(account, features, agent, login)
+      end
+    end
+  end
+  local pause_ms = RETRY_MS
+  if has_rung then
+    pause_ms = rests * 1000 + (DECLINED[cause] and DECLINED_MS or RETRY_MS)
   elseif cause ~= IN_USE then
     state.faults = state.faults + 1
     -- A phone that refuses plain RTP gets SRTP in the next attempt.
-    local pause_ms = cause == "INCOMPATIBLE_DESTINATION" and RETRY_MS or UNREACHABLE_MS
-    return keep(agent, state, "resting", pause_ms)
+    pause_ms = cause == "INCOMPATIBLE_DESTINATION" and RETRY_MS or UNREACHABLE_MS
   end
-  keep(agent, state, "resting", (MISSED[cause] and rests * 1000 or 0) + RETRY_MS)
+  keep(agent, state, "resting", pause_ms)
+end
+
+-- In mod_fifo's bridge, the agent's * hangs up on the caller, and 0 holds them.
+local function pass_digits_through()
+  session:setVariable("fifo_consumer_exit_key", "none")
+  -- For 0 there is only a setting, which a switch that was upgraded while it ran has yet to read.
+  if Common.hash("select/fipplefifo/read") == ""
+    and api:execute("xml_locate", "configuration configuration name fifo.conf")
+      :find("disable-dtmf-moh-key", 1, true)
+    and Common.hash("insert_ifempty/fipplefifo/read/1"):sub(1, 3) == "+OK" then
+    api:execute("fifo", "reparse")
+  end
 end
 
 local function take(queue, caller, agent)
@@ -280,6 +323,7 @@ local function take(queue, caller, agent)
     :format(get(caller, waits), Common.now_ms(), agent:gsub(":", ""), session:get_uuid()))
   session:setVariable("fifo_bridge_uuid", caller)
   session:setVariable("fifo_bridge_uuid_required", "true")
+  pass_digits_through()
   session:execute("fifo", queue .. " out nowait")
 end
 
@@ -293,7 +337,7 @@ local function guard(address)
 end
 
 if argv[1] == "offer" then
-  offer(argv[2], argv[3], argv[4], argv[5], argv[6], argv[7], argv[8])
+  offer(argv[2], argv[3], argv[4], argv[5], argv[6], argv[7], tonumber(argv[8]))
 elseif argv[1] == "take" then
   take(argv[2], argv[3], argv[4])
 elseif argv[1] == "guard" then

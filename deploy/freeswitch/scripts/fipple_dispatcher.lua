@@ -117,7 +117,8 @@ local function waiting(now)
     light(queue, uuids[1] ~= nil, now)
     local is_deleted = stored[name] and not features.queue[name]
     stored[name] = uuids[1] and (stored[name] or features.queue[name] ~= nil) or nil
-    if is_deleted or not members[1] and words[1] == "agent" then
+    if is_deleted
+      or not members[1] and words[1] == "agent" and not Agents.are_expected(name, features) then
       Agents.dismiss(uuids)
     end
     for index, uuid in ipairs(uuids) do

@@ -7,8 +7,8 @@
 --          position every so many seconds (0: never) and the music ("-": the switch's own). They do
 --          not wait if <most> callers (0: no limit) do already, or, with `agent`, if none has
 --          logged in. The phones of this realm that watch queue+<queue> show a lamp. An agent who
---          does not answer so many times in a row (0: no limit) is logged out. If that was the last
---          one, the callers leave the queue, except with `always`.
+--          misses so many callers in a row (0: no limit) is logged out. If that was the last one,
+--          and none is paused, the callers leave the queue, except with `always`.
 --   Application: lua fipple_queue.lua enter <queue>
 --          The same without a node, with the settings in the account's file.
 --   Application or API: lua fipple_queue.lua join|leave <dial string> <queue>:<rings>:<rests>...
@@ -25,9 +25,6 @@
 --   API: lua fipple_queue.lua version
 
 local VERSION = "fipple_queue 1"
-
--- A switch without a limit of its own has Kazoo's.
-local MISSES = 3
 
 -- Each event of the channel carries its waits. A callflow that loops must not add to them forever.
 local WAITS_MAX_BYTES = 2000
@@ -126,7 +123,7 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
   if not (is_full or needs == "agent" and not members[1]) then
     session:setVariable("fipple_queue_tick", ("%.0f"):format(entered))
     session:setVariable("fipple_queue_interval", seconds)
-    dispatch(account, queue, table.concat({ needs, misses or MISSES, realm or "-" }, " "))
+    dispatch(account, queue, table.concat({ needs, misses or 0, realm or "-" }, " "))
     hold(queue, music ~= "-" and music or session:getVariable("hold_music") or "local_stream://moh")
   end
   local how = variable(notes) == noted and outcome()
@@ -211,7 +208,7 @@ elseif command == "callers" then
 elseif command == "find" then
   stream:write(find(argv[2]))
 elseif command == "ring" then
-  dispatch(argv[3]:match("fipple_account=([^,}]*)"), argv[2], "any " .. MISSES .. " -")
+  dispatch(argv[3]:match("fipple_account=([^,}]*)"), argv[2], "any 0 -")
   stream:write("error/USER_BUSY")
 elseif command == "join" or command == "leave" then
   for index = 3, #argv do

@@ -1,6 +1,6 @@
 //! What a switch has to know to run an account's queues without a node.
 
-use fipple_model::{AgentStatus, Device, Queue};
+use fipple_model::{AgentLogin, AgentStatus, Device, Queue};
 
 use crate::dial::{Leg, Target};
 use crate::engine::{Account, Facts, Turn, Wanted, without_call};
@@ -65,13 +65,22 @@ impl Roster {
         self.lines.push(line);
         self.has_permits |= legs.iter().any(Leg::is_outside);
         for id in queues {
-            if let Some((name, last)) = queue_name(account, id).zip(device.queue_logins().get(id)) {
-                let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
-                let holds =
-                    last.status() == AgentStatus::Ready && (is_listed || !last.needs_roster());
-                let verb = if holds { "join" } else { "leave" };
-                self.lines.push(format!("login {name}/{login} {verb} {}", last.at_ms()));
-            }
+            let Some(name) = queue_name(account, id) else { continue };
+            let last = device.queue_logins().get(id);
+            let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
+            let is_permanent =
+                is_listed && turn.document(id).is_some_and(|it| Queue(it).has_permanent_agents());
+            let holding = last.filter(|last| is_listed || !last.needs_roster());
+            let verb = match holding.map(AgentLogin::status) {
+                Some(AgentStatus::Paused) => "pause",
+                Some(AgentStatus::Ready) => "join",
+                _ if is_permanent => "join",
+                _ if last.is_some() => "leave",
+                _ => continue,
+            };
+            // A line that changes undoes an automatic logout.
+            let at_ms = last.map_or(0, AgentLogin::at_ms).saturating_add(is_permanent.into());
+            self.lines.push(format!("login {name}/{login} {verb} {at_ms}"));
         }
     }
 }

@@ -20,6 +20,9 @@ pub const DOCUMENT_FORMAT: u32 = 2;
 /// The [`Member::document_format`] of a node that can also store audio as files.
 pub const AUDIO_FILES_FORMAT: u32 = 3;
 
+/// That of a node that also knows a queue's `permanent_agents`.
+pub const PERMANENT_AGENTS_FORMAT: u32 = 4;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 

@@ -66,8 +66,8 @@ view! {
         recovery_email: EmailTemplate<'a> = "recovery_email";
         /// The blacklists for its inbound calls.
         blacklist_ids: List<'a, &'a str> = "blacklists";
-        /// After how many missed calls in a row an agent is logged out; 0 for never.
-        agent_misses_max: u64 = "max_connect_failures" or 3;
+        /// After how many missed callers in a row an agent is logged out; 0 for never.
+        agent_misses_max: u64 = "max_connect_failures";
         /// Where its phones fetch their configuration.
         provisioning_url: Option<&'a str> = "provision.url";
         /// Where they register instead of the primary switch.

@@ -11,6 +11,8 @@ view! {
         strategy: QueueStrategy = "strategy" or QueueStrategy::RingAll;
         /// The users that come first in that choice.
         agent_order: List<'a, &'a str> = "agent_order";
+        /// Whether the agents on its roster take calls without logging in. They can only pause.
+        has_permanent_agents: bool = "permanent_agents";
         /// Whether agents see its name before the caller's.
         shows_name: bool = "show_queue_name";
         /// The longest wait that meets its service level.

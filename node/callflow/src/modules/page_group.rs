@@ -51,7 +51,8 @@ impl Module for PageGroup {
         match turn.state().unwrap_or(State::Over) {
             State::Called if is_plain(&turn.facts.call, "-") => {
                 let room = format!("fipple-page-{}@default+flags{{endconf}}", turn.facts.call);
-                Some(Move::run(Application::new("conference", room), State::Over))
+                let page = Application::new("conference", room).with("conference_controls", "none");
+                Some(Move::run(page, State::Over))
             }
             State::Arrived | State::Answered => {
                 answer(turn, State::Answered).or_else(|| call(turn))
@@ -81,10 +82,10 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
     let flags = if Settings(turn.data).audio() == Talkback::TwoWay { "" } else { "mute" };
     let application = Application::new("conference_set_auto_outcall", phones.join(","))
         // These phones have no caller. If one of them forwards the call, the switch would otherwise
-        // call whatever server it names.
+        // call whatever server it names. With a conference's keys, 0 would unmute a listener.
         .with(
             "conference_auto_outcall_prefix",
-            "{sip_auto_answer=true,outbound_redirect_fatal=true}",
+            "{sip_auto_answer=true,outbound_redirect_fatal=true,conference_controls=none}",
         )
         .with("conference_utils_auto_outcall_flags", flags)
         .with("conference_auto_outcall_caller_id_name", name)

@@ -108,7 +108,11 @@ pub(crate) fn wait_arguments(turn: &Turn<'_>, queue: Queue<'_>) -> String {
     let music = music.unwrap_or_else(|| "-".to_owned());
     // For the lamps that watch the queue.
     let realm = Some(turn.program.account.realm.as_str()).filter(|realm| is_plain(realm, "._-"));
-    let misses = turn.program.account.view().agent_misses_max();
+    let misses = if queue.has_permanent_agents() {
+        0
+    } else {
+        turn.program.account.view().agent_misses_max()
+    };
     format!("{interval} {most} {needs_agent} {music} {} {misses}", realm.unwrap_or("-"))
 }
 
@@ -207,11 +211,17 @@ impl AgentChange {
         (status, now_ms): (AgentStatus, u64),
     ) -> Option<Self> {
         let script = agent_change(account, username, queues, status == AgentStatus::Ready)?;
-        let login = |id: &str| {
+        let login = |id: &str, queue: Queue<'_>| {
             let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
+            let stays = is_listed && queue.has_permanent_agents();
+            let status = match status {
+                AgentStatus::LoggedOut if stays => AgentStatus::Paused,
+                status => status,
+            };
             json!({ "status": status.word(), "at_ms": now_ms, "needs_roster": is_listed })
         };
-        let logins: Fields = queues.iter().map(|(id, _)| ((*id).into(), login(id))).collect();
+        let logins: Fields =
+            queues.iter().map(|(id, queue)| ((*id).into(), login(id, Queue(queue)))).collect();
         Some(Self { patch: json!({ "pvt_queues": logins }), script })
     }
 }

@@ -86,8 +86,11 @@ pub(super) fn install(
         disk.report.extend((!proxies.is_empty()).then(|| FIREWALL.to_owned()));
     }
     for (name, change) in CHANGES {
-        // Many operators delete the profiles for IPv6, and FreeSWITCH runs without core settings.
-        let is_optional = name.ends_with("-ipv6.xml") || name.ends_with("/switch.conf.xml");
+        // Many operators delete the profiles for IPv6, and FreeSWITCH runs without core settings
+        // or queues.
+        let is_optional = ["-ipv6.xml", "/switch.conf.xml", "/fifo.conf.xml"]
+            .iter()
+            .any(|end| name.ends_with(end));
         if !is_optional || conf.join(name).exists() {
             disk.change(&conf.join(name), |text| Some(change(text)))?;
         }

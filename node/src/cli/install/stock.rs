@@ -33,7 +33,7 @@ const STOCK_LOCAL_NETWORK: &str = "<param name=\"local-network-acl\" value=\"loc
 type Change = (&'static str, fn(&str) -> String);
 
 /// What changes in the files that FreeSWITCH ships with.
-pub(super) const CHANGES: [Change; 9] = [
+pub(super) const CHANGES: [Change; 10] = [
     ("sip_profiles/internal.xml", profile),
     ("sip_profiles/internal-ipv6.xml", profile),
     ("sip_profiles/external.xml", external),
@@ -42,6 +42,7 @@ pub(super) const CHANGES: [Change; 9] = [
     ("autoload_configs/sofia.conf.xml", sofia),
     ("autoload_configs/modules.conf.xml", modules),
     ("autoload_configs/lua.conf.xml", lua),
+    ("autoload_configs/fifo.conf.xml", fifo),
     ("autoload_configs/switch.conf.xml", core),
 ];
 
@@ -112,6 +113,13 @@ fn sofia(text: &str) -> String {
     insert_missing(&undo(text), "</global_settings>", settings.map(line))
 }
 
+/// Otherwise an agent's 0 puts the caller on hold. No channel variable turns that off.
+fn fifo(text: &str) -> String {
+    let name = parameter("disable-dtmf-moh-key");
+    let line = format!("{name} value=\"true\"/>");
+    insert_missing(&undo(text), "</settings>", [(name, line)])
+}
+
 fn core(text: &str) -> String {
     let line = |name, value| format!("{} value=\"{value}\"/>", parameter(name));
     let mut text = undo(text);
@@ -160,7 +168,7 @@ mod tests {
                        module=\"mod_json_cdr\"/>\n</modules>\n";
         let sofia = "<global_settings>\n</global_settings>\n";
         let all = "<document type=\"freeswitch/xml\">\n</document>\n";
-        let texts = [PROFILE, PROFILE, PROFILE, PROFILE, all, sofia, modules, PROFILE];
+        let texts = [PROFILE, PROFILE, PROFILE, PROFILE, all, sofia, modules, PROFILE, PROFILE];
         for ((name, change), text) in CHANGES.into_iter().zip(texts) {
             let changed = change(text);
             assert_ne!(changed, text, "{name}");

@@ -137,7 +137,11 @@
     <!-- FreeSWITCH logs an error for each of these that it does not find. -->
     <configuration name="pre_load_modules.conf"/>
     <configuration name="post_load_modules.conf"/>
-    <configuration name="fifo.conf"/>
+    <configuration name="fifo.conf">
+      <settings>
+        <param name="disable-dtmf-moh-key" value="true"/>
+      </settings>
+    </configuration>
     <configuration name="hash.conf"/>
     <configuration name="sndfile.conf"/>
   </section>

@@ -1,11 +1,12 @@
 //! Refuses new values that are well formed, but could have no effect beside the account's other
 //! documents.
 
-use fipple_model::{CallForward, Device, Document, Fields};
+use fipple_model::{CallForward, Device, Document, Fields, Queue};
 
 use super::{Accounts, Place, Problems, Rejection};
 use crate::Error;
 use crate::base::hex::mac;
+use crate::cluster::PERMANENT_AGENTS_FORMAT;
 use crate::store::documents::{TYPE_INDEX, database_of};
 
 fn mac_of(device: &Fields) -> Option<String> {
@@ -35,6 +36,14 @@ impl Accounts {
         {
             let why = "must be a phone number or an extension".to_owned();
             return refuse("call_forward.number", "invalid", why);
+        }
+        if place.kind.name == "queue"
+            && Queue(after).has_permanent_agents()
+            && !Queue(before).has_permanent_agents()
+            && let Some(node) = self.documents().members_behind(PERMANENT_AGENTS_FORMAT).first()
+        {
+            let why = format!("start or upgrade node {node} first: it could log these agents out");
+            return refuse("permanent_agents", "invalid", why);
         }
         let new = mac_of(after).filter(|new| mac_of(before).as_ref() != Some(new));
         if new.is_none() || place.kind.name != "device" {

@@ -81,7 +81,7 @@ impl Documents {
         }
     }
 
-    fn members_behind(&self, format: u32) -> Vec<String> {
+    pub(crate) fn members_behind(&self, format: u32) -> Vec<String> {
         let Some(cluster) = self.cluster() else { return Vec::new() };
         let (registry, members) = (cluster.registry().borrow().clone(), cluster.members());
         let members = members.borrow();

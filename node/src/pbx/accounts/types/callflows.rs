@@ -128,7 +128,7 @@ pub(super) const DIRECTORIES: Type = kind(
     &["name"],
 );
 
-static QUEUE_FIELDS: [Field; 12] = [
+static QUEUE_FIELDS: [Field; 13] = [
     name("The name"),
     word(
         "strategy",
@@ -137,6 +137,7 @@ static QUEUE_FIELDS: [Field; 12] = [
     ),
     list("agent_order", "The IDs of the users that ring first", &ID).refers_to(USER),
     flag("show_queue_name", "Whether agents see the queue's name before the caller's"),
+    flag("permanent_agents", "Whether the agents on the roster take calls without logging in"),
     integer("service_level_seconds", "The longest wait that meets the service level", 1, 3_600),
     integer("agent_ring_timeout", "How long an agent's phone rings, in seconds", 1, 600)
         .or(Preset::Integer(15)),

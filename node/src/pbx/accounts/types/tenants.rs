@@ -16,7 +16,7 @@ static APP_PERMISSION: Kind = Kind::Object(&[
 ]);
 static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
 const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
-static ACCOUNT_FIELDS: [Field; 27] = [
+static ACCOUNT_FIELDS: [Field; 28] = [
     name("The name, unique in the cluster"),
     formed("realm", "The SIP realm of its phones, unique in the cluster", 4, 253, Form::Realm),
     ENABLED,
@@ -40,6 +40,12 @@ static ACCOUNT_FIELDS: [Field; 27] = [
     object("voicemail_email", "The subject and text of emails about new messages", EMAIL_WORDS),
     object("recovery_email", "The subject and text of emails for new passwords", EMAIL_WORDS),
     text("notice_email", "The address that gets the notices about the account"),
+    integer(
+        "max_connect_failures",
+        "Missed callers in a row that log an agent out; 0 means never",
+        0,
+        1_000,
+    ),
     CALL_RECORDING,
     METAFLOWS,
     ACCESS_LISTS,

@@ -44,7 +44,6 @@ const VIEWS: &[(&[Accessor], &str)] = &[
 /// The known differences.
 const EXCEPTIONS: &[&str] = &[
     // Kazoo's fields, which REST accepts without validation.
-    "accounts.max_connect_failures is not declared",
     "connectivity.servers.options.caller_id is not declared",
     "connectivity.servers.options.emergency_caller_id is not declared",
     "phone_numbers.e911.notification_contact_emails is not declared",
