@@ -101,6 +101,17 @@ def test_the_dialog_can_continue_at_another_host(site, request):
     wait_for("the BYE goes to the Contact", lambda: "BYE" in site.spare.requests)
 
 
+def test_no_later_request_inherits_the_invites_route_or_headers(site):
+    point(site, site.own)
+    add(site)
+    wait_for("the call is up", site.desk.call(MOBILE).is_up)
+    legs = json.loads(site.pbx.api("show channels as json"))["rows"]
+    variables = "".join(site.pbx.api(f"uuid_dump {leg['uuid']}") for leg in legs)
+    assert "variable_sip_use_gateway" in variables
+    assert "variable_sip_invite_route_uri" not in variables
+    assert "variable_sip_h_Allow" not in variables
+
+
 def test_a_call_fails_over_with_the_registration(site):
     point(site, site.own, site.spare, srv=True)
     add(site)

@@ -166,7 +166,7 @@ function Gateway.accepted(gateway)
   return addresses[1] and addresses or Gateway.remembered(gateway)
 end
 
--- The variable that sends an INVITE to one address. Unlike a proxy, a Route header leaves the rest
+-- The variables that send an INVITE to one address. Unlike a proxy, a Route header leaves the rest
 -- of the dialog to the carrier.
 ---@param gateway Gateway
 ---@param address string
@@ -180,8 +180,12 @@ function Gateway.via(gateway, address, as_proxy)
     address = gateway.server:gsub(":%d+$", "") .. ":" .. port .. ";maddr=" .. ip
   end
   local uri = "sip:" .. address .. (transport == "udp" and "" or ";transport=" .. transport)
-  return (as_proxy or gateway.has_outbound_proxy) and "sip_route_uri=" .. uri
-    or "sip_invite_route_uri=<" .. uri .. ";lr>"
+  if as_proxy or gateway.has_outbound_proxy then
+    return "sip_route_uri=" .. uri
+  end
+  -- A recovered call would take it for the dialog's route set.
+  return "sip_invite_route_uri=<" .. uri .. ";lr>,"
+    .. "execute_on_answer_fipple_route=unset sip_invite_route_uri"
 end
 
 ---@param gateway Gateway

@@ -36,6 +36,9 @@ module_app ctrl_tcp.so
 
 
 class Phone:
+    # Of its recordings, which follows from the codec.
+    rate = RATE
+
     def __init__(self, host, login, seconds=300):
         """Its tone lasts for `seconds` in each call."""
         self.host, self.login, self.name, self.folder = host, login, host.name, host.folder
@@ -154,9 +157,10 @@ class Phone:
 
     def heard(self, other, since):
         """For how many seconds it has heard another phone, since `recorded` returned `since`."""
-        size, pieces = 2 * int(RATE * PIECE), 0
+        size, pieces = 2 * int(self.rate * PIECE), 0
         for file in self.recorded():
             data = file.read_bytes()[max(since.get(file, 0), WAV_HEADER_BYTES) :]
             for start in range(0, len(data) - size, size):
-                pieces += has_tone(array.array("h", data[start : start + size]), RATE, other.tone)
+                piece = array.array("h", data[start : start + size])
+                pieces += has_tone(piece[:: self.rate // RATE], RATE, other.tone)
         return pieces * PIECE
