@@ -129,6 +129,19 @@ def test_every_key_passes_through_from_both_sides(office, kind):
         talk(*both)
 
 
+def test_an_agents_0_passes_on_a_switch_that_was_upgraded_without_a_restart(office, provider):
+    switch, file = provider.switch, provider.switch.folder / "conf/freeswitch.xml"
+    current = file.read_text()
+    file.write_text(current.replace('moh-key" value="true', 'moh-key" value="false'))
+    for command in ("reloadxml", "fifo reparse", "hash delete/fipplefifo/read"):
+        switch.ask(command)
+    file.write_text(current)
+    switch.ask("reloadxml")
+    caller, agent = BRIDGES["queue"](office)
+    agent.sound.press("0")
+    wait_for("the digit arrives", lambda: caller.sound.digits, 5)
+
+
 def test_a_conference_has_only_its_two_keys(office):
     room = office.add("conferences", member={"join_muted": False})
     number = office.flow(step("conference", id=room), "203")
@@ -192,6 +205,20 @@ def test_the_digit_that_interrupts_a_prompt_is_collected(office, number, kind):
     caller.sound.press("4711")
     office.rung("102", 5)
     assert not caller.sound.seconds("music")
+
+
+@pytest.mark.parametrize(
+    ("number", "repeats"), [("218", {"endless_playback": True}), ("219", {"loop_count": 60})]
+)
+def test_a_prompt_repeats_until_its_key_is_pressed(office, number, repeats):
+    tone = f"tone_stream://%(1000,0,{SOUNDS['music'][0]})"
+    flow = step("play", office.ring("102"), id=tone, terminators=["1"], **repeats)
+    caller = office.dial("customer", office.flow(flow, number))
+    hears(caller, "music")
+    caller.sound.press("2")
+    hears(caller, "music", 3)
+    caller.sound.press("1")
+    office.rung("102", 5)
 
 
 def test_a_key_that_skips_a_prompt_does_not_end_the_collection(office):
