@@ -75,6 +75,18 @@ def test_a_tone_announces_it_if_no_pack_can(tenant, packs, way):
         hears(party, "warning", 0.5)
 
 
+@pytest.mark.parametrize("way", ["step", "policy"])
+@pytest.mark.usefixtures("packs")
+def test_a_text_that_the_switch_cannot_speak_is_replaced(tenant, provider, way):
+    provider.switch.ask("unload mod_flite")
+    office = tenant()
+    media = {"pvt_type": "media", "prompt_id": "call-recorded", "media_source": "tts"}
+    media["tts"] = {"text": "We record this call."}
+    provider.cluster.run("docs", "put", f"account.{office.id}", "text", json.dumps(media))
+    for party in WAYS[way](office):
+        hears(party, "announcement")
+
+
 @pytest.mark.usefixtures("packs")
 def test_no_digit_cuts_the_announcement_short(tenant):
     [caller] = recorded_by_step(tenant())
