@@ -41,6 +41,7 @@ interface Account {
   emergency_location?: Address;
   emergency_sites?: Record<string, Address>;
   emergency_alerts?: { users?: string[]; emails?: string[] };
+  max_connect_failures?: number;
 }
 
 type Address = Record<string, string | undefined>;
