@@ -7,9 +7,11 @@ import time
 import urllib.error
 import urllib.request
 
-from company import hears
+import pytest
+
+from company import accept, hears, talk
 from media import STUDIO
-from tenant import MOBILE, SPREADS_S, deny, step
+from tenant import CUSTOMER, MOBILE, SPREADS_S, deny, step
 from waiting import wait_for
 
 
@@ -113,3 +115,18 @@ def test_forwarding_to_a_feature_code_does_not_divert_the_callers_calls(tenant):
     call = office.call("102", "101")
     wait_for("the call ends", lambda: call.has_ended)
     assert "call_forward" not in office.rest("GET", f"users/{office.users['102']}")
+
+
+@pytest.mark.parametrize("way", ["group", "queue"])
+def test_a_call_that_they_take_on_their_mobile_is_in_their_list(tenant, provider, way):
+    office = tenant()
+    user = office.users["102"]
+    group = step("ring_group", endpoints=[{"id": user, "endpoint_type": "user"}])
+    number = office.queue("102") if way == "queue" else office.flow(group)
+    office.change(f"users/{user}", call_forward={"enabled": True, "number": MOBILE})
+    time.sleep(3 * SPREADS_S)
+    customer, mobile = office.call("customer", number), provider.trunk.gets_call()
+    accept(mobile)
+    talk(customer, mobile)
+    customer.hang_up()
+    wait_for("it is listed", lambda: CUSTOMER in str(office.rest("GET", f"calls?user={user}")))

@@ -137,6 +137,11 @@ impl<'a> CdrVariables<'a> {
         self.first_of(&["fipple_device", "fipple_dialed_device"]).unwrap_or_default()
     }
 
+    /// The device that has forwarded the call to this outside leg.
+    pub fn forwarder_id(self) -> Option<&'a str> {
+        self.first_of(&["sip_h_Diversion", "group_confirm_key"]).and(at(self.0, "fipple_payer"))
+    }
+
     /// The gateway or address of the leg's carrier.
     pub fn carrier(self) -> Option<&'a str> {
         self.first_of(&["fipple_carrier", "sip_gateway_name", "fipple_gateway"])

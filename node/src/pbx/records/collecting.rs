@@ -7,6 +7,7 @@ use fipple_model::SwitchCdr;
 use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::facts::{Event, EventKind};
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
@@ -216,7 +217,7 @@ where
             };
             let parsed = cdr::parse(content);
             let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
-            self.complete(&mut record).await;
+            self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
             stories.extend(steps::entry(&parsed.0, &record));
             for recorded in messages::read(content, &record) {
                 if self.is_kept(&recorded).await? {
@@ -256,12 +257,19 @@ where
 
     /// Finds the account of a caller who hung up before a node had looked for it, and the user of a
     /// phone that a queue, a park recall or an older script has rung.
-    async fn complete(&self, record: &mut Record) {
+    async fn complete(&self, record: &mut Record, cdr: SwitchCdr<'_>) {
         let Some(numbers) = self.records.inner.numbers.get() else { return };
         if let Some(facts) = record.facts.as_mut().filter(|facts| facts.user.is_empty())
             && !record.device.is_empty()
         {
             facts.user = numbers.user_of(&record.account, &record.device).await.unwrap_or_default();
+        }
+        // Nothing else names the member of a ring group or queue who has answered on a mobile.
+        if let Some(device) = cdr.variables().forwarder_id().filter(|_| record.bridge().is_some())
+            && let Some(user) = numbers.user_of(&record.account, device).await
+        {
+            let (at_ms, kind) = (record.created_at_ms, EventKind::Offered);
+            record.events.insert(0, Event { at_ms, kind, user, ..Event::default() });
         }
         if record.account.is_empty() && record.direction == "inbound" && !record.carrier.is_empty()
         {
