@@ -100,7 +100,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
 }
 
 /// The place where the step script executes the requested step or command.
-const EXECUTES: &str = "local ran, problem = pcall(method or execute)";
+const EXECUTES: &str = "local ran, problem = pcall(perform, method or execute)";
 
 /// Plants a bug in the scripts of a switch, if that is where it belongs, or if they would keep it
 /// from doing harm.
@@ -112,7 +112,8 @@ pub(crate) fn plant_in_scripts(
     bug: PlantedBug,
 ) -> Result<(), Error> {
     let twice = |which: &str| {
-        let again = r#"pcall(method or execute) set({ "app_uuid=" .. uuid .. "-" .. step })"#;
+        let again =
+            r#"pcall(perform, method or execute) set({ "app_uuid=" .. uuid .. "-" .. step })"#;
         format!("if {which} then {again} end\n{EXECUTES}")
     };
     let (script, deployed, planted) = match bug {
