@@ -232,7 +232,7 @@ local function tell(leg, sound)
     return api:execute("uuid_displace", uuid .. " start " .. file .. " 0 mux"):find("^%+OK")
   end
   for _, uuid in ipairs({ leg, get(leg, "signal_bond") }) do
-    -- The account's own announcement may be a text, on a switch that cannot speak.
+    -- The account's own announcement may be missing or damaged.
     if Common.exists(uuid) and not play(uuid, sound) then
       play(uuid, Prompts.ANNOUNCEMENT)
     end

@@ -12,6 +12,8 @@ use crate::text::is_plain;
 /// How long a file can be, in seconds: nodes keep up to 32 MB. The switch then begins a new one.
 const FILE_MAX_S: u64 = 1_800;
 
+const STOCK_ANNOUNCEMENT: &str = "misc/call_monitoring_blurb.wav";
+
 /// How a conversation is recorded.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Recording<'a> {
@@ -48,7 +50,7 @@ impl<'a> Recording<'a> {
         }
         let call = Some(&turn.facts.call).filter(|call| is_plain(call, "-"))?;
         let path = format!("{}/recordings/{call}-{}", folder(turn)?, turn.facts.step);
-        Some(format!("lua {}", self.script(&path, || playlist(&prompt(turn, "call-recorded")))))
+        Some(format!("lua {}", self.script(&path, || announcement(turn))))
     }
 
     fn script(&self, path: &str, announcement: impl FnOnce() -> String) -> String {
@@ -58,6 +60,13 @@ impl<'a> Recording<'a> {
         let script = script(path, settings, &format!("{key} {announcement}"));
         if self.is_automatic() { script } else { script.replacen(" start ", " wait ", 1) }
     }
+}
+
+/// The account's own announcement, if it is a file. The punctuation of a text to speak would end
+/// the dial string, and nobody would ring.
+fn announcement(turn: &Turn<'_>) -> String {
+    let own = playlist(&prompt(turn, "call-recorded"));
+    if own.starts_with("tts://") { STOCK_ANNOUNCEMENT.to_owned() } else { own }
 }
 
 /// The script that records from now on, for as long as the settings allow. `rest` is the key that
@@ -75,7 +84,7 @@ pub(crate) fn script(path: &str, settings: RecordingRule<'_>, rest: &str) -> Str
 pub fn queue_recording(phone: &Fields, user: Option<&Fields>, account: &Fields) -> Option<String> {
     let party = Party::of(phone, user, account);
     let recording = Recording::wanted_by(&party, CallDirection::Inbound, false);
-    let announcement = || "misc/call_monitoring_blurb.wav".to_owned();
+    let announcement = || STOCK_ANNOUNCEMENT.to_owned();
     let script = recording.script("-", announcement);
     recording.is_wanted().then(|| script.trim_start_matches("fipple_record.lua - ").to_owned())
 }
