@@ -1,0 +1,17 @@
+"""A setting that an older member would mishandle waits for its upgrade."""
+
+import pytest
+
+from cluster import Failed, form, wait_for
+from test_backup_schedule import office
+
+
+def test_permanent_agents_wait_for_the_last_upgrade(cluster, previous):
+    old, new = form([cluster.node("a", binary=previous), cluster.node("b")])
+    queues, queue = f"{office(new)}/queues", {"name": "Support", "permanent_agents": True}
+    with pytest.raises(Failed, match="upgrade node a first"):
+        new.ask("PUT", queues, queue)
+    old.stop()
+    old.binary = new.binary
+    old.start()
+    wait_for("the queue is accepted", lambda: new.ask("PUT", queues, queue))
