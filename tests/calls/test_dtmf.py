@@ -181,6 +181,12 @@ def menu(office):
     return asks | {"children": {"4711": office.ring("102")}}
 
 
+def pivot(office, flow):
+    server = Applications()
+    office.cluster.run("account", "allow", office.id, server.address)
+    return server.pivot(flow)
+
+
 def uploaded(office):
     media = office.add("media")
     office.rest("POST", f"media/{media}/raw", STUDIO.file("announcement", 8), "audio/wav")
@@ -195,10 +201,13 @@ QUESTIONS = {
     "chosen keys": lambda office: play(collect(office), terminators=["4", "5"]),
     "early media": lambda office: play(collect(office), answer=False),
     "menu": lambda office: play(step("temporal_route", menu(office))),
+    "variable": lambda office: play(step("set_variable", collect(office), variable="a", value="b")),
+    "caller ID": lambda office: play(step("prepend_cid", menu(office), caller_id_name_prefix="A")),
+    "pivot": lambda office: play(play(pivot(office, play(collect(office))), "music")),
 }
 
 
-@pytest.mark.parametrize(("number", "kind"), enumerate(QUESTIONS, 210))
+@pytest.mark.parametrize(("number", "kind"), enumerate(QUESTIONS, 230))
 def test_the_digit_that_interrupts_a_prompt_is_collected(office, number, kind):
     caller = office.dial("customer", office.flow(QUESTIONS[kind](office), str(number)))
     hears(caller, "announcement", 0.5)
@@ -225,6 +234,18 @@ def test_a_key_that_skips_a_prompt_does_not_end_the_collection(office):
     caller = office.dial("customer", office.flow(play(collect(office), terminators=["#"]), "220"))
     hears(caller, "announcement", 0.5)
     caller.sound.press("9#4711")
+    office.rung("102", 5)
+
+
+def test_a_digit_is_not_kept_for_a_later_question(office):
+    later = office.ring("101")
+    later = later | {"data": later["data"] | {"timeout": 2}, "children": {"_": play(menu(office))}}
+    caller = office.dial("customer", office.flow(play(pivot(office, later), "music"), "222"))
+    hears(caller, "music", 0.5)
+    caller.sound.press("9")
+    office.rung("101")
+    hears(caller, "announcement", 0.5)
+    caller.sound.press("4711")
     office.rung("102", 5)
 
 

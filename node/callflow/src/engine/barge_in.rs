@@ -14,7 +14,12 @@ use crate::sound::{playlist, question};
 const PROMPTS: [&str; 3] = ["play", "sleep", "tts"];
 
 /// Modules that can stand between a prompt and its collection.
-const SILENT: [&str; 5] = ["answer", "branch_variable", "callflow", "noop", "temporal_route"];
+const SILENT: [&str; 6] =
+    ["answer", "branch_variable", "callflow", "cidlistmatch", "noop", "temporal_route"];
+
+/// These can too, but what follows them cannot be decided in advance. The switch keeps the digit.
+const OPAQUE: [&str; 6] =
+    ["lookupcidname", "pivot", "prepend_cid", "set_cid", "set_variable", "set_variables"];
 
 /// Modules that can begin by collecting digits.
 const COLLECTORS: [&str; 8] = [
@@ -47,7 +52,9 @@ pub(super) fn may_be_question(program: &Program, cursor: &Cursor) -> bool {
     let (mut open, mut seen) = (vec![cursor.node], BTreeSet::new());
     while let Some(index) = open.pop() {
         let Some(at) = node(index).filter(|_| seen.insert(index)) else { continue };
-        if is_passed(&at.module) || at.settings().is_skipped() {
+        if at.module == "pivot" {
+            return true;
+        } else if is_passed(&at.module) || at.settings().is_skipped() {
             open.extend(at.children.values().chain(program.callflows.get(at.id())));
         } else if COLLECTORS.contains(&at.module.as_str()) && !takes_message(at) {
             return true;
@@ -57,7 +64,7 @@ pub(super) fn may_be_question(program: &Program, cursor: &Cursor) -> bool {
 }
 
 fn is_passed(module: &str) -> bool {
-    PROMPTS.contains(&module) || SILENT.contains(&module)
+    PROMPTS.contains(&module) || SILENT.contains(&module) || OPAQUE.contains(&module)
 }
 
 /// A digit would skip the mailbox's greeting too, and start the recording.
@@ -90,8 +97,12 @@ fn ask(program: &Program, first: &Application, start: &Cursor, facts: &Facts) ->
             look @ Then::Look(_) => return Some(look),
             _ => return None,
         };
+        let node = program.nodes.get(at.node as usize)?;
         match step.name.as_str() {
-            _ if program.nodes.get(at.node as usize).is_some_and(takes_message) => return None,
+            _ if takes_message(node) => return None,
+            _ if OPAQUE.contains(&node.module.as_str()) => {
+                return before_opaque((first, start), (later, cursor));
+            }
             "read" => {
                 let own = files(first).filter(|_| facts.is_answered);
                 return match own.and_then(|own| preceded([own, later].concat(), step)) {
@@ -105,6 +116,21 @@ fn ask(program: &Program, first: &Application, start: &Cursor, facts: &Facts) ->
         cursor = at;
     }
     None
+}
+
+/// The prompts before an [`OPAQUE`] step, as one playback with the cursor of the last.
+fn before_opaque(
+    (first, start): (&Application, &Cursor),
+    (later, end): (Vec<String>, Cursor),
+) -> Option<Then> {
+    // Repeated audio is usually hold music, which no digit should stop.
+    let first = keeping_digit(first).filter(|it| it.name == "playback")?;
+    let all = files(&first).map(|own| [own, later].concat());
+    let all = all.filter(|all| (2..=PROMPTS_MAX).contains(&all.len())).map(|all| playlist(&all));
+    Some(match all.filter(|it| it.len() <= ARGUMENT_MAX_BYTES) {
+        Some(argument) => Then::Run(Application { argument, ..first }, end),
+        None => Then::Run(first, start.clone()),
+    })
 }
 
 /// The digits that stop a playback; none if no digit does.
