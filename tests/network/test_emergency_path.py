@@ -290,6 +290,25 @@ def test_a_callback_displaces_a_caller_who_has_reached_nobody(crowded, request):
     talk(*talking)
 
 
+def test_a_callback_displaces_a_caller_whom_nobody_answers(crowded, request):
+    site = crowded
+    devices = site.office.rest("GET", "devices")
+    desk = next(it["id"] for it in devices if it["username"] == site.desk.user)
+    flow = {"module": "device", "data": {"id": desk, "timeout": 120}}
+    made = site.office.rest("PUT", "callflows", {"numbers": [CALLBACK], "flow": flow})
+    request.addfinalizer(lambda: site.office.rest("DELETE", f"callflows/{made['id']}"))
+    site.desk.script, site.other.script = [Answer(0, 180)], [Answer(0, 486)]
+    ringing = []
+    while not any(one.status for one in ringing):
+        ringing.append(site.pstn.call(CALLBACK, caller=MOBILE))
+        time.sleep(1)
+    assert [one.status for one in ringing if one.status] == [503]
+    time.sleep(32 - len(ringing))
+    site.other.script, site.other.received = answers(), []
+    inbound(site, site.other, CALLBACK)
+    assert ringing[0].status
+
+
 def test_a_callback_is_expected_for_an_hour(site, kind):
     expect_callback(site)
     fill(site, kind)

@@ -13,8 +13,9 @@
 --   or else in one of the slots that each emergency call brings,
 --   or else in place of an admitted caller who has reached nobody.
 
--- As long as nodes route callbacks: see node/src/pbx/emergency_callback.rs.
-local WINDOW_SECONDS = 3600
+-- As long as nodes route callbacks, and ring the phone that dialed: see
+-- node/src/pbx/emergency_callback.rs.
+local WINDOW_SECONDS, RING_SECONDS = 3600, 30
 
 -- Calls to one number in the first half of the reserve. More would prolong a CPU overload.
 local CALLS_MAX = 30
@@ -63,12 +64,14 @@ local function expect(key)
   end
 end
 
--- Whether a caller is in an IVR, a queue or a mailbox, and has reached nobody so far.
+-- Whether a caller has reached nobody, and no longer rings the phone that dialed.
 local function is_waiting(uuid)
   local channel = api:execute("uuid_dump", uuid)
-  return channel:find("\nAnswer%-State: answered") and channel:find("Bridged%-Time: 0\n")
-    and not channel:find("\nvariable_current_application: bridge\n")
-    and not channel:find("\nvariable_conference_name:")
+  local began = tonumber(channel:match("Channel%-Created%-Time: (%d+)") or "0") / 1e6
+  local is_ringing = not channel:find("\nAnswer%-State: answered")
+    or channel:find("\nvariable_current_application: bridge\n")
+  return channel:find("Bridged%-Time: 0\n") and not channel:find("\nvariable_conference_name:")
+    and not (is_ringing and os.time() - began < RING_SECONDS)
 end
 
 -- Hangs up on the caller who has waited longest, and returns that call's prefix.
