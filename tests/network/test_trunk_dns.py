@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from lab import notices
 from lab.emergency import SETTLE_SECONDS, Carrier, Site
 from lab.pbx import Managed
 from peer import Answer, forwards
@@ -126,6 +127,16 @@ def test_calls_follow_a_name_that_the_operator_trusts(site):
     site.pbx.fipple(f"docs put account.{site.office.id} {trunk} '{trust}' --merge")
     point(site, site.spare)
     calls_reach(site, site.spare)
+
+
+def test_a_registration_at_the_operators_carrier_raises_a_notice(site):
+    site.pbx.fipple("account create Provider --realm provider.test --timezone America/Chicago")
+    site.pbx.fipple(f"carrier add Provider wholesale --server {site.own.host}")
+    point(site, site.own)
+    trunk, trust = add(site).split("/")[1], json.dumps({"pvt_trusted_names": [site.name]})
+    assert f"{site.name} of Office" in notices.raised(site.pbx, "trunk_shared")["title"]
+    site.pbx.fipple(f"docs put account.{site.office.id} {trunk} '{trust}' --merge")
+    notices.cleared(site.pbx, "trunk_shared")
 
 
 @pytest.fixture(scope="module")

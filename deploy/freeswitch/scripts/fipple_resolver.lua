@@ -33,6 +33,8 @@ local TIMEOUT_MS_MAX = 5500
 local REFRESH_SECONDS_MAX = 900
 local REFRESHING = "fipple_resolver/refreshing"
 
+local SHARED = "fipple_shared_carriers"
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Gateway = Common.script("fipple_gateway.lua")
@@ -101,6 +103,35 @@ local function trunks()
   return all
 end
 
+-- Notes the gateways that are registered where another account's gateway calls without a login.
+-- That carrier may bill the other account for their calls.
+local function note_shared(gateways)
+  local owners, logins = {}, {}
+  for _, gateway in ipairs(gateways) do
+    local account = gateway.name:match("^[^-]*")
+    for _, address in ipairs(remembered(gateway)) do
+      local ip = address:match("^(.*):")
+      if gateway.has_password then
+        logins[#logins + 1] = { name = gateway.name, account = account, ip = ip }
+      else
+        owners[ip] = (owners[ip] or account) == account and account or "several accounts"
+      end
+    end
+  end
+  local shared = {}
+  for _, login in ipairs(logins) do
+    if (owners[login.ip] or login.account) ~= login.account then
+      shared[Common.to_hex(login.name)] = login.ip
+    end
+  end
+  for key in api:execute("hash_dump", "db " .. SHARED):gmatch(SHARED .. "_(%x+)/") do
+    shared[key] = shared[key] or false
+  end
+  for key, ip in pairs(shared) do
+    Common.hash(ip and "insert" or "delete", SHARED, ip and key .. "/" .. ip or key)
+  end
+end
+
 local function refresh()
   local function now()
     return api:execute("strepoch", ""):match("%d+")
@@ -108,7 +139,8 @@ local function refresh()
   local progress = tonumber(api:execute("hash", "select/" .. REFRESHING))
   -- Only one thread may wait for a silent DNS server.
   local may_wait = not progress or tonumber(now()) - progress > REFRESH_SECONDS_MAX
-  for _, gateway in ipairs(trunks()) do
+  local gateways = trunks()
+  for _, gateway in ipairs(gateways) do
     if gateway.is_pinned then
       remember(gateway)
     elseif gateway.is_up and not gateway.needs_dns then
@@ -119,6 +151,7 @@ local function refresh()
       api:execute("hash", "delete/" .. REFRESHING)
     end
   end
+  note_shared(gateways)
 end
 
 local function lookup(name, uuid, variable)

@@ -76,8 +76,13 @@ impl Server {
     /// Whether calls may go only to addresses that have accepted a registration. A tenant could
     /// point this name at a carrier that trusts the switch's address.
     pub(super) fn is_pinned_by(&self, trunk: Trunk<'_>) -> bool {
-        let is_named = trunk.trusted_names().any(|name| name.eq_ignore_ascii_case(&self.host));
-        self.network().is_none() && !is_named && !self.is_trusted_by(trunk)
+        self.network().is_none() && !self.is_approved_by(trunk)
+    }
+
+    /// Whether the operator has named it for this trunk.
+    pub(crate) fn is_approved_by(&self, trunk: Trunk<'_>) -> bool {
+        trunk.trusted_names().any(|name| name.eq_ignore_ascii_case(&self.host))
+            || self.is_trusted_by(trunk)
     }
 
     /// mod_sofia accepts challenges only from what precedes the last colon

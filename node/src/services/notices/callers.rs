@@ -31,7 +31,7 @@ impl Notices {
     }
 
     /// A realm of the switch's hash whose keys are in hex.
-    async fn noted(&self, switch: &str, realm: &str) -> BTreeMap<String, String> {
+    pub(super) async fn noted(&self, switch: &str, realm: &str) -> BTreeMap<String, String> {
         let reply = self.health.run(switch, format!("hash_dump db {realm}")).await;
         let prefix = format!("D/{realm}_");
         let entry = |line: &str| {

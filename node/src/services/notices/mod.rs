@@ -43,6 +43,7 @@ mod storage;
 mod switches;
 mod telling;
 mod ties;
+mod trunks;
 mod unalerted;
 pub(crate) mod warnings;
 #[cfg(feature = "console")]
@@ -288,6 +289,7 @@ impl Notices {
         findings.extend(self.about_dropped_calls().await?);
         findings.extend(self.about_phones().await);
         findings.extend(self.about_callers().await);
+        findings.extend(self.about_trunks().await);
         #[cfg(feature = "stewards")]
         findings.extend(self.about_probes().await?);
         #[cfg(feature = "stewards")]
