@@ -12,6 +12,9 @@
   <param name="inbound-reg-in-new-thread" value="true"/>
   <!-- The CDR gets the whole P-Asserted-Identity, with the STIR/SHAKEN result in it. -->
   <param name="p-asserted-id-parse" value="verbatim"/>
+  <!-- Carriers need no X-FS-Support, nor FreeSWITCH's name in the SDP: see fipple_invite.lua. -->
+  <param name="pass-callee-id" value="false"/>
+  <param name="username" value="-"/>
   <!-- TLS with certificate checks. With the star, the file may be missing. -->
   <X-PRE-PROCESS cmd="include" data="$${conf_dir}/sip_profiles/fipple/trunk_tls*.xml"/>
 </include>

@@ -4,12 +4,13 @@ import time
 
 import pytest
 
+from lab import notices
 from lab.calls import talk
 from lab.emergency import SETTLE_SECONDS, Carrier, Site
 from lab.linphone import Linphone
 from waiting import wait_for
 
-NAME, MOBILE, DID = "sip.us1.telco.test", "+13125550177", "+13125550102"
+NAME, MOBILE, DID = "acme-office.pstn.ashburn.telco.test", "+13125550177", "+13125550102"
 BYTES_MAX, OPUS_RATE = 1300, 48000
 BULK = [f"Identity: {'e' * 400};info=<https://telco.test/a>", f"X-Trace: {'t' * 300}"]
 
@@ -82,7 +83,9 @@ def test_a_forwarded_call(site):
     forward = {"enabled": True, "number": MOBILE, "require_keypress": False}
     site.office.rest("PATCH", f"devices/{phone['id']}", {"call_forward": forward})
     caller = site.inbound.call(DID, caller="+13125550166", headers=BULK)
-    assert fits(site.reaches(caller, site.telco)).header("Diversion")
+    invite = fits(site.reaches(caller, site.telco))
+    assert invite.header("Diversion").startswith(f"<sip:{DID}@")
+    assert "D/" not in site.pbx.api("hash_dump db fipple_oversized")
 
 
 def test_what_fits_is_passed_on(site):
@@ -103,6 +106,7 @@ def test_an_emergency_call_keeps_the_trunks_settings_at_any_size(site):
     assert {name: invite.header(name) for name in headers} == headers
     assert "+13125550101" in invite.header("P-Asserted-Identity")
     assert {"0", "8", "9"} <= payloads(invite)
+    assert NAME in notices.raised(site.pbx, "trunk_oversized")["title"]
 
 
 def test_linphone_is_heard_through_a_real_carrier(site, internet):

@@ -81,6 +81,9 @@ function Common.with_lock(lock, action, wait_ms)
   return nil, "locked"
 end
 
+-- The X-FS-Support header between switches. Their profile sends none, because carriers share it.
+Common.FS_SUPPORT = "update_display+send_info"
+
 -- Whether this is the first claim to <realm>/<key> within so many seconds.
 function Common.claim(key, seconds)
   if Common.hash("insert_ifempty", key, "1"):sub(1, 3) ~= "+OK" then

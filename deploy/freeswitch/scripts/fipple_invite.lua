@@ -10,8 +10,11 @@
 -- RFC 3261, section 18.1.1.
 local BYTES_MAX = 1300
 
--- The shortest INVITE without the values that `room_in` counts, and the most that `shorten` saves.
-local BASE_BYTES, SHORTENED_BYTES = 700, 180
+-- How long nodes report an INVITE that did not fit.
+local NOTICE_SECONDS = 86400
+
+-- The shortest INVITE without what `initial_room` counts, and the most that `shorten` saves.
+local BASE_BYTES, SHORTENED_BYTES = 578, 180
 
 -- A digest with a nonce of 54 characters, without its username, realm and URI.
 local DIGEST_BYTES = 240
@@ -42,15 +45,22 @@ local api, uuid = freeswitch.API(), session:get_uuid()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable = Common.variable
 
+local status = api:execute("sofia", "xmlstatus gateway " .. variable("sip_gateway_name"))
+if not status:find("transport=udp", 1, true) then
+  return
+end
+local user = status:match("<username>(.-)<") or ""
+local own_host = status:match("<contact>.-@([^;]+):%d+") or ""
+
 -- The bytes that are left beside the addresses and credentials.
----@param status string the gateway's XML status
 ---@return integer
-local function room_in(status)
-  local uri, user = variable("sip_destination_url"), status:match("<username>(.-)<") or ""
+local function initial_room()
+  local uri = variable("sip_destination_url")
   local domain = math.max(#uri:match("[^@]*$"), #variable("sip_invite_domain"))
   local name, number = #variable("caller_id_name"), #variable("caller_id_number")
   local contact, route = #variable("sip_contact_user"), #variable("sip_invite_route_uri")
-  return BYTES_MAX - BASE_BYTES - 2 * #uri - name - math.max(#user, number) - domain
+  local from = variable("sip_invite_from_uri") ~= "" and #user or math.max(#user, number)
+  return BYTES_MAX - BASE_BYTES - 4 * #own_host - 2 * #uri - name - from - domain
     - (contact > 0 and contact or 2 * #variable("sip_gateway_name") + #"gw+;transport=udp;gw=")
     - (route > 0 and #"Route: \r\n" + route or 0)
     - (variable("sip_cid_type") == "none" and 0
@@ -59,11 +69,7 @@ local function room_in(status)
     - (variable("rtp_secure_media"):find("^mandatory") and SRTP_BYTES or 0)
 end
 
-local status = api:execute("sofia", "xmlstatus gateway " .. variable("sip_gateway_name"))
-if not status:find("transport=udp", 1, true) then
-  return
-end
-local room = room_in(status)
+local room = initial_room()
 
 ---@param bytes integer
 ---@return boolean fits
@@ -138,16 +144,36 @@ local function shorten()
   session:setVariable("sip_invite_call_id", (api:execute("create_uuid"):gsub("%X", ""):sub(-20)))
 end
 
+-- Shortens a variable, unless the INVITE fits already.
+---@param name string
+---@param pattern string
+---@param replacement string
+local function trim(name, pattern, replacement)
+  local long = variable(name)
+  local short = long:gsub(pattern, function() return replacement end, 1)
+  if room < 0 and #short < #long then
+    session:setVariable(name, short)
+    room = room + #long - #short
+  end
+end
+
 fit_headers()
 fit_codecs()
 session:setVariable("sdp_m_per_ptime", "false")
 if variable("sip_multipart") ~= "" and not take(#variable("sip_multipart") + CODEC_BYTES) then
   session:setVariable("sip_multipart", "")
 end
+if room < 0 then
+  SHORT.Supported, room = "timer", room + #", path, replaces"
+end
+-- These two are the defaults.
+trim("sip_invite_route_uri", ":5060;lr", ";lr")
+trim("sip_h_Diversion", ";counter=1$", "")
+trim("sip_h_Diversion", "@[^>;]+", "@" .. own_host)
 -- The last resort, because some carriers compare the Contact with the registered one.
-if room < 0 and variable("sip_contact_user") ~= "" then
-  session:setVariable("sip_contact_user", status:match("<username>(.-)<"))
-  SHORT.Supported = "timer"
+trim("sip_contact_user", ".+", user)
+if room < 0 then
+  Common.claim("fipple_oversized/" .. Common.to_hex(variable("sip_gateway_name")), NOTICE_SECONDS)
 end
 if not take(SHORTENED_BYTES) then
   shorten()

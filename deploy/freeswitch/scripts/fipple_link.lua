@@ -114,6 +114,7 @@ function Link.prepare(login)
   session:setVariable("sip_h_X-fipple-offer", session:getVariable("fipple_offer") and "1" or "")
   -- If this leg is transferred, phones and carriers must not get its ticket.
   session:setVariable("sip_copy_custom_headers", "false")
+  session:setVariable("sip_h_X-FS-Support", Common.FS_SUPPORT)
   -- While the phone rings, the other switch calls it "Outbound Call".
   session:setVariable("sip_ignore_remote_cid", "true")
   -- Without a caller's codec it would be Opus, with which FreeSWITCH loses the DTMF that it relays.

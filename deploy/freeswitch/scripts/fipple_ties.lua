@@ -291,7 +291,8 @@ local function admit()
   -- Such a name stands for the switch itself.
   local is_here = phone:find("^fipple~") and route[1] == own
     or api:execute("sofia_contact", "*/" .. phone):find("^sofia/")
-  local leg = onward(phone, route, "process_cdr=false", is_here, true)
+  local variables = "process_cdr=false,sip_h_X-FS-Support=" .. Common.FS_SUPPORT
+  local leg = onward(phone, route, variables, is_here, true)
   session:setVariable("fipple_onward", leg or not is_here and "error/USER_NOT_REGISTERED" or "")
 end
 
