@@ -65,15 +65,6 @@ install_packages() {
         apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
 }
 
-# check_package CHECK FIPPLE: builds the Debian package, and runs a script of deploy/debian on it.
-check_package() {
-    local package
-    command -v dpkg-deb >/dev/null || { echo "skipped: $1: this is not Debian" && return; }
-    # The checks do not depend on the compression, which is slow at the usual level.
-    package=$(DPKG_DEB_COMPRESSOR_LEVEL=0 bash deploy/debian/build "$2")
-    bash "$1" "$package"
-}
-
 stages() {
     local name
     for name; do "stage_$name"; done
