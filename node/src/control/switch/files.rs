@@ -4,7 +4,7 @@ use crate::base::embedded::{Packed, packed};
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub(crate) const SCRIPTS: [(&str, Packed); 56] = [
+pub(crate) const SCRIPTS: [(&str, Packed); 57] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
@@ -33,6 +33,7 @@ pub(crate) const SCRIPTS: [(&str, Packed); 56] = [
     ("fipple_callback.lua", packed!("fipple_callback.lua")),
     ("fipple_emergency.lua", packed!("fipple_emergency.lua")),
     ("fipple_tie_tls.lua", packed!("fipple_tie_tls.lua")),
+    ("fipple_tie_recovery.lua", packed!("fipple_tie_recovery.lua")),
     ("fipple_ties.lua", packed!("fipple_ties.lua")),
     ("fipple_command.lua", packed!("fipple_command.lua")),
     ("fipple_overload.lua", packed!("fipple_overload.lua")),

@@ -1,0 +1,76 @@
+-- Reconnects TLS tie lines after an outage, or once their port is open. fipple_ties.lua loads this
+-- file.
+--
+-- TCP backs off for up to two minutes, and mod_sofia drops a connection only with its profile. That
+-- interrupts the lines to all peers, so the profile restarts only if a line stays down although a
+-- new connection gets through, only once per outage, and never during a call on it.
+--
+--   luarun fipple_tie_recovery.lua probe <peer> <address>
+
+-- Each probe starts a process, so the peers take turns.
+local PROBE_INTERVAL_SECONDS = 10
+
+-- Enough for a registration, and for TCP to get over a short outage by itself.
+local GRACE_SECONDS = 10
+
+-- Prints a line if host $0 accepts a connection at port $1. Debian has bash, and BusyBox has nc.
+-- The sockets that the shell inherits would keep a restarting FreeSWITCH from binding its ports.
+local PROBE = [[
+for file in /proc/$$/fd/*; do [ "${file##*/}" -gt 2 ] && eval "exec ${file##*/}>&-"; done
+if [ "$BASH" ]; then : >"/dev/tcp/$0/$1"; else exec nc "$0" "$1" >/dev/null; fi &
+sleep 2; kill -9 $!; wait $! && echo open]]
+
+local api = freeswitch.API()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+local Tls = Common.script("fipple_tie_tls.lua")
+
+-- For each peer without TLS: when a probe got through, or "restarted".
+local outages = Common.realm("fipple_tie_outages")
+
+---@param name string
+---@param address string
+local function probe(name, address)
+  local began, host, port = Common.tick(), address:match("^%[?([%x.:]+)%]?:(%d+)$")
+  local shell = [[exec "$(command -v bash || echo sh)" -c '%s' %s %s 2>/dev/null]]
+  local pipe = assert(io.popen(shell:format(PROBE, host, port)))
+  local is_open = pipe:read("*a"):find("open")
+  pipe:close()
+  if is_open then
+    outages("insert_ifempty", name, began)
+    api:execute("sofia", "profile " .. Tls.PROFILE .. " register all")
+  end
+end
+
+---@return boolean has_restarted
+local function restart()
+  return not api:execute("show", "channels as delim |"):find("|sofia/" .. Tls.PROFILE, 1, true)
+    and api:execute("sofia", "profile " .. Tls.PROFILE .. " restart"):find("restarting") ~= nil
+end
+
+---@param peers {name: string}[]
+---@param lacking table<string, string> the TLS address of each peer that answers only without TLS
+local function recover(peers, lacking)
+  local unprobed = {}
+  for _, peer in ipairs(peers) do
+    local name = peer.name
+    local outage = lacking[name] and outages("select", name)
+    local is_due = tonumber(outage or "") and Common.ms_since(outage) >= GRACE_SECONDS * 1000
+    if is_due and restart() then
+      outages("insert", name, "restarted")
+    elseif is_due or not outage then
+      outages("delete", name)
+    elseif outage == "" then
+      unprobed[#unprobed + 1] = name .. " " .. lacking[name]
+    end
+  end
+  if unprobed[1] and Common.claim("fipple_ties/probing", PROBE_INTERVAL_SECONDS) then
+    local turn = (tonumber(Common.hash("select", "fipple_ties", "turn")) or 0) % #unprobed + 1
+    Common.hash("insert", "fipple_ties", "turn", turn)
+    api:execute("luarun", "fipple_tie_recovery.lua probe " .. unprobed[turn])
+  end
+end
+
+if argv[0] == "fipple_tie_recovery.lua" and argv[1] == "probe" then
+  probe(argv[2], argv[3])
+end
+return recover
