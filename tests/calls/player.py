@@ -2,10 +2,8 @@
 
 import threading
 import time
-from urllib.error import HTTPError
 
-from audit import audit, money
-from histories import (
+from calls.histories import (
     ACCOUNT_SETTINGS,
     FAILING,
     OUTSIDE,
@@ -15,10 +13,12 @@ from histories import (
     moves_of,
     settings_of,
 )
-from office import HungUpError, display, transfer
-from peer import Answer
-from tenant import step
-from waiting import wait_for
+from rig.audit import audit, money
+from rig.office import HungUpError, display, transfer
+from rig.peer import Answer
+from rig.rest import Failed
+from rig.tenant import step
+from rig.waiting import wait_for
 
 # Who is reached by the first move, the second, and so on. 101 starts outbound calls.
 PEOPLE = ["102", "103", "104", "105"]
@@ -196,9 +196,9 @@ class Player:
             legs = [one["other_leg"] for one in self.office.rest("GET", path) if one["other_leg"]]
             try:
                 return legs and self.office.rest("POST", f"channels/{legs[0]}", action) == {}
-            except HTTPError as error:
+            except Failed as error:
                 # The loopback of a click-to-call can leave between the two requests.
-                if error.code != 404:
+                if error.status != 404:
                     raise
 
         action = {"action": "transfer", "target": number}

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from company import hears, talk
-from tenant import MOBILE, step
-from waiting import wait_for
+from rig.hearing import hears, talk
+from rig.tenant import MOBILE, step
+from rig.waiting import wait_for
 
 
 def test_no_credit_before_any_payment(tenant):

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from company import accept, talk
-from peer import RINGS, Answer
-from tenant import MOBILE, deny, step
-from waiting import wait_for
+from rig.hearing import accept, talk
+from rig.peer import RINGS, Answer
+from rig.tenant import MOBILE, deny, step
+from rig.waiting import wait_for
 
 
 def test_barred_user_by_every_way(tenant, provider):

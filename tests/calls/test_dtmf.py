@@ -5,12 +5,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from applications import Applications
-from company import accept, hears, talk
-from media import KEYS, SOUNDS, STUDIO
-from office import RECORD_ALL, Office, transfer
-from tenant import step
-from waiting import wait_for
+from calls.applications import Applications
+from rig.hearing import accept, hears, talk
+from rig.media import KEYS, SOUNDS, STUDIO
+from rig.office import RECORD_ALL, Office, transfer
+from rig.tenant import step
+from rig.waiting import wait_for
 
 SWITCHES, STREAMS = 2, True
 
@@ -207,7 +207,7 @@ QUESTIONS = {
 }
 
 
-@pytest.mark.parametrize(("number", "kind"), enumerate(QUESTIONS, 230))
+@pytest.mark.parametrize(("number", "kind"), list(enumerate(QUESTIONS, 230)))
 def test_the_digit_that_interrupts_a_prompt_is_collected(office, number, kind):
     caller = office.dial("customer", office.flow(QUESTIONS[kind](office), str(number)))
     hears(caller, "announcement", 0.5)

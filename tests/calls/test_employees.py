@@ -4,15 +4,14 @@ import base64
 import hashlib
 import json
 import time
-import urllib.error
-import urllib.request
 
 import pytest
 
-from company import accept, hears, talk
-from media import STUDIO
-from tenant import CUSTOMER, MOBILE, SPREADS_S, deny, step
-from waiting import wait_for
+from rig.hearing import accept, hears, talk
+from rig.media import STUDIO
+from rig.rest import Rest, envelope
+from rig.tenant import CUSTOMER, MOBILE, SPREADS_S, deny, step
+from rig.waiting import wait_for
 
 
 def log_in(office, name):
@@ -22,14 +21,9 @@ def log_in(office, name):
     login = base64.b64encode(f"{office.id}:{digest}".encode()).decode()
 
     def ask(method, path, **fields):
-        url = f"http://{office.cluster.rest['a']}/v2/accounts/{office.id}/{path}"
-        body = json.dumps({"data": fields}).encode() if fields else None
-        headers = {"Authorization": f"Basic {login}", "Content-Type": "application/json"}
-        request = urllib.request.Request(url, body, headers, method=method)
-        try:
-            return urllib.request.urlopen(request, timeout=10).status
-        except urllib.error.HTTPError as refusal:
-            return refusal.code
+        path, headers = f"/v2/accounts/{office.id}/{path}", {"Authorization": f"Basic {login}"}
+        client = Rest(office.cluster.rest["a"])
+        return client.raw(method, path, envelope(fields or None), headers)[0]
 
     return ask
 

@@ -10,10 +10,10 @@ from contextlib import contextmanager
 
 import pytest
 
-from applications import Applications
-from histories import invent, pairs, remote_phones, shrink
-from office import Office
-from player import Player
+from calls.applications import Applications
+from calls.histories import invent, pairs, remote_phones, shrink
+from calls.player import Player
+from rig.office import Office
 
 STREAMS, SWITCHES = True, 2
 
@@ -92,7 +92,7 @@ def results(request, provider):
             with building:
                 player = idle[remote].pop() if idle[remote] else None
                 office = player.office if player else Office(provider, remote=remote)
-            player = player or Player(office, applications, patience_s=3 * options.kills)
+            player = player or Player(office, applications, patience_s=3 * bool(options.kills))
             moves = player.prepare(history)
         try:
             faults = player.play(history, moves)

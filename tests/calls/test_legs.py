@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-from company import accept, talk
-from peer import RINGS, SILENT, Answer, refuses
-from tenant import CUSTOMER
-from waiting import wait_for
+from rig.hearing import accept, talk
+from rig.peer import RINGS, SILENT, Answer, refuses
+from rig.tenant import CUSTOMER
+from rig.waiting import wait_for
 
 OUT_OF_SERVICE = [Answer(0, 503)]
 

@@ -6,12 +6,13 @@ import time
 
 import pytest
 
-from company import talk
-from dialog import Dialog
-from media import AMPLITUDE, PACKET, RATE, SAMPLES, STUDIO
-from peer import RINGS
-from tenant import step
-from waiting import wait_for
+from rig.dialog import Dialog
+from rig.hearing import talk
+from rig.media import AMPLITUDE, PACKET, SAMPLES, STUDIO
+from rig.peer import RINGS
+from rig.tenant import step
+from rig.tones import RATE
+from rig.waiting import wait_for
 
 # The frequencies of the digit 1.
 ONE_HZ = (697, 1209)

@@ -2,14 +2,14 @@
 
 import json
 import time
-import urllib.request
 from urllib.parse import quote
 
 import pytest
 
-from fax_page import PDF
-from tenant import MOBILE, SPREADS_S, deny, step
-from waiting import wait_for
+from rig.fax_page import PDF
+from rig.rest import Rest, envelope
+from rig.tenant import MOBILE, SPREADS_S, deny, step
+from rig.waiting import wait_for
 
 ONE_CALL = {"resource_consuming_calls": 1}
 
@@ -80,10 +80,10 @@ def test_own_admin_cannot_escape_with_a_sub_account(tenant, provider):
     branch = tenant(above=office)
 
     def send(method, path, data, headers):
-        url, body = f"http://{provider.cluster.rest['a']}/v2/{path}", json.dumps({"data": data})
-        request = urllib.request.Request(url, body.encode(), headers, method=method)
-        with urllib.request.urlopen(request, timeout=10) as answer:
-            return json.load(answer)
+        client = Rest(provider.cluster.rest["a"])
+        status, body = client.raw(method, f"/v2/{path}", envelope(data), headers)
+        assert status < 300, body
+        return json.loads(body)
 
     key = office.rest("PUT", "api_keys", {"name": "admin"})["api_key"]
     login = {"X-Auth-Token": send("PUT", "api_auth", {"api_key": key}, {})["auth_token"]}

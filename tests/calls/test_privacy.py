@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from company import hears, talk
-from peer import RINGS, Answer
-from tenant import CUSTOMER, MOBILE, step
-from waiting import wait_for
+from rig.hearing import hears, talk
+from rig.peer import RINGS, Answer
+from rig.tenant import CUSTOMER, MOBILE, step
+from rig.waiting import wait_for
 
 SWITCHES = 2
 

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from company import hears
-from media import STUDIO
-from tenant import step
-from waiting import wait_for
+from rig.hearing import hears
+from rig.media import STUDIO
+from rig.tenant import step
+from rig.waiting import wait_for
 
 ANNOUNCEMENT = "misc/8000/call_monitoring_blurb.wav"
 ANNOUNCED = {"any": {"any": {"enabled": True, "announce": True}}}

@@ -8,13 +8,14 @@ import time
 
 import pytest
 
-from media import SOUNDS
-from office import Office, transfer
-from peer import Answer, answers
-from provider import address
-from tenant import step
-from test_histories import Killer
-from waiting import wait_for
+from calls.test_histories import Killer
+from rig.hearing import hears
+from rig.media import SOUNDS
+from rig.office import Office, transfer
+from rig.peer import Answer, answers
+from rig.ports import address
+from rig.tenant import step
+from rig.waiting import wait_for
 
 SWITCHES = 2
 
@@ -376,6 +377,17 @@ class Shift:
 
     def __init__(self, office, dice):
         self.office, self.dice, self.talks, self.is_over = office, dice, [], False
+        self.callers, self.turn = {}, threading.Lock()
+
+    def wait_for_offers(self):
+        """Two INVITEs that are on their way together can overtake each other, above all through
+        the second switch. So the next agent becomes free, or caller enters, when none is."""
+
+        def have_arrived():
+            rung = sum(len(self.office.phones[name].dialogs) for name in AGENTS)
+            return rung >= min(len(self.callers), len(self.talks) + len(AGENTS))
+
+        wait_for("the free agents ring", have_arrived, 60, 0.05)
 
     def work(self, name):
         phone = self.office.phones[name]
@@ -388,9 +400,11 @@ class Shift:
             wait_for("it is answered", lambda leg=leg: leg.status)
             number = leg.request.header("From").split("sip:")[1].split("@")[0]
             time.sleep(self.dice.uniform(1, 2))
-            heard = leg.sound.story()
-            leg.hang_up()
-            self.talks.append((leg.began, number, name, leg.sound.ended - leg.answered, heard))
+            hears(leg, self.callers[number].sound.plays, 0.2)
+            with self.turn:
+                self.wait_for_offers()
+                leg.hang_up()
+                self.talks.append((leg.began, number, name, leg.sound.ended - leg.answered))
 
 
 def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
@@ -398,7 +412,8 @@ def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
 ):
     count, dice = request.config.option.queue_calls, random.Random(request.config.option.seed)
     office = center(AGENTS, strategy="most_idle", service_level_seconds=3600)
-    shift, killer, callers = Shift(office, dice), Killer(provider.cluster), {}
+    shift, killer = Shift(office, dice), Killer(provider.cluster)
+    callers = shift.callers
     threads = [threading.Thread(target=shift.work, args=[name]) for name in AGENTS]
     threads.append(threading.Thread(target=killer.run))
     for thread in threads:
@@ -419,6 +434,7 @@ def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
                     or any(it[1] == number for it in shift.talks)
                 ),
             )
+            shift.wait_for_offers()
         wait_for("all are served", lambda: len(shift.talks) >= count, 60)
     finally:
         shift.is_over = True
@@ -428,12 +444,10 @@ def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
         provider.trunk.switch = provider.backup.switch
     print(f"{provider.cluster.killed} nodes were killed")
     assert [number for _, number, *_ in sorted(shift.talks)] == list(callers)
-    for _, number, _, _, heard in shift.talks:
-        assert callers[number].sound.plays in heard, f"{number}: {heard}"
     report = office.report(count)
     assert (report["total"]["offered"], report["total"]["answered"]) == (count, count)
     for row in report["agents"]:
-        own = [seconds for _, _, name, seconds, _ in shift.talks if row["name"].endswith(name)]
+        own = [seconds for _, _, name, seconds in shift.talks if row["name"].endswith(name)]
         assert row["answered"] == len(own)
         assert abs(row["talk_seconds"] - sum(own)) <= 1 + 0.2 * len(own)
     text = provider.ask("GET", f"accounts/{office.id}/queues/report?accept=csv&by=hour")

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from company import hears
-from peer import Answer
-from tenant import MOBILE, step
-from waiting import wait_for
+from rig.hearing import hears
+from rig.peer import Answer
+from rig.tenant import MOBILE, step
+from rig.waiting import wait_for
 
 EARLY_MEDIA = Answer(0.1, 183, sound="announcement")
 

@@ -5,15 +5,16 @@ import time
 
 import pytest
 
-from company import talk
-from dialog import Dialog
-from media import STUDIO
-from office import Office, transfer
-from peer import answers, refuses
-from provider import TRUNK_HOST, Endpoint, address
-from sip import proof
-from tenant import step
-from waiting import wait_for
+from rig.dialog import Dialog
+from rig.hearing import talk
+from rig.media import STUDIO
+from rig.office import Office, transfer
+from rig.peer import answers, refuses
+from rig.ports import address
+from rig.provider import TRUNK_HOST, Endpoint
+from rig.sip import proof
+from rig.tenant import step
+from rig.waiting import wait_for
 
 SWITCHES = 2
 

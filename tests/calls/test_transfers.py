@@ -1,17 +1,17 @@
 """Transfers that fail, calls that are missed, and recordings that are paused."""
 
 import time
-from urllib.error import HTTPError
 
 import pytest
 
-from applications import Applications
-from audit import audit, has_conversation, money, recordings
-from company import talk
-from office import Office, display, transfer
-from peer import RINGS, Answer
-from tenant import deny, step
-from waiting import wait_for
+from calls.applications import Applications
+from rig.audit import audit, has_conversation, money, recordings
+from rig.hearing import talk
+from rig.office import Office, display, transfer
+from rig.peer import RINGS, Answer
+from rig.rest import Failed
+from rig.tenant import deny, step
+from rig.waiting import wait_for
 
 STREAMS, SWITCHES = True, 2
 
@@ -64,7 +64,7 @@ def test_rest_transfers_in_the_name_of_the_phone(office):
     office.change(f"users/{office.users['101']}", call_restriction=deny("mobile"))
     customer, desk = office.connect("customer", "101")
     channel = office.rest("GET", f"devices/{office.devices['101']}/channels")[0]["other_leg"]
-    with pytest.raises(HTTPError, match="403"):
+    with pytest.raises(Failed, match=": 403 "):
         office.rest("POST", f"channels/{channel}", {"action": "transfer", "target": office.mobile})
     talk(customer, desk)
     office.rest("POST", f"channels/{channel}", {"action": "transfer", "target": "102"})

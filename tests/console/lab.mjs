@@ -65,13 +65,14 @@ export class Lab {
 
   /**
    * Takes the switch in FIPPLE_TEST_FREESWITCH, if there is one. Returns its phones and its
-   * carrier, with the methods of tests/phones/remote.py.
+   * carrier, with the methods of tests/rig/remote.py.
    */
   async takeRealSwitch() {
     if (!FIPPLE_TEST_FREESWITCH) return undefined;
-    const script = fileURLToPath(new URL("../phones/remote.py", import.meta.url));
+    const cwd = fileURLToPath(new URL("..", import.meta.url));
     const env = { ...process.env, FIPPLE_TEST_FREESWITCH };
-    const python = spawn("python3", [script], { stdio: ["pipe", "pipe", "inherit"], env });
+    const options = { stdio: ["pipe", "pipe", "inherit"], env, cwd };
+    const python = spawn("python3", ["-B", "-m", "rig.remote"], options);
     this.#processes.push(python);
     const lines = createInterface({ input: python.stdout })[Symbol.asyncIterator]();
     const peers = async (...request) => {

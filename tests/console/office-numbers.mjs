@@ -7,7 +7,7 @@ import { audit, choose, fill, press, sees, tick, visit } from "./browser.mjs";
 
 export const MAIN_NUMBER = "+493023125100";
 
-/** The frequencies that tests/phones/media.py calls "announcement" and "music". */
+/** The frequencies that tests/rig/media.py calls "announcement" and "music". */
 const [ANNOUNCEMENT, MUSIC] = [1900, 2950];
 
 /** A WAV file with three seconds of a tone. */

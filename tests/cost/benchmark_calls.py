@@ -4,8 +4,8 @@ import os
 import statistics
 import time
 
-from contenders import KINDS, cpu_seconds
-from traffic import LOOP
+from cost.contenders import KINDS, cpu_seconds
+from cost.traffic import LOOP
 
 # Calls a second on each switch. More would make four of them wait for two cores.
 RATE = 2.5
@@ -59,11 +59,12 @@ def listed(result):
 
 def test_beside_stock(start, pytestconfig):
     switches, options = start(*KINDS), pytestconfig.option
+    count = options.calls or 150
     warm_up(switches)
     idle = used(switches, 10)
     for kind in ("phone", "trunk") * options.runs:
-        results = dict(zip(KINDS, measure(switches, kind, options.calls, idle), strict=True))
-        print(f"\n{options.calls} calls to a {kind}, in ms, at a load of {os.getloadavg()[0]:.1f}")
+        results = dict(zip(KINDS, measure(switches, kind, count, idle), strict=True))
+        print(f"\n{count} calls to a {kind}, in ms, at a load of {os.getloadavg()[0]:.1f}")
         for name, result in results.items():
             cpu, rings = (result[it] / results["stock"][it] for it in ("switch", "rings"))
             print(f"  {name:6} {listed(result)}; to stock: CPU {cpu:.2f}, ringing {rings:.2f}")

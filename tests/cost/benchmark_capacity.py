@@ -11,10 +11,10 @@ from collections import Counter
 from contextlib import ExitStack
 
 import pytest
-from benchmark_calls import used, warm_up
-from traffic import LOOP, PACKET_SECONDS
 
-from waiting import wait_for
+from cost.benchmark_calls import used, warm_up
+from cost.traffic import LOOP, PACKET_SECONDS
+from rig.waiting import wait_for
 
 # A call fails unless it is answered this soon, and audio if less than this share of it arrives.
 ANSWERED_MS, HEARD_SHARE = 2000, 0.99
@@ -38,7 +38,7 @@ def heard(switch, calls, seconds):
 
 def notices_of(pbx):
     LOOP.run(2)
-    return str(pbx.run("notices", check=False))
+    return pbx.node.cli("--json", "notices").stdout
 
 
 def is_prompt(call):

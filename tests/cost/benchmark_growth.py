@@ -12,11 +12,11 @@ from contextlib import contextmanager
 from urllib.parse import unquote
 
 import pytest
-from benchmark_calls import listed, measure, used, warm_up
-from contenders import cpu_seconds
-from traffic import LOOP, SIP_PORT
 
-from waiting import wait_for
+from cost.benchmark_calls import listed, measure, used, warm_up
+from cost.contenders import cpu_seconds
+from cost.traffic import LOOP, SIP_PORT
+from rig.waiting import wait_for
 
 ACCOUNTS, TRUNKS_EACH = 20, 50
 

@@ -1,33 +1,30 @@
 """Each benchmark starts the switches that it compares."""
 
-import shutil
-import signal
-import tempfile
+import ctypes
+import os
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
-from contenders import KINDS
-from traffic import LOOP
 
-from launcher import missing
-from script_errors import script_errors
+from cost.contenders import KINDS
+from cost.traffic import LOOP
+from rig.running import work_folder
+from rig.script_errors import watching_scripts
 
-# The switches would outlive a run that is terminated.
-signal.signal(signal.SIGTERM, signal.default_int_handler)
+PR_CAPBSET_DROP, CAP_SYS_NICE = 24, 23
 
 
-def pytest_addoption(parser):
-    parser.addoption("--runs", type=int, default=3, help="how often a call's cost is measured")
-    parser.addoption("--calls", type=int, default=150, help="how many calls a run has")
+def pytest_itemcollected(item):
+    item.add_marker(pytest.mark.freeswitch)
+    item.add_marker(pytest.mark.root)
 
 
 @pytest.fixture
 def start(request):
     """Starts switches of these kinds, with registered phones. After a failure, logs are kept."""
-    if reason := missing():
-        pytest.skip(reason)
-    folder, failures = Path(tempfile.mkdtemp(prefix="fipple-cost-")), request.session.testsfailed
+    os.setpriority(os.PRIO_PROCESS, 0, -15)
+    # With real-time priority, a switch would starve the phones.
+    assert ctypes.CDLL(None).prctl(PR_CAPBSET_DROP, CAP_SYS_NICE, 0, 0, 0) == 0
 
     def start_one(number, name):
         one = KINDS[name](name, folder / str(number), f"127.0.0.{number}")
@@ -36,9 +33,6 @@ def start(request):
         LOOP.after(0, one.phones.register)
         return one
 
-    with ExitStack() as stack:
+    with work_folder(request) as folder, watching_scripts(folder), ExitStack() as stack:
         stack.callback(LOOP.clear)
         yield lambda *names: [start_one(*each) for each in enumerate(names, 11)]
-    assert not script_errors(folder), f"the logs are in {folder}"
-    if request.session.testsfailed == failures:
-        shutil.rmtree(folder)

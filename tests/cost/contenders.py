@@ -3,19 +3,16 @@
 import ctypes
 import json
 import os
-import re
-import shutil
-import subprocess
 import time
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from traffic import LOOP, USERS, Phones
-
-from stock_switch import StockSwitch
-from switch import Switch, environment
-from waiting import wait_for
+from cost.traffic import LOOP, USERS, Phones
+from rig.freeswitch import give_keys
+from rig.node import Machines
+from rig.stock_switch import StockSwitch
+from rig.switch import Switch
+from rig.waiting import wait_for
 
 PASSWORD = "only-in-this-benchmark"
 
@@ -35,12 +32,6 @@ def cpu_seconds(process):
     assert ctypes.CDLL(None).clock_getcpuclockid(process, ctypes.byref(clock)) == 0
     children = Path(f"/proc/{process}/stat").read_text().split()[15:17]
     return time.clock_gettime(clock.value) + sum(map(int, children)) / os.sysconf("SC_CLK_TCK")
-
-
-def give_keys(folder):
-    (folder / "certs").mkdir(parents=True, exist_ok=True)
-    for name in ("wss.pem", "dtls-srtp.pem"):
-        shutil.copy(os.environ["SWITCH_KEY"], folder / "certs" / name)
 
 
 class Stock:
@@ -63,7 +54,6 @@ class Stock:
 
     def start(self):
         self.configure()
-        give_keys(self.switch.folder)
         self.switch.start()
         wait_for("the trunk starts", lambda: "telco" in self.switch.ask("sofia status"))
         self.switch.ask(f"fsctl sps {SESSIONS}")
@@ -100,19 +90,14 @@ class Fipple:
     def __init__(self, name, folder, address):
         self.name, self.folder, self.address = name, folder, address
         self.phones = Phones(address, realm="office.example", passwords={})
+        self.node = Machines(folder.parent).node(folder.name)
+        self.node.api = f"{address}:8000"
 
-    def run(self, line, check=True):
-        command = [os.environ["FIPPLE"], "--json", "--data-dir", self.folder, *line.split()]
-        done = subprocess.run(command, capture_output=True, text=True, env=environment())
-        assert done.returncode == 0 or not check, f"{line}: {done.stderr}"
-        return json.loads(done.stdout) if re.match(r"[{\[]", done.stdout) else None
+    def run(self, line):
+        return self.node.run(*line.split())
 
     def put(self, path, data):
-        url, body = f"http://{self.address}:8000/v2/{path}", json.dumps({"data": data}).encode()
-        key = {"X-Auth-Token": (self.folder / "admin.key").read_text().strip()}
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with direct.open(urllib.request.Request(url, body, key, method="PUT")) as response:
-            return json.load(response)["data"]
+        return self.node.ask("PUT", f"/v2/{path}", data)
 
     def up(self):
         own = f"--address {self.address} --api {self.address}:8000 --listen {self.address}:7400"
@@ -123,6 +108,7 @@ class Fipple:
 
     def start(self):
         self.run("init --name pbx")
+        (self.folder / "switch").mkdir()
         give_keys(self.folder / "switch")
         self.up()
         self.run(f"account create Office --realm {self.phones.realm} --timezone America/Chicago")

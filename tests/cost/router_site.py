@@ -4,11 +4,10 @@ import argparse
 import statistics
 from pathlib import Path
 
-from traffic import LOOP, PACKET_SECONDS, REGISTER_SECONDS, USERS, Phones
-
-from script_errors import script_errors
-from stock_switch import StockSwitch, install
-from waiting import wait_for
+from cost.traffic import LOOP, PACKET_SECONDS, REGISTER_SECONDS, USERS, Phones
+from rig.script_errors import script_errors
+from rig.stock_switch import StockSwitch, install
+from rig.waiting import wait_for
 
 HOST, ROUTER = "10.74.0.1", "10.74.0.2"
 TALK_SECONDS, HEARD_SHARE = 15, 0.95

@@ -13,7 +13,7 @@ import time
 from collections import Counter
 from dataclasses import dataclass, field
 
-from sip import Message, proof
+from rig.sip import Message, proof
 
 USERS = [str(number) for number in range(1000, 1020)]
 RINGS_SECONDS, PACKET_SECONDS, REGISTER_SECONDS = 0.1, 0.02, 100

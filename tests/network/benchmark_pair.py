@@ -11,14 +11,14 @@ import time
 
 import pytest
 
-from lab import ears, processes
-from lab.crowd import BATCH, crowd, place
-from lab.firm import Firm
-from lab.pair import Pair
-from lab.pbx import Managed
-from lab.softphones import Softphones
-from lab.survivors import LOST_SECONDS
-from waiting import wait_for
+from network.lab import ears, processes
+from network.lab.crowd import BATCH, crowd, place
+from network.lab.firm import Firm
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
+from network.lab.softphones import Softphones
+from network.lab.survivors import LOST_SECONDS
+from rig.waiting import wait_for
 
 CALLS = int(os.environ.get("LAB_CALLS", 200))
 BUSY_SECONDS = int(os.environ.get("LAB_BUSY_SECONDS", 600))

@@ -1,18 +1,18 @@
 """Each test file gets a lab of its own for each kind of PBX. Its tests share it, in their order."""
 
+import os
 import shutil
-import signal
+import tempfile
+from pathlib import Path
 
 import pytest
 
-from lab.hosts import Lab
-from lab.internet import Internet
-from lab.pbx import Managed, Stock
-from script_errors import script_errors
-
-# Namespaces and their processes would outlive a run that is terminated.
-for number in (signal.SIGINT, signal.SIGTERM):
-    signal.signal(number, signal.default_int_handler)
+from network.lab.hosts import Lab
+from network.lab.internet import Internet
+from network.lab.pbx import Managed, Stock
+from rig.installed import FIPPLE
+from rig.running import work_folder
+from rig.script_errors import watching_scripts
 
 
 @pytest.fixture(scope="module", params=[Managed, Stock], ids=["managed", "stock"])
@@ -22,22 +22,27 @@ def kind(request):
 
 
 @pytest.fixture(scope="module")
-def internet(request, kind):
+def internet(request, kind, binaries):
     """An internet without any sites. After a failure, its files and logs are kept."""
-    lab, failures = Lab(), request.session.testsfailed
-    print(f"the lab with the {kind.__name__.lower()} switch is in {lab.folder}")
-    try:
-        yield Internet(lab)
-    finally:
-        lab.close()
-    assert not script_errors(lab.folder), f"the logs are in {lab.folder}"
-    if request.session.testsfailed == failures:
-        shutil.rmtree(lab.folder)
+    with work_folder(request) as folder, watching_scripts(folder):
+        lab = Lab(folder, binaries)
+        try:
+            yield Internet(lab)
+        finally:
+            lab.close()
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items):
-    """With -n, keeps the tests that share a lab in one process."""
-    for item in items:
-        kind = item.callspec.params.get("kind") if hasattr(item, "callspec") else None
-        item.add_marker(pytest.mark.xdist_group(item.path.stem + (kind.__name__ if kind else "")))
+@pytest.fixture(scope="session")
+def binaries():
+    """An unprivileged user runs fipple, and may have no access to the build directory."""
+    with tempfile.TemporaryDirectory(prefix="bin-") as name:
+        folder = Path(name)
+        folder.chmod(0o755)
+        try:
+            os.link(FIPPLE, folder / "fipple")
+        except OSError:
+            shutil.copy(FIPPLE, folder / "fipple")
+        # With this file beside it, a debug binary reads its scripts from the checkout.
+        if FIPPLE.with_name(".cargo-lock").exists():
+            (folder / ".cargo-lock").touch()
+        yield folder

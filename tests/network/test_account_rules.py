@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from lab.emergency import Site
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.emergency import Site
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 OWN, SHOP, CUSTOMER = "+13125550200", "+13125550201", "+13125559999"
 

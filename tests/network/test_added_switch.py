@@ -2,12 +2,12 @@
 
 import pytest
 
-from lab import freeswitch, own_switch
-from lab.calls import call, connected
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed, Stock
-from waiting import wait_for
+from network.lab import freeswitch, own_switch
+from network.lab.calls import call, connected
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed, Stock
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

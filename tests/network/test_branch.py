@@ -9,14 +9,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import notices
-from lab.calls import call, dialing, leave_message, play_message
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.phone import Phone
-from lab.ties import wait_for_line
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call, dialing, leave_message, play_message
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.phone import Phone
+from network.lab.ties import wait_for_line
+from rig.waiting import wait_for
 
 CUT_SECONDS = int(os.environ.get("LAB_CUT_SECONDS", 600))
 

@@ -5,19 +5,18 @@ With FIPPLE_PREVIOUS, headquarters starts on that release, and is upgraded after
 """
 
 import json
-import os
 import shutil
 
 import pytest
 
-from company import talk
-from lab import notices
-from lab.internet import Router
-from lab.pbx import Managed
-from lab.tenants import Tenant
-from waiting import wait_for
+from network.lab import notices
+from network.lab.internet import Router
+from network.lab.pbx import Managed
+from network.lab.tenants import Tenant
+from rig.hearing import talk
+from rig.installed import PREVIOUS, is_d0ed2280
+from rig.waiting import wait_for
 
-PREVIOUS = os.environ.get("FIPPLE_PREVIOUS")
 READY = "curl -sf 127.0.0.1:8000/ready && echo ready"
 LONDON, BERLIN = "02079460123", "004930123456"
 DID = "+442079460100"
@@ -60,7 +59,10 @@ def test_a_branch_follows_its_parent_account(kind, internet):
 
     expect(LONDON, "outside")
     if PREVIOUS:
-        notices.raised(branch, "branch_policy")
+        if is_d0ed2280(PREVIOUS):
+            notices.raised(branch, "branch_policy")
+        else:
+            expect(BERLIN, "refused")
         node.terminate()
         node.wait(40)
         start_node(hq, "fipple")

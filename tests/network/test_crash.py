@@ -6,13 +6,13 @@ import time
 
 import pytest
 
-from lab import ears, processes, softphones
-from lab.books import eventually_none
-from lab.firm import Firm, connect
-from lab.pbx import Managed
-from lab.strict import reinvited
-from lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
-from waiting import wait_for
+from network.lab import ears, processes, softphones
+from network.lab.books import eventually_none
+from network.lab.firm import Firm, connect
+from network.lab.pbx import Managed
+from network.lab.strict import reinvited
+from network.lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
+from rig.waiting import wait_for
 
 # Generous, because other labs run meanwhile. A hang is noticed after five seconds.
 SILENCE_SECONDS = {signal.SIGKILL: 20, signal.SIGSTOP: 25}

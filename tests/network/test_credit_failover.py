@@ -5,12 +5,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import notices
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 MOBILE = "+13125550177"
 

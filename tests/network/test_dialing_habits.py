@@ -1,7 +1,7 @@
 """Numbers as people dial them by habit. Phones send a # as %23."""
 
-from lab.emergency import Site
-from waiting import wait_for
+from network.lab.emergency import Site
+from rig.waiting import wait_for
 
 
 def test_habits_connect_and_emergency_aliases_need_no_node(kind, internet):

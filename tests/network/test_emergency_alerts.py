@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from lab.calls import call, connected, talk
-from lab.hosts import USER, run
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.receivers import Receivers
-from waiting import wait_for
+from network.lab.calls import call, connected, talk
+from network.lab.hosts import USER, run
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.receivers import Receivers
+from rig.waiting import wait_for
 
 MAIN, SHOP = "+13125550100", "+13125550199"
 GUARD = "guard@office.test"

@@ -4,10 +4,10 @@ import time
 
 import pytest
 
-from lab.emergency import SETTLE_SECONDS, Site
-from lab.pbx import Managed
-from peer import answers, refuses
-from waiting import wait_for
+from network.lab.emergency import SETTLE_SECONDS, Site
+from network.lab.pbx import Managed
+from rig.peer import answers, refuses
+from rig.waiting import wait_for
 
 CALLBACK, SPARE, PSAP = "+13125550200", "+13125550201", "+13125559999"
 DEAD = "callback numbers ring nobody"

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from lab.calls import call, connected, talk
-from lab.emergency import FAILOVER_SECONDS, Site, rings
-from waiting import wait_for
+from network.lab.calls import call, connected, talk
+from network.lab.emergency import FAILOVER_SECONDS, Site, rings
+from rig.waiting import wait_for
 
 # The lab's DNS records last for 30 seconds.
 EXPIRED_SECONDS = 32

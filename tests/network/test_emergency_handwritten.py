@@ -2,9 +2,9 @@
 
 import pytest
 
-from lab.emergency import Site
-from lab.pbx import Stock
-from waiting import wait_for
+from network.lab.emergency import Site
+from network.lab.pbx import Stock
+from rig.waiting import wait_for
 
 GATEWAY = """<gateway name="{0}">
   <param name="proxy" value="{1}"/>

@@ -1,10 +1,10 @@
 """A second machine joins before the first one has an emergency gateway, and outlives it."""
 
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 
 def test_the_gateway_is_inherited_and_kept(kind, internet):

@@ -2,8 +2,8 @@
 
 import time
 
-from lab import notices
-from lab.emergency import SETTLE_SECONDS, Site
+from network.lab import notices
+from network.lab.emergency import SETTLE_SECONDS, Site
 
 
 def test_an_older_extension_rings_until_it_is_renumbered(kind, internet):

@@ -5,14 +5,14 @@ import time
 
 import pytest
 
-from company import talk
-from lab import notices
-from lab.emergency import FAILOVER_SECONDS, SETTLE_SECONDS, Site, rings
-from lab.pbx import Managed
-from lab.ties import wait_for_line
-from peer import RINGS, SILENT, Answer, answers
-from script_errors import DELIBERATE
-from waiting import wait_for
+from network.lab import notices
+from network.lab.emergency import FAILOVER_SECONDS, SETTLE_SECONDS, Site, rings
+from network.lab.pbx import Managed
+from network.lab.ties import wait_for_line
+from rig.hearing import talk
+from rig.peer import RINGS, SILENT, Answer, answers
+from rig.script_errors import DELIBERATE
+from rig.waiting import wait_for
 
 CALLBACK, DID, MOBILE = "+4930123999", "+4930123101", "+4915112345678"
 REFUSES = [Answer(0, 503)]

@@ -2,7 +2,7 @@
 
 import time
 
-from lab.emergency import SETTLE_SECONDS, Site
+from network.lab.emergency import SETTLE_SECONDS, Site
 
 
 def test_an_alias_yields_to_the_range_of_another_pbx(kind, internet):

@@ -1,7 +1,7 @@
 """A suspended account keeps its emergency calls and no others, even without a node."""
 
-from lab.emergency import Site
-from waiting import wait_for
+from network.lab.emergency import Site
+from rig.waiting import wait_for
 
 
 def test_a_phone_reaches_its_own_gateway_with_all_nodes_dead(kind, internet):

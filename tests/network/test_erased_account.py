@@ -4,11 +4,11 @@ import time
 
 import pytest
 
-from lab import ears
-from lab.firm import ADDRESS, Firm, connect
-from lab.pbx import Managed
-from lab.strict import StrictPeer
-from waiting import wait_for
+from network.lab import ears
+from network.lab.firm import ADDRESS, Firm, connect
+from network.lab.pbx import Managed
+from network.lab.strict import StrictPeer
+from rig.waiting import wait_for
 
 SETTINGS = {"phones", "routes", "gateways", "addresses", "trunk", "features"}
 

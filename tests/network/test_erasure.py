@@ -2,10 +2,10 @@
 
 import pytest
 
-from lab.calls import call
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 CALLER = "3125550177"
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-from lab.calls import connected, talk
-from lab.hosts import USER, run
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
+from network.lab.calls import connected, talk
+from network.lab.hosts import USER, run
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
 
 
 @pytest.fixture(scope="module")

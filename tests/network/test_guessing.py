@@ -4,17 +4,16 @@ import itertools
 import re
 import socket
 import time
-import urllib.request
 import uuid
 from pathlib import Path
 
 import pytest
 
-from lab import notices
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from sip import Message, md5
+from network.lab import notices
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from rig.sip import Message, md5
 
 REJECTED = (401, 403)
 HOST_NUMBERS = itertools.count(70)
@@ -81,9 +80,8 @@ class Client:
 
 
 def metric(pbx, name):
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with pbx.host.inside(), direct.open("http://127.0.0.1:8000/metrics") as page:
-        return int(re.search(rf"(?m)^{name}_total (\d+)", page.read().decode())[1])
+    page = pbx.anonymous.fetch("GET", "/metrics").decode()
+    return int(re.search(rf"(?m)^{name}_total (\d+)", page)[1])
 
 
 def test_right_passwords_do_not_count(office, site):

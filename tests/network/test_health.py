@@ -5,11 +5,11 @@ import time
 
 import pytest
 
-from lab import notices
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-from lab.calls import call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.phone import Phone
-from waiting import wait_for
+from network.lab.calls import call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.phone import Phone
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

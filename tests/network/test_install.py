@@ -2,10 +2,10 @@
 
 import pytest
 
-from lab import freeswitch
-from lab.internet import Router
-from lab.pbx import Stock
-from stock_switch import stock_configuration
+from network.lab import freeswitch
+from network.lab.internet import Router
+from network.lab.pbx import Stock
+from rig.stock_switch import stock_configuration
 
 
 @pytest.fixture(scope="module")

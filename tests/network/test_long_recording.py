@@ -5,9 +5,9 @@ import wave
 
 import pytest
 
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

@@ -8,13 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from lab import freeswitch
-from lab.calls import connected, leave_message, play_message, talk
-from lab.hosts import USER, run
-from lab.internet import Router
-from lab.pbx import Managed
-from lab.phone import Phone
-from waiting import wait_for
+from network.lab import freeswitch
+from network.lab.calls import connected, leave_message, play_message, talk
+from network.lab.hosts import USER
+from network.lab.internet import Router
+from network.lab.pbx import Managed
+from network.lab.phone import Phone
+from rig.installed import BROWSER
+from rig.waiting import wait_for
 
 CONSOLE = Path(__file__).parents[1] / "console"
 SCRIPT_NOTICES = ("switch_self_test", "switch_lua_error", "records")
@@ -34,8 +35,8 @@ def up_on_busybox(pbx, flags):
     return json.loads(pbx.host.sh(script))
 
 
+@pytest.mark.needs(*BROWSER)
 def test_two_softphones_talk_while_the_node_is_killed_and_one_leaves_a_voicemail(internet):
-    run("bash", CONSOLE / "run", "install")
     cloud = Router(internet, "cloud", 10, "10.0.0", exposes=5)
     home = Router(internet, "home", 21, "192.168.1")
     pbx = Managed(cloud.host("pbx", 5))

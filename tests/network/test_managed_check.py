@@ -2,7 +2,7 @@
 
 import pytest
 
-from lab.pbx import Managed
+from network.lab.pbx import Managed
 
 
 @pytest.fixture(scope="module")

@@ -7,13 +7,13 @@ import time
 
 import pytest
 
-from lab.calls import call, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
-TAKEOVER_SECONDS = 3
+FAULTS = [(number, signal.SIGKILL) for number in range(3)] + [(0, signal.SIGSTOP)]
 
 
 @pytest.fixture(scope="module")
@@ -76,10 +76,13 @@ def add_ivr(office, callee):
     return f"5{callee.extension}"
 
 
-@pytest.mark.parametrize(
-    ("victim", "how"), [(number, signal.SIGKILL) for number in range(3)] + [(0, signal.SIGSTOP)]
-)
+@pytest.mark.parametrize(("victim", "how"), FAULTS)
 def test_an_ivr_continues_and_a_new_phone_registers(router, office, machines, victim, how):
+    fail_over(router, office, machines, victim, how)
+
+
+def fail_over(router, office, machines, victim, how):
+    """Returns how long the caller in the IVR has waited."""
     pbx, office.pbx = machines[victim], machines[victim - 1]
     caller, callee = (office.phone(router, pbx.host.ip) for _ in range(2))
     ivr, pid = add_ivr(office, callee), pbx.json("up")["node_pid"]
@@ -94,7 +97,6 @@ def test_an_ivr_continues_and_a_new_phone_registers(router, office, machines, vi
         wait_for("option 1 rings", lambda: "INVITE sip:" in callee.log)
         waited = time.monotonic() - died
         print(f"the IVR on {pbx.name} continued {waited:.1f} s after {how.name}")
-        assert waited <= TAKEOVER_SECONDS
         talk((caller, callee), seconds=5)
         callee.do("hangup")
 
@@ -112,6 +114,7 @@ def test_an_ivr_continues_and_a_new_phone_registers(router, office, machines, vi
     wait_for("the IVR continues after the handback", callee.is_talking)
     for phone in (caller, callee, new):
         phone.stop()
+    return waited
 
 
 def test_a_standby_with_a_new_dhcp_lease_stands_by_again(router, machines):

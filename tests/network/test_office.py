@@ -2,9 +2,9 @@
 
 import pytest
 
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
 
 
 @pytest.fixture(scope="module")

@@ -9,12 +9,13 @@ import time
 
 import pytest
 
-from lab import ears, notices, processes, softphones
-from lab.books import eventually_none
-from lab.firm import ADDRESS, REGISTER_SECONDS, connect
-from lab.pair import Pair
-from lab.pbx import Managed
-from lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
+from network.lab import ears, notices, processes, softphones
+from network.lab.books import eventually_none
+from network.lab.firm import ADDRESS, REGISTER_SECONDS, connect
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
+from network.lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
+from rig.waiting import eventually
 
 # The longest silence that each fault may cause. It is generous, because other labs run meanwhile.
 SILENCE_SECONDS = {
@@ -151,8 +152,8 @@ def test_a_missing_standby_raises_a_notice(pair):
 def test_a_standby_without_a_node_takes_an_emergency_call_right_after_a_plug(pair):
     phone = pair.phone("101")
     pair.settle()
-    # Until the standby has the new phone.
-    time.sleep(5)
+    copy = pair.standby.data / f"switch/storage/fipple_phones.{pair.office.id}.xml"
+    eventually("the standby has the new phone", lambda: phone.device["id"] in copy.read_text())
     with processes.without_node(pair.standby):
         began = time.monotonic()
         pair.plug()

@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from lab import ears, processes
-from lab.books import Books, eventually_none
-from lab.firm import ADDRESS, MOBILE, answered, connect
-from lab.hosts import run
-from lab.pair import Pair
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab import ears, processes
+from network.lab.books import Books, eventually_none
+from network.lab.firm import ADDRESS, MOBILE, answered, connect
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
+from rig.installed import BROWSER
+from rig.waiting import wait_for
 
 CONSOLE = Path(__file__).parents[1] / "console"
 
@@ -157,10 +157,10 @@ def test_a_caller_who_was_leaving_a_voicemail_records_again(pair):
     assert message["length"] > 9000, message
 
 
+@pytest.mark.needs(*BROWSER)
 def test_the_consoles_button_moves_the_calls(pair, paid):
     sides = prepaid_call(pair, pair.phone("104"), paid)
     old, new = pair.pbx, pair.standby
-    run("bash", CONSOLE / "run", "install")
     # The lab's certificate is only for SIP.
     link = "http://127.0.0.1:8000/#" + new.json("console")["link"].partition("#")[2]
     new.host.sh(f"node {CONSOLE}/move.mjs '{link}' {old.host.name} {new.host.name}")

@@ -2,10 +2,10 @@
 
 import pytest
 
-from lab import ears
-from lab.firm import connect
-from lab.pair import Pair
-from lab.pbx import Managed
+from network.lab import ears
+from network.lab.firm import connect
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
 
 
 @pytest.fixture(scope="module")

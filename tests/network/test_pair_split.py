@@ -7,14 +7,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import ears
-from lab.books import Books, channels, eventually_none, not_once
-from lab.firm import ADDRESS, MOBILE, connect
-from lab.pair import Pair
-from lab.pbx import Managed
-from lab.receivers import Receivers
-from lab.strict import reinvited
-from waiting import wait_for
+from network.lab import ears
+from network.lab.books import Books, channels, eventually_none, not_once
+from network.lab.firm import ADDRESS, MOBILE, connect
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
+from network.lab.receivers import Receivers
+from network.lab.strict import reinvited
+from rig.waiting import wait_for
 
 SPLIT_SECONDS = int(os.environ.get("LAB_SPLIT_SECONDS", 60))
 

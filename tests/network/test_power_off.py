@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-from lab.calls import PERIOD_SECONDS, call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import PERIOD_SECONDS, call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 FAILOVER_SECONDS = 120
 

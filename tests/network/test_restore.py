@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab.calls import call, connected, dialing, leave_message, play_message, talk
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call, connected, dialing, leave_message, play_message, talk
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 MOBILE = "+13125550177"
 GREETING = SimpleNamespace(name="the greeting", tone=2600)

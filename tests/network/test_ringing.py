@@ -6,12 +6,12 @@ import time
 
 import pytest
 
-from lab import processes
-from lab.firm import Firm
-from lab.pair import Pair
-from lab.pbx import Managed
-from peer import RINGS
-from waiting import wait_for
+from network.lab import processes
+from network.lab.firm import Firm
+from network.lab.pair import Pair
+from network.lab.pbx import Managed
+from rig.peer import RINGS
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module", params=["one machine", "pair"])

@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-from lab import notices
-from lab.office import Office
-from lab.pbx import Managed
-from lab.tenants import Tenant, user_part
-from peer import Answer
-from waiting import wait_for
+from network.lab import notices
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.tenants import Tenant, user_part
+from rig.peer import Answer
+from rig.waiting import wait_for
 
 LONDON, BERLIN = "02079460123", "004930123456"
 

@@ -7,14 +7,14 @@ import uuid
 
 import pytest
 
-from lab import notices
-from lab.calls import call, leave_message, play_message
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.processes import without_node
-from script_errors import DELIBERATE
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call, leave_message, play_message
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.processes import without_node
+from rig.script_errors import DELIBERATE
+from rig.waiting import wait_for
 
 # More than two listings.
 BACKLOG = 2100

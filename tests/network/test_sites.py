@@ -9,13 +9,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import notices
-from lab.calls import call, connected, dialing, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.ties import wait_for_line
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call, connected, dialing, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.ties import wait_for_line
+from rig.waiting import wait_for
 
 # Longer than a change takes to reach the branch's switch.
 SETTLES_SECONDS = 5

@@ -7,13 +7,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import ears, freeswitch, processes
-from lab.books import Books, eventually_none
-from lab.firm import Firm, connect
-from lab.pbx import Stock
-from lab.softphones import Softphones
-from lab.strict import reinvited
-from waiting import wait_for
+from network.lab import ears, freeswitch, processes
+from network.lab.books import Books, eventually_none
+from network.lab.firm import Firm, connect
+from network.lab.pbx import Stock
+from network.lab.softphones import Softphones
+from network.lab.strict import reinvited
+from rig.waiting import wait_for
 
 # For 20 legs, so that a port which is given out twice shows.
 PORTS = '<param name="rtp-start-port" value="20000"/><param name="rtp-end-port" value="20040"/>'

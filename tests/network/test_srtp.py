@@ -2,10 +2,10 @@
 
 import pytest
 
-from lab.calls import call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from waiting import wait_for
+from network.lab.calls import call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from rig.waiting import wait_for
 
 DEMANDS, OFFERS = {"mediaenc": "srtp-mand"}, {"mediaenc": "srtp"}
 

@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from fax_page import PDF
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.fax_page import PDF
+from rig.waiting import wait_for
 
 ROOT = Path(__file__).parents[2]
 STORED = tomllib.loads(Path(__file__).with_name("stored.toml").read_text())

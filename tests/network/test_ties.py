@@ -8,13 +8,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab import notices
-from lab.calls import call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.ties import both_ways, wait_for_line
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.ties import both_ways, wait_for_line
+from rig.waiting import wait_for
 
 # Past the first session refresh, a re-INVITE between the switches.
 REFRESHED_SECONDS = 70

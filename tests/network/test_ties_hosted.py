@@ -2,12 +2,12 @@
 
 import pytest
 
-from lab.calls import connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.ties import wait_for_line
-from waiting import wait_for
+from network.lab.calls import connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.ties import wait_for_line
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module", params=["public", "cloud"])

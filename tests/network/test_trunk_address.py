@@ -4,12 +4,12 @@ import time
 
 import pytest
 
-from lab import notices
-from lab.calls import call
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Stock
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Stock
+from rig.waiting import wait_for
 
 REGISTRATION_SECONDS = 120
 

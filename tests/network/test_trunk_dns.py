@@ -6,11 +6,11 @@ import time
 
 import pytest
 
-from lab import notices
-from lab.emergency import SETTLE_SECONDS, Carrier, Site
-from lab.pbx import Managed
-from peer import Answer, forwards
-from waiting import wait_for
+from network.lab import notices
+from network.lab.emergency import SETTLE_SECONDS, Carrier, Site
+from network.lab.pbx import Managed
+from rig.peer import Answer, forwards
+from rig.waiting import wait_for
 
 REALM, MOBILE = "tenant.test", "+13125550177"
 

@@ -7,11 +7,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from lab.calls import call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab.calls import call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 MOBILE = "+13125550177"
 

@@ -4,11 +4,11 @@ import time
 
 import pytest
 
-from lab import notices
-from lab.calls import talk
-from lab.emergency import SETTLE_SECONDS, Carrier, Site
-from lab.linphone import Linphone
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import talk
+from network.lab.emergency import SETTLE_SECONDS, Carrier, Site
+from network.lab.linphone import Linphone
+from rig.waiting import wait_for
 
 NAME, MOBILE, DID = "acme-office.pstn.ashburn.telco.test", "+13125550177", "+13125550102"
 BYTES_MAX, OPUS_RATE = 1300, 48000

@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from lab import freeswitch
-from lab.calls import call, connected, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.phone import Phone
-from waiting import wait_for
+from network.lab import freeswitch
+from network.lab.calls import call, connected, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.phone import Phone
+from rig.waiting import wait_for
 
 LAB = Path(__file__).with_name("lab")
 ZONE = """_sips._tcp.edge.telco.test 60 IN SRV 0 0 5071 edge.telco.test
@@ -27,10 +27,7 @@ DNS_TTL_SECONDS = 30
 TRUNK = "--server voice.telco.test --transport tls --srtp --username line --auth-username trunk"
 IDENTITY = "eyJhbGciOiJFUzI1NiJ9.e30.c2ln;info=<https://cr.test/a.pem>;alg=ES256;ppt=shaken"
 
-pytestmark = pytest.mark.skipif(
-    not list(Path("/usr/lib").glob("*/kamailio/modules/tls.so")),
-    reason="apt install kamailio kamailio-tls-modules",
-)
+pytestmark = pytest.mark.needs("kamailio", "/usr/lib/*/kamailio/modules/tls.so")
 
 
 @pytest.fixture(scope="module")

@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-from lab.calls import talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed, Stock
-from lab.ties import both_ways, wait_for_line
-from waiting import wait_for
+from network.lab.calls import talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed, Stock
+from network.lab.ties import both_ways, wait_for_line
+from rig.waiting import wait_for
 
 REFRESH_SECONDS = 6
 

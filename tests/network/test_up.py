@@ -7,13 +7,13 @@ import socket
 
 import pytest
 
-from lab import freeswitch
-from lab.calls import call, connected, talk
-from lab.hosts import run
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from waiting import wait_for
+from network.lab import freeswitch
+from network.lab.calls import call, connected, talk
+from network.lab.hosts import run
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

@@ -3,20 +3,19 @@
 FIPPLE_PREVIOUS names that release's binary.
 """
 
-import os
 import shutil
 from pathlib import Path
 
 import pytest
 
-from lab import freeswitch, own_switch
-from lab.calls import call, connected, talk
-from lab.office import Office
-from lab.pbx import Managed, Stock
-from lab.ties import wait_for_line
+from network.lab import freeswitch, own_switch
+from network.lab.calls import call, connected, talk
+from network.lab.office import Office
+from network.lab.pbx import Managed, Stock
+from network.lab.ties import wait_for_line
+from rig.installed import PREVIOUS
 
-PREVIOUS = os.environ.get("FIPPLE_PREVIOUS")
-pytestmark = pytest.mark.skipif(not PREVIOUS, reason="FIPPLE_PREVIOUS is not set")
+pytestmark = pytest.mark.previous
 
 
 class Old(Stock):
@@ -69,7 +68,8 @@ def office(internet, nodes):
     own_switch.install(alpha, nodes)
     freeswitch.start(alpha.host)
     office = Office(alpha)
-    beta.start_node(f"--name beta --seed pbx.test:7400 --token {alpha.fipple('token create')}")
+    token = alpha.json("token create")["token"]
+    beta.start_node(f"--name beta --seed pbx.test:7400 --token {token}")
     return office
 
 

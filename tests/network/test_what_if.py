@@ -5,13 +5,13 @@ import signal
 
 import pytest
 
-from lab import notices
-from lab.calls import call, talk
-from lab.internet import Router
-from lab.office import Office
-from lab.pbx import Managed
-from lab.what_if import predicts
-from waiting import wait_for
+from network.lab import notices
+from network.lab.calls import call, talk
+from network.lab.internet import Router
+from network.lab.office import Office
+from network.lab.pbx import Managed
+from network.lab.what_if import predicts
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

@@ -2,10 +2,10 @@
 
 import pytest
 
-from lab import freeswitch, own_switch
-from lab.pbx import Stock
-from lab.what_if import predicts
-from waiting import wait_for
+from network.lab import freeswitch, own_switch
+from network.lab.pbx import Stock
+from network.lab.what_if import predicts
+from rig.waiting import wait_for
 
 
 @pytest.fixture(scope="module")

@@ -6,11 +6,12 @@ import sys
 from functools import cache, partial
 from pathlib import Path
 
-import phonenumbers as reference
 import pytest
-from phonenumbers import PhoneNumberFormat as Format
-from phonenumbers import PhoneNumberType as Type
-from phonenumbers import ShortNumberCost as Cost
+
+reference = pytest.importorskip("phonenumbers", reason="phonenumbers is not installed")
+Format, Type = reference.PhoneNumberFormat, reference.PhoneNumberType
+Cost = reference.ShortNumberCost
+pytestmark = pytest.mark.imports("phonenumbers", "mypy")
 
 NUMBERING = Path(__file__).parents[2] / "node/callflow/numbering"
 EVERYWHERE = {"911", "112", "999", "000", "9911", "0112"}
@@ -31,6 +32,11 @@ every_region = pytest.mark.parametrize("region", sorted(reference.SUPPORTED_REGI
 @cache
 def classifier(node, region):
     return partial(node.classify, node.account(region, country=region))
+
+
+def test_the_generator_has_strict_types(tmp_path):
+    command = [sys.executable, "-m", "mypy", "--strict", NUMBERING / "generate.py"]
+    subprocess.run(command, cwd=tmp_path, check=True)
 
 
 def test_plans_are_generated_from_the_pinned_release():

@@ -2,11 +2,10 @@
 
 import json
 import secrets
-import urllib.error
-import urllib.request
 
-from media import SOUNDS
-from waiting import wait_for
+from rig.media import SOUNDS
+from rig.rest import Rest
+from rig.waiting import wait_for
 
 # Where the account's telephone numbers lead, with their last digits. `site` is what the emergency
 # service sees.
@@ -80,20 +79,12 @@ class Account:
 
     def ask(self, method, path, data=None):
         """Sends a request to the account's REST API."""
-        body = None if data is None else json.dumps({"data": data}).encode()
-        node = next(iter(self.cluster.nodes))
-        answer = self.cluster.ask(node, method, f"/v2/accounts/{self.id}/{path}", body)
-        return json.loads(answer)["data"]
+        return self.cluster.at().ask(method, f"/v2/accounts/{self.id}/{path}", data)
 
     def visit(self, path):
         """What a stranger asks over REST: the status of the refusal, or none."""
-        node = next(iter(self.cluster.nodes))
-        url = f"http://{self.cluster.rest[node]}/v2/accounts/{self.id}/{path}"
-        try:
-            urllib.request.urlopen(url, timeout=20).close()
-        except urllib.error.HTTPError as error:
-            return error.code
-        return None
+        status, _ = Rest(self.cluster.at().api).raw("GET", f"/v2/accounts/{self.id}/{path}")
+        return status if status >= 400 else None
 
     def add(self, collection, **fields):
         """Adds a document, and returns how callflows name it."""

@@ -10,10 +10,10 @@ import time
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.server import serve
 
-from cluster import ENVIRONMENT
-from media import PACKET, SAMPLES, STUDIO, name_of
-from phone import free_port
-from waiting import wait_for
+from rig.installed import environment
+from rig.media import PACKET, SAMPLES, STUDIO, name_of
+from rig.ports import free_port
+from rig.waiting import wait_for
 
 SILENT_FRAME = b"\xff" * PACKET
 
@@ -120,7 +120,7 @@ class Relay:
         self.url = f"ws://{self.address}/"
         log = folder / f"relay-{time.monotonic_ns()}.log"
         command = [fipple, "agent", "--listen", self.address, "--to", to, *settings]
-        self.process = subprocess.Popen(command, stderr=log.open("wb"), env=ENVIRONMENT)
+        self.process = subprocess.Popen(command, stderr=log.open("wb"), env=environment())
         wait_for("the relay listens", lambda: "listening" in log.read_text())
 
     def stop(self):

@@ -6,8 +6,8 @@ import statistics
 import time
 from itertools import pairwise
 
-from agent import SILENT_FRAME, number_of, numbered
-from waiting import wait_for
+from phones.agent import SILENT_FRAME, number_of, numbered
+from rig.waiting import wait_for
 
 # The limits of the median silence after a death, and of the added delay, in seconds.
 SILENCE_MAX_S, DELAY_MAX_S = 0.5, 0.04
@@ -69,7 +69,7 @@ def kill(scene):
 
 
 def freeze(scene):
-    node = scene.cluster.nodes[scene.carrier()]
+    node = scene.cluster.nodes[scene.carrier()].process
     node.send_signal(signal.SIGSTOP)
     time.sleep(2)
     node.send_signal(signal.SIGCONT)

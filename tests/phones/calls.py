@@ -3,8 +3,10 @@
 import time
 from contextlib import contextmanager
 
-from desk_phone import DeskPhone
-from waiting import wait_for
+import pytest
+
+from phones.desk_phone import DeskPhone
+from rig.waiting import wait_for
 
 # How long a phone must hear something, in seconds, to count as having heard it.
 HEARD = 1.5
@@ -23,7 +25,7 @@ def dial(cluster, phone, number, victim):
     are.
     """
     for _ in range(20):
-        phone.command("dial", number)
+        phone.do("dial", number)
         owner = wait_for("the call has an owner", lambda: cluster.owner(number))
         if victim == "nobody" or owner != cluster.attached():
             return owner
@@ -92,12 +94,12 @@ def hold(cluster, phones, victim):
         owner = dial(cluster, caller, "102", victim)
         wait_for("the phones talk", lambda: caller.is_talking() and called.is_talking())
         time.sleep(2)
-        caller.command("hold")
+        caller.do("hold")
         held_since = time.monotonic()
         kill(cluster, owner, victim)
         time.sleep(2)
         held = time.monotonic() - held_since
-        caller.command("resume")
+        caller.do("resume")
         time.sleep(3)
     # Before and after the pause, but not in between.
     hears(called, caller.tone, 3)
@@ -117,7 +119,7 @@ def transfer_between(cluster, phones, talking, victim):
         owner = dial(cluster, caller, called.name, victim)
         wait_for("the phones talk", lambda: caller.is_talking() and called.is_talking())
         kill(cluster, owner, victim)
-        called.command("transfer", "103")
+        called.do("transfer", "103")
         wait_for("the third phone talks", third.is_talking)
         hear_each_other(caller, third)
         assert caller.is_talking(), "the caller is gone"
@@ -130,11 +132,13 @@ def attended_transfer(cluster, phones, victim):
     with calling(cluster, phones):
         owner = dial(cluster, caller, "104", victim)
         wait_for("the phones talk", lambda: caller.is_talking() and desk.is_talking())
-        first = desk.calls[-1]
+        first = desk.received[-1]
         second = desk.call("103")
+        wait_for("the third phone answers", second.is_up)
         wait_for("the third phone talks", third.is_talking)
         kill(cluster, owner, victim)
-        desk.connect(first, second)
+        first.connect(second)
+        assert first.answer_to("REFER") == 202
         hear_each_other(caller, third)
         assert caller.is_talking() and third.is_talking(), "the call has ended"
         wait_for("the transferring phone leaves", lambda: not desk.is_talking(), 2)
@@ -145,7 +149,7 @@ def conference(cluster, phones, victim):
     first, second = phones["101"], phones["102"]
     with calling(cluster, phones):
         owner = dial(cluster, first, "500", victim)
-        second.command("dial", "500")
+        second.do("dial", "500")
         wait_for("both are there", lambda: first.is_talking() and second.is_talking())
         kill(cluster, owner, victim)
         time.sleep(3)
@@ -160,11 +164,11 @@ def park(cluster, phones, victim):
     with calling(cluster, phones):
         owner = dial(cluster, caller, "102", victim)
         wait_for("the phones talk", lambda: caller.is_talking() and called.is_talking())
-        called.command("transfer", "*35")
+        called.do("transfer", "*35")
         wait_for("the caller is parked", lambda: not called.is_talking())
         time.sleep(1)
         kill(cluster, owner, victim)
-        third.command("dial", "*35")
+        third.do("dial", "*35")
         wait_for("the third phone talks", third.is_talking)
         hear_each_other(caller, third)
         assert caller.is_talking() and third.is_talking(), "the call has ended"
@@ -213,10 +217,10 @@ def recording(cluster, phones, victim):
             kill(cluster, owner, victim)
             time.sleep(4)
             # This ends the first recording.
-            called.command("sndcode", "*2")
+            called.do("sndcode", "*2")
             time.sleep(2)
             # This begins another one.
-            called.command("sndcode", "*2")
+            called.do("sndcode", "*2")
             time.sleep(5)
             assert caller.is_talking() and called.is_talking(), "the call has ended"
     finally:
@@ -240,16 +244,16 @@ def voicemail(cluster, phones, victim):
         owner = dial(cluster, caller, "*97", victim)
         wait_for("the mailbox answers", caller.is_talking)
         time.sleep(3)
-        caller.command("sndcode", "4711#")
+        caller.do("sndcode", "4711#")
         kill(cluster, owner, victim)
         # The menu comes three times, the first time when another node has taken over.
         time.sleep(7)
         # Play the new messages.
-        caller.command("sndcode", "1")
+        caller.do("sndcode", "1")
         # The envelope plays first. It takes nine seconds if the switch has the sound files.
         time.sleep(13)
         # Delete the message.
-        caller.command("sndcode", "7")
+        caller.do("sndcode", "7")
         wait_for("the message is deleted", lambda: cluster.messages() == before)
     hears(caller, caller.tone)
 
@@ -262,6 +266,10 @@ CALLS = {
     "conference": conference,
     "park": park,
     "page": page,
-    "recording": recording,
-    "voicemail": voicemail,
 }
+RECORDED = {"recording": recording, "voicemail": voicemail}
+
+
+def features(named):
+    """Parameters that --only selects."""
+    return [pytest.param(it, id=name, marks=pytest.mark.group(name)) for name, it in named.items()]

@@ -3,14 +3,12 @@
 import contextlib
 import os
 import time
-from pathlib import Path
 from unittest.mock import patch
 
-from cluster import NODES
-from takeover import FALLBACK, parked, waiting
-from waiting import wait_for
-
-LIBRARY = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+from phones.takeover import FALLBACK, parked, waiting
+from rig.cluster import NODES
+from rig.installed import fake_clock
+from rig.waiting import wait_for
 
 CALLS = 5
 
@@ -50,14 +48,8 @@ def adjustable_clock(switch, file):
         assert abs(int(switch.ask("strepoch")) - time.time() - offset) < 3, "the clock did not jump"
 
     file.write_text("+0")
-    settings = {
-        "LD_PRELOAD": str(LIBRARY),
-        "FAKETIME_TIMESTAMP_FILE": str(file),
-        "FAKETIME_CACHE_DURATION": "1",
-        "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-    }
     try:
-        with patch.dict(os.environ, settings):
+        with patch.dict(os.environ, fake_clock(file)):
             switch.crash()
         yield jump
     finally:

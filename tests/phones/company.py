@@ -1,10 +1,9 @@
 """An account whose phones, carriers and customers do what a case tells them."""
 
-import time
-
-from account import Account
-from peer import Peer
-from waiting import wait_for
+from phones.account import Account
+from rig.peer import Peer
+from rig.ports import address
+from rig.waiting import wait_for
 
 
 class Company:
@@ -15,8 +14,7 @@ class Company:
         self.host, self.elsewhere = f"127.0.61.{number}", f"127.0.62.{number}"
         self.account = Account(cluster, number)
         self.phones = {}
-        external = tuple(self.switch.external.rsplit(":", 1))
-        self.external = (external[0], int(external[1]))
+        self.external = address(self.switch.external)
         self.carrier = Peer("mobile", "telco", self.host, self.external)
         self.backup = Peer("second mobile", "backup", self.host, self.external)
         self.stranger = Peer("stranger", "victim", self.elsewhere, self.external)
@@ -29,8 +27,8 @@ class Company:
         # The switch registers at the first carrier, and knows the second one by its address.
         login = ["--username", "telco", "--password", "secret"]
         self.account.add_carrier("telco", self.carrier.address, *login, "--order", "1")
-        address = ["--address", self.host]
-        self.account.add_carrier("backup", self.backup.address, *address, "--order", "99")
+        known = ["--address", self.host]
+        self.account.add_carrier("backup", self.backup.address, *known, "--order", "99")
         wait_for("the switch registers", lambda: "telco" in self.carrier.contacts, 60)
 
     def phone(self, name):
@@ -93,31 +91,3 @@ class Company:
                 what = f"{call.sound.plays} {'calls' if not call.request else 'gets'} {call.number}"
                 lines.append(f"  {what}: {call.progress or call.status}: {call.sound.story()}")
         return "\n".join(lines)
-
-
-def talk(*calls, within=10, gives_up=lambda: False):
-    """Two parties hear each other, from the moment on at which both have answered."""
-    wait_for("somebody answers", lambda: all(call.status == 200 for call in calls), within)
-    since = time.monotonic()
-    for hearing, speaking in [calls, calls[::-1]]:
-        hears(hearing, speaking.sound.plays, within=within, since=since, gives_up=gives_up)
-
-
-def accept(mobile, within=10):
-    """Somebody answers a forwarded call and presses 1. Otherwise, it could be a mailbox."""
-    wait_for("the mobile answers", mobile.is_up, within)
-    time.sleep(0.5)
-    mobile.sound.press("1")
-
-
-def hears(call, sound, seconds=1, within=10, since=0.0, gives_up=lambda: False):
-    """A party hears a sound."""
-    end = time.monotonic() + within
-    while call.sound.seconds(sound, since) < seconds:
-        if time.monotonic() < end and not gives_up():
-            time.sleep(0.1)
-            continue
-        heard = call.sound.story()
-        raise AssertionError(
-            f"{call.sound.plays} does not hear {sound} for {seconds} s, but {heard}"
-        )

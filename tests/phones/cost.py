@@ -8,7 +8,16 @@ import contextlib
 import os
 import time
 
-from eight_steps import CALLFLOW, DECIDING, FLOW, MENUS, PLAIN, Callers, add_callflows, numbers
+from phones.eight_steps import (
+    CALLFLOW,
+    DECIDING,
+    FLOW,
+    MENUS,
+    PLAIN,
+    Callers,
+    add_callflows,
+    numbers,
+)
 
 TURNS = 4
 

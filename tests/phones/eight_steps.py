@@ -6,7 +6,7 @@ import re
 import subprocess
 from pathlib import Path
 
-from phone import free_port
+from rig.ports import free_port
 
 FLOW, PLAIN_FLOW, PLAIN_CALLFLOW = "fipple_eight_flow", "fipple_eight_plain", "fipple_eight_waits"
 PLAIN_MENUS = "fipple_eight_menus"

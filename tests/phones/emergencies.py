@@ -4,10 +4,10 @@ import time
 from pathlib import Path
 from urllib.parse import quote
 
-from account import ABROAD, MOBILE, OWN_GATEWAY
-from company import hears, talk
-from peer import RINGS, SILENT, Answer, Peer, forwards
-from waiting import wait_for
+from phones.account import ABROAD, MOBILE, OWN_GATEWAY
+from rig.hearing import hears, talk
+from rig.peer import RINGS, SILENT, Answer, Peer, forwards
+from rig.waiting import wait_for
 
 # How long a gateway may say nothing at all, in seconds.
 SILENCE_S = 5

@@ -2,9 +2,9 @@
 
 import time
 
-from account import MOBILE
-from company import accept, hears, talk
-from peer import RINGS, answers, forwards, refuses
+from phones.account import MOBILE
+from rig.hearing import accept, hears, talk
+from rig.peer import RINGS, answers, forwards, refuses
 
 # How often phones may forward a call.
 HOPS = 3

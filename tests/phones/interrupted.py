@@ -4,10 +4,10 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from account import MOBILE, RINGS_S
-from company import accept, hears, talk
-from peer import RINGS, Answer, forwards
-from waiting import wait_for
+from phones.account import MOBILE, RINGS_S
+from rig.hearing import accept, hears, talk
+from rig.peer import RINGS, Answer, forwards
+from rig.waiting import wait_for
 
 # The longest time that a caller may wait for the next step, in seconds.
 PATIENCE_S = 15

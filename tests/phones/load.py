@@ -8,9 +8,9 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from cluster import NODES
-from phone import free_port
-from waiting import wait_for
+from rig.cluster import NODES
+from rig.ports import free_port
+from rig.waiting import wait_for
 
 # How long each call lasts, in seconds.
 TALK = 4

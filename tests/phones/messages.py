@@ -4,13 +4,13 @@ import json
 import os
 import subprocess
 import time
-import urllib.error
 from pathlib import Path
 
-from calls import calling
-from load import sipp
-from phone import free_port
-from waiting import wait_for
+from phones.calls import calling
+from phones.load import sipp
+from rig.ports import free_port
+from rig.rest import Failed
+from rig.waiting import wait_for
 
 # How many callers speak at the same time, and how many of them call in a second.
 CALLERS = 100
@@ -87,7 +87,7 @@ def leave_long(cluster, account, phones):
 
     before = listed()
     with calling(cluster, phones):
-        phones["101"].command("dial", "400")
+        phones["101"].do("dial", "400")
         wait_for("the mailbox answers", phones["101"].is_talking)
         time.sleep(LONG + CALL - MESSAGE)
         phones["101"].hang_up()
@@ -98,7 +98,7 @@ def leave_long(cluster, account, phones):
             try:
                 new = listed() - before
                 sound = cluster.ask(node, "GET", f"{box}/{new.pop()}/raw") if new else b""
-            except urllib.error.HTTPError:
+            except Failed:
                 # The node knows of the message, but not of its sound.
                 sound = b""
             if sound:

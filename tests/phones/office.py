@@ -1,25 +1,23 @@
 """What people in an office do together, while somebody kills nodes."""
 
-from calls import calling, dial, hear_each_other, kill
-from waiting import wait_for
+from phones.calls import calling, dial, hear_each_other, kill
+from rig.peer import RINGS
+from rig.waiting import wait_for
 
 
 def pickup(cluster, phones, victim):
     """A phone takes a call that rings at another one."""
     caller, desk, third = phones["101"], phones["104"], phones["103"]
-    desk.answers_itself = False
-    try:
-        with calling(cluster, phones):
-            owner = dial(cluster, caller, "104", victim)
-            wait_for("the phone rings", lambda: desk.ringing)
-            kill(cluster, owner, victim)
-            third.command("dial", "**104")
-            wait_for("the third phone talks", third.is_talking)
-            wait_for("the phone stops ringing", lambda: not desk.ringing)
-            hear_each_other(caller, third)
-            assert caller.is_talking() and third.is_talking(), "the call has ended"
-    finally:
-        desk.answers_itself = True
+    with calling(cluster, phones):
+        desk.script = [RINGS]
+        owner = dial(cluster, caller, "104", victim)
+        wait_for("the phone rings", desk.is_ringing)
+        kill(cluster, owner, victim)
+        third.do("dial", "**104")
+        wait_for("the third phone talks", third.is_talking)
+        wait_for("the phone stops ringing", lambda: not desk.is_ringing())
+        hear_each_other(caller, third)
+        assert caller.is_talking() and third.is_talking(), "the call has ended"
 
 
 def lamp(cluster, phones, victim):
@@ -27,12 +25,12 @@ def lamp(cluster, phones, victim):
     caller, called, desk = phones["101"], phones["102"], phones["104"]
     watched = desk.watch("102")
     with calling(cluster, phones):
-        wait_for("the lamp is off", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off", lambda: watched.lamp == "terminated")
         owner = dial(cluster, caller, "102", victim)
-        wait_for("the lamp is on", lambda: desk.shows(watched, "confirmed"))
+        wait_for("the lamp is on", lambda: watched.lamp == "confirmed")
         kill(cluster, owner, victim)
         called.hang_up()
-        wait_for("the lamp is off again", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off again", lambda: watched.lamp == "terminated")
 
 
 def room_lamp(cluster, phones, victim):
@@ -40,15 +38,15 @@ def room_lamp(cluster, phones, victim):
     first, second, desk = phones["101"], phones["102"], phones["104"]
     watched = desk.watch(f"conf+{cluster.database.removeprefix('account.')}-room")
     with calling(cluster, phones):
-        wait_for("the lamp is off", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off", lambda: watched.lamp == "terminated")
         owner = dial(cluster, first, "500", victim)
         wait_for("somebody is there", first.is_talking)
-        second.command("dial", "500")
-        wait_for("the lamp is on", lambda: desk.shows(watched, "confirmed"))
+        second.do("dial", "500")
+        wait_for("the lamp is on", lambda: watched.lamp == "confirmed")
         kill(cluster, owner, victim)
         first.hang_up()
         second.hang_up()
-        wait_for("the lamp is off again", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off again", lambda: watched.lamp == "terminated")
 
 
 def queue_lamp(cluster, phones, victim):
@@ -59,12 +57,12 @@ def queue_lamp(cluster, phones, victim):
         dial(cluster, caller, "700", "nobody")
     watched = desk.watch(f"queue+{cluster.database.removeprefix('account.')}-support")
     with calling(cluster, phones):
-        wait_for("the lamp is off", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off", lambda: watched.lamp == "terminated")
         owner = dial(cluster, caller, "700", victim)
-        wait_for("the lamp is on", lambda: desk.shows(watched, "confirmed"))
+        wait_for("the lamp is on", lambda: watched.lamp == "confirmed")
         kill(cluster, owner, victim)
         caller.hang_up()
-        wait_for("the lamp is off again", lambda: desk.shows(watched, "terminated"))
+        wait_for("the lamp is off again", lambda: watched.lamp == "terminated")
 
 
 def queue(cluster, phones, victim):
@@ -75,13 +73,13 @@ def queue(cluster, phones, victim):
         wait_for("the caller waits", caller.is_talking)
         kill(cluster, owner, victim)
         assert caller.is_talking(), "the caller has left the queue"
-        agent.command("dial", "701")
+        agent.do("dial", "701")
         wait_for("the agent comes", lambda: has_agent(cluster))
         wait_for("the agent's own call ends", lambda: not cluster.owner("701"))
         wait_for("the agent gets the caller", agent.is_talking, 30)
         hear_each_other(caller, agent)
     with calling(cluster, phones):
-        agent.command("dial", "702")
+        agent.do("dial", "702")
         wait_for("the agent leaves", lambda: not has_agent(cluster))
 
 

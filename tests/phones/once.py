@@ -5,8 +5,7 @@ import random
 import signal
 import time
 
-from cluster import NODES
-from eight_steps import (
+from phones.eight_steps import (
     CALLFLOW,
     CALLFLOW_STEPS,
     DECIDING,
@@ -16,7 +15,8 @@ from eight_steps import (
     add_callflows,
     numbers,
 )
-from steps import Steps
+from phones.steps import Steps
+from rig.cluster import NODES
 
 # The longest time that a caller may wait for a step during a rolling restart, in seconds.
 SILENCE_MAX = 5
@@ -34,9 +34,9 @@ def kills(cluster, folder, count):
                 time.sleep(random.uniform(0, 2))
                 cluster.start_node(name)
             else:
-                cluster.nodes[name].send_signal(signal.SIGSTOP)
+                cluster.nodes[name].process.send_signal(signal.SIGSTOP)
                 time.sleep(random.uniform(0.2, 3))
-                cluster.nodes[name].send_signal(signal.SIGCONT)
+                cluster.nodes[name].process.send_signal(signal.SIGCONT)
             time.sleep(random.uniform(0, 1))
 
     # The switch has no event for a pause, but it has one for playing silence.

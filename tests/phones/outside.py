@@ -2,10 +2,10 @@
 
 import time
 
-from account import ABROAD, MOBILE
-from company import talk
-from peer import Answer, refuses
-from waiting import wait_for
+from phones.account import ABROAD, MOBILE
+from rig.hearing import talk
+from rig.peer import Answer, refuses
+from rig.waiting import wait_for
 
 REASON = 'Reason: Q.850;cause=17;text="User busy"'
 

@@ -1,13 +1,12 @@
 """What programs do over REST, as with Kazoo: start calls, and say which phones may do what."""
 
-import json
 import subprocess
 
-from calls import calling, hear_each_other
-from load import sipp
-from office import has_agent
-from phone import free_port
-from waiting import wait_for
+from phones.calls import calling, hear_each_other
+from phones.load import sipp
+from phones.office import has_agent
+from rig.ports import free_port
+from rig.waiting import wait_for
 
 
 def programs(cluster, phones, account):
@@ -15,8 +14,7 @@ def programs(cluster, phones, account):
     path = f"/v2/accounts/{cluster.database.removeprefix('account.')}"
 
     def ask(method, rest, data=None):
-        body = None if data is None else json.dumps({"data": data}).encode()
-        return json.loads(cluster.ask("a", method, f"{path}/{rest}", body))["data"]
+        return cluster.at("a").ask(method, f"{path}/{rest}", data)
 
     def device(extension):
         return next(one["id"] for one in ask("GET", "devices") if one["username"] == extension)
@@ -42,15 +40,15 @@ def programs(cluster, phones, account):
     flow = {"module": "device", "data": {"id": device("104")}}
     ask("PUT", "callflows", {"numbers": ["8104"], "flow": flow})
     with calling(cluster, phones):
-        caller.command("dial", "8104")
-        wait_for("the telephone system gets the number", lambda: desk.called == "8104")
+        caller.do("dial", "8104")
+        assert desk.gets_call(30).number == "8104"
 
-    lamp = desk.watch("102")
+    watched = desk.watch("102")
     lamps = ask("GET", "presence")["subscriptions"]["102"]["dialog"].values()
     assert any(one["from"].startswith("104@") for one in lamps), lamps
     for state in ["confirmed", "terminated"]:
         ask("POST", f"devices/{device('102')}/presence", {"action": "set", "state": state})
-        wait_for(f"the lamp shows {state}", lambda state=state: desk.shows(lamp, state))
+        wait_for(f"the lamp shows {state}", lambda state=state: watched.lamp == state)
 
     agent = ask("PUT", "users", {"first_name": "Ann", "last_name": "Lee", "queues": ["support"]})
     ask("PATCH", f"devices/{device('102')}", {"owner_id": agent["id"]})

@@ -2,8 +2,8 @@
 
 import time
 
-from company import hears
-from media import SILENCE
+from rig.hearing import hears
+from rig.media import SILENCE
 
 
 def keys(company):

@@ -8,9 +8,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from peer import Peer
-from phone import free_port
-from waiting import wait_for
+from rig.peer import Peer
+from rig.ports import free_port
+from rig.waiting import wait_for
 
 DEPLOYED = Path(__file__).parents[2] / "deploy/proxy"
 

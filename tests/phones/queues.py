@@ -2,11 +2,11 @@
 
 import time
 
-from account import PARKED_S
-from company import talk
-from peer import RINGS, answers
-from transfers import connected
-from waiting import wait_for
+from phones.account import PARKED_S
+from phones.transfers import connected
+from rig.hearing import talk
+from rig.peer import RINGS, answers
+from rig.waiting import wait_for
 
 
 def log_in(agent):

@@ -5,7 +5,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from phone import free_port
+from rig.ports import free_port
 
 ACCOUNTS = 25
 
@@ -72,7 +72,7 @@ def log_in(cluster, folder, users, count):
 
 def memory(node):
     """The resident memory of a node, in MB."""
-    lines = Path(f"/proc/{node.pid}/status").read_text().splitlines()
+    lines = Path(f"/proc/{node.process.pid}/status").read_text().splitlines()
     return next(int(line.split()[1]) / 1000 for line in lines if line.startswith("VmRSS"))
 
 

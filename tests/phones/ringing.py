@@ -2,11 +2,11 @@
 
 import time
 
-from account import MOBILE, RINGS_S
-from company import accept, hears, talk
-from media import STUDIO
-from peer import RINGS, Answer, answers
-from waiting import wait_for
+from phones.account import MOBILE, RINGS_S
+from rig.hearing import accept, hears, talk
+from rig.media import STUDIO
+from rig.peer import RINGS, Answer, answers
+from rig.waiting import wait_for
 
 
 def sound_then_ringing(company):

@@ -2,10 +2,10 @@
 
 import time
 
-from calls import calling, dial, hears, kill, transfer_between
-from peer import Peer
-from phone import Phone
-from waiting import wait_for
+from phones.calls import calling, dial, hears, kill, transfer_between
+from rig.peer import Peer
+from rig.softphone import LocalPhone
+from rig.waiting import wait_for
 
 # Switches notice the death of another one within 90 seconds.
 SESSION_ENDS = 100
@@ -16,7 +16,7 @@ def sites(cluster, phones, account, folder, victim):
     here, there = cluster.switches
     local = phones["101"]
     login = cluster.phone(account, f"2{['nobody', 'owner', 'attached', 'both'].index(victim)}0")
-    remote = Phone(folder / f"remote-{victim}", login, there, 750)
+    remote = LocalPhone(folder / f"remote-{victim}", login, there, 750)
     all_phones = {**phones, "remote": remote}
     try:
         for caller, called in [(local, remote), (remote, local)]:
@@ -33,7 +33,7 @@ def sites(cluster, phones, account, folder, victim):
         transfer_between(cluster, all_phones, (local, remote), victim)
     finally:
         remote.stop()
-    moved = Phone(folder / f"moved-{victim}", login, here, 750)
+    moved = LocalPhone(folder / f"moved-{victim}", login, here, 750)
     try:
         wait_for("the phone has moved", lambda: place(cluster, login) == here.name)
         with calling(cluster, {**phones, "remote": moved}):
@@ -48,7 +48,7 @@ def stranger(cluster, account, folder):
     here, there = cluster.switches
     logins = [cluster.phone(account, extension) for extension in ["260", "261"]]
     own, called = [f"{login['username']}@{login['realm']}" for login in logins]
-    phone = Phone(folder / "remote-stranger", logins[1], there, 750)
+    phone = LocalPhone(folder / "remote-stranger", logins[1], there, 750)
     host, port = there.external.split(":")
     peer = Peer("customer", "5550100", here.host, (host, int(port)))
 
@@ -76,14 +76,14 @@ def dead_switch(cluster, phones, account, folder):
     """The second switch is killed during a call, and its phone goes to the first one."""
     here, there = cluster.switches
     local, login = phones["101"], cluster.phone(account, "250")
-    remote = Phone(folder / "remote-dead", login, there, 750)
+    remote = LocalPhone(folder / "remote-dead", login, there, 750)
     wait_for("the phone is known", lambda: place(cluster, login) == there.name)
     dial(cluster, local, remote.name, "nobody")
     wait_for("the phones talk", lambda: local.is_talking() and remote.is_talking())
     with there.dead():
         killed = time.monotonic()
         remote.stop()
-        moved = Phone(folder / "moved-dead", login, here, 750)
+        moved = LocalPhone(folder / "moved-dead", login, here, 750)
         try:
             wait_for("the phone has moved", lambda: place(cluster, login) == here.name)
             wait_for("the call ends", lambda: not local.is_talking(), SESSION_ENDS)

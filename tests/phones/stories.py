@@ -3,11 +3,11 @@
 import json
 import time
 
-from account import RINGS_S
-from company import hears, talk
-from interrupted import rings
-from peer import RINGS
-from waiting import wait_for
+from phones.account import RINGS_S
+from phones.interrupted import rings
+from rig.hearing import hears, talk
+from rig.peer import RINGS
+from rig.waiting import wait_for
 
 
 def told(company, kinds):

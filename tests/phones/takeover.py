@@ -8,8 +8,8 @@ import sys
 import time
 from pathlib import Path
 
-from cluster import NODES
-from waiting import wait_for
+from rig.cluster import NODES
+from rig.waiting import wait_for
 
 # New calls a second while the switch fills up.
 RATE = 100

@@ -5,21 +5,21 @@ import hashlib
 import hmac
 import json
 import time
-import urllib.error
-import urllib.request
 from contextlib import suppress
 
 import pytest
 
-import agent_trials
-from agent import Program, Relay
-from company import Company, hears, talk
-from media import STUDIO
-from peer import RINGS, answers
-from rig import running_cluster
-from waiting import wait_for
+from phones import agent_trials
+from phones.agent import Program, Relay
+from phones.company import Company
+from rig.hearing import hears, talk
+from rig.media import STUDIO
+from rig.peer import RINGS, answers
+from rig.rest import Failed, Rest
+from rig.running import running_cluster
+from rig.waiting import wait_for
 
-pytestmark = pytest.mark.group("agents")
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("agents")]
 
 # What the program says.
 VOICE = "announcement"
@@ -132,14 +132,12 @@ def test_signature(scene):
 
     def end(password):
         account, sid = stream.start["accountSid"], stream.start["callSid"]
-        url = f"http://{scene.cluster.rest['b']}/2010-04-01/Accounts/{account}/Calls/{sid}.json"
+        path = f"/2010-04-01/Accounts/{account}/Calls/{sid}.json"
         login = base64.b64encode(f"{account}:{password}".encode()).decode()
-        request = urllib.request.Request(url, b"Status=completed")
-        request.add_header("Authorization", f"Basic {login}")
-        try:
-            return json.load(urllib.request.urlopen(request))["status"]
-        except urllib.error.HTTPError as error:
-            return json.load(error)["code"]
+        form = "application/x-www-form-urlencoded"
+        headers = {"Authorization": f"Basic {login}", "Content-Type": form}
+        status, body = Rest(scene.cluster.rest["b"]).raw("POST", path, b"Status=completed", headers)
+        return json.loads(body)["status" if status < 300 else "code"]
 
     wait_for("the program hears the caller", lambda: stream.hears() == "101")
     assert (end("wrong"), end(key)) == (20003, "completed")
@@ -335,7 +333,7 @@ def test_story(scene):
 
     def is_told():
         path = f"calls/{stream.parameters['call_id']}/story"
-        with suppress(urllib.error.HTTPError):
+        with suppress(Failed):
             told = scene.account.ask("GET", path)
             texts = [moment["text"] for moment in told["moments"] if moment["kind"] == "stream"]
             return len(texts) == 2 and (texts, told["summary"])
@@ -357,13 +355,10 @@ def test_switch_crashes(scene):
         phone.register()
 
 
-@pytest.mark.parametrize(
-    "strike",
-    [pytest.param(one, marks=pytest.mark.case(one.__name__)) for one in agent_trials.STRIKES],
-)
-def test_a_stream_survives_its_node(scene, options, measured, strike):
-    measured(agent_trials.trials(scene, options.trials, strike))
-
-
-def test_delay(scene, measured):
-    measured(agent_trials.delay(scene))
+@pytest.mark.parametrize("strike", agent_trials.STRIKES)
+def test_a_stream_and_its_callflow_continue_on_another_node(scene, strike):
+    for number in range(10):
+        if agent_trials.trial(scene, number, strike):
+            return
+        scene.company.forget()
+    pytest.fail("each call has involved all nodes")

@@ -5,16 +5,21 @@ from pathlib import Path
 
 import pytest
 
-from rig import FIPPLE
+from rig.installed import BROWSER, FIPPLE, SIMULATOR
 
-HERE = Path(__file__).parent
+pytestmark = [
+    pytest.mark.freeswitch,
+    pytest.mark.simulator,
+    pytest.mark.needs(*BROWSER, "espeak-ng"),
+]
+TESTS = Path(__file__).parents[1]
 
 
 def run_in_browser(capfd, name, *flags):
-    test = ["bash", HERE.parent / "console/run", FIPPLE, FIPPLE.with_name("fipple-sim"), name]
+    test = ["bash", TESTS / "console/run", FIPPLE, SIMULATOR, name]
     # Captured output would hide that test's skips.
     with capfd.disabled():
-        subprocess.run([HERE / "with-switch", *flags, FIPPLE, *test], check=True)
+        subprocess.run([TESTS / "rig/with-switch", *flags, FIPPLE, *test], check=True)
 
 
 @pytest.mark.group("console")

@@ -1,38 +1,21 @@
 """Faxes between fipple's switch and a second FreeSWITCH, which is a carrier and a fax machine."""
 
 import contextlib
-import email
 import json
-import socketserver
-import threading
 from pathlib import Path
 
 import pytest
 
-from account import Account
-from eight_steps import extension
-from fax_page import PDF, check_page
-from rig import running_nodes, running_switches
-from waiting import wait_for
+from phones.account import Account
+from phones.eight_steps import extension
+from rig.fax_page import PDF, check_page
+from rig.mail import MailServer, use_mail_server
+from rig.running import running_nodes, running_switches
+from rig.waiting import wait_for
 
-pytestmark = [pytest.mark.group("faxes"), pytest.mark.needs("pdftoppm")]
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("faxes"), pytest.mark.needs("pdftoppm")]
 
 MACHINE = "+13125550188"
-
-EMAILS = []
-
-
-class MailServer(socketserver.StreamRequestHandler):
-    """Puts each email into EMAILS."""
-
-    def handle(self):
-        self.wfile.write(b"220 mail.example\r\n")
-        for line in self.rfile:
-            if line.upper().startswith(b"DATA"):
-                self.wfile.write(b"354 go on\r\n")
-                text = b"".join(iter(self.rfile.readline, b".\r\n"))
-                EMAILS.append(email.message_from_bytes(text))
-            self.wfile.write(b"250 ok\r\n")
 
 
 @contextlib.contextmanager
@@ -70,12 +53,12 @@ def kill_during_fax(cluster, far, victims):
 
 
 @pytest.mark.parametrize("has_t38", [True, False], ids=["t38", "audio"])
-def test_there_and_back(cluster, account, far, has_t38):
+def test_there_and_back(cluster, account, far, mail, has_t38):
     """Sends the page, and has the other switch send back what it has received."""
     number, file = account.number("fax"), cluster.folder / f"fax-{has_t38}.tif"
     path = f"/v2/accounts/{account.id}/faxes"
     cluster.settle()
-    EMAILS.clear()
+    mail.emails.clear()
     before = len(account.ask("GET", "faxes/inbox"))
     with machine(far, file, has_t38) as settings:
         query = f"raw?from_number={number}&to_number={MACHINE}&retries=0"
@@ -99,7 +82,7 @@ def test_there_and_back(cluster, account, far, has_t38):
     assert (fax["from_number"], fax["to_number"], fax["pages"]) == (MACHINE, number, 1), fax
     cluster.settle()
     check_page(cluster.ask("a", "GET", f"{path}/inbox/{fax['id']}/attachment"))
-    [message] = wait_for("the email arrives", lambda: EMAILS, 90)
+    [message] = wait_for("the email arrives", lambda: mail.emails, 90)
     [pdf] = [part for part in message.walk() if part.get_content_type() == "application/pdf"]
     check_page(pdf.get_payload(decode=True))
 
@@ -130,12 +113,14 @@ def account(cluster, far):
     account.add_carrier("telco", far.external, "--address", far.host)
     account.ask("PUT", f"phone_numbers/{account.number('fax')}", {})
     account.add_flow(["fax"], "receive_fax", {"emails": ["desk@practice.example"]}, {})
-    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), MailServer)
-    server.daemon_threads = True
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    mail = {"server": "{}:{}".format(*server.server_address), "encryption": "none"}
-    cluster.run("docs", "put", "cluster", "email", json.dumps({**mail, "from": "pbx@pbx.example"}))
     wait_for("the gateway is there", lambda: account.id in cluster.switch.ask("sofia status"))
     yield account
     cluster.settle()
     cluster.run("carrier", "remove", account.id, "telco")
+
+
+@pytest.fixture(scope="module")
+def mail(cluster):
+    server = MailServer()
+    use_mail_server(cluster, server.address)
+    return server

@@ -7,21 +7,21 @@ from pathlib import Path
 
 import pytest
 
-from company import Company
-from emergencies import EMERGENCIES, Emergencies
-from forwards import FORWARDS
-from interrupted import SITUATIONS, interrupted
-from outside import OUTSIDE
-from prompts import PROMPTS
-from queues import QUEUES
-from recording import Recording
-from rig import VICTIMS
-from ringing import RINGING
-from stories import STORIES, owner_dies
-from transfers import TRANSFERS
-from trunks import TRUNKS
+from phones.cluster import VICTIMS
+from phones.company import Company
+from phones.emergencies import EMERGENCIES, Emergencies
+from phones.forwards import FORWARDS
+from phones.interrupted import SITUATIONS, interrupted
+from phones.outside import OUTSIDE
+from phones.prompts import PROMPTS
+from phones.queues import QUEUES
+from phones.recording import Recording
+from phones.ringing import RINGING
+from phones.stories import STORIES, owner_dies
+from phones.transfers import TRANSFERS
+from phones.trunks import TRUNKS
 
-pytestmark = pytest.mark.group("habits")
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("habits")]
 
 CASES = EMERGENCIES | TRUNKS | FORWARDS | TRANSFERS | RINGING | OUTSIDE | QUEUES | STORIES
 CASES |= PROMPTS

@@ -7,11 +7,12 @@ from decimal import Decimal
 
 import pytest
 
-from account import ABROAD, MOBILE
-from company import Company, hears, talk
-from waiting import wait_for
+from phones.account import ABROAD, MOBILE
+from phones.company import Company
+from rig.hearing import hears, talk
+from rig.waiting import wait_for
 
-pytestmark = pytest.mark.group("prepaid")
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("prepaid")]
 
 # A second costs a cent, so the credit is so many seconds.
 CENTS = 150

@@ -2,19 +2,20 @@
 
 import time
 from contextlib import ExitStack
-from types import SimpleNamespace
 
 import pytest
 
-from account import Account
-from company import hears, talk
-from desk_phone import DeskPhone
-from media import SOUNDS
-from peer import Peer
-from phone import Phone
-from proxy import HOST, Proxy
-from rig import running_cluster
-from waiting import wait_for
+from phones.account import Account
+from phones.desk_phone import DeskPhone
+from phones.proxy import HOST, Proxy
+from rig.hearing import hears, talk
+from rig.media import SOUNDS
+from rig.peer import Peer
+from rig.running import running_cluster
+from rig.softphone import LocalPhone
+from rig.waiting import wait_for
+
+pytestmark = pytest.mark.freeswitch
 
 PROXIES = [
     pytest.param(name, marks=[pytest.mark.group(name), pytest.mark.needs(name, "baresip")])
@@ -99,14 +100,15 @@ def test_over_tcp(office):
     """baresip registers over TCP, is called, and hangs up."""
     login = {"username": "107", "realm": office.account.realm}
     login["password"] = office.account.passwords["107"]
-    proxy = SimpleNamespace(sip=f"{office.proxy.sip};transport=tcp")
-    phone = Phone(office.cluster.folder / "tcp", login, proxy, SOUNDS["107"][0])
+    phone = LocalPhone(
+        office.cluster.folder / "tcp", login, office.proxy, SOUNDS["107"][0], transport="tcp"
+    )
     try:
         call = office.phones[0].call("107")
         hears(call, "107")
-        phone.command("hangup")
+        phone.do("hangup")
         wait_for("the call ends", lambda: call.has_ended, 5)
-        phone.command("dial", "102")
+        phone.do("dial", "102")
         call = office.phones[1].gets_call()
         hears(call, "107")
         call.hang_up()
@@ -119,12 +121,12 @@ def test_lamps(office):
     """A lamp shows a call."""
     login = {"username": "104", "realm": office.account.realm}
     login["password"] = office.account.passwords["104"]
-    watcher = DeskPhone(login, SimpleNamespace(sip=office.proxy.sip))
-    lamp = watcher.watch("102")
+    watcher = DeskPhone(login, office.proxy.sip)
+    watched = watcher.watch("102")
     both = office.call()
-    wait_for("the lamp is on", lambda: watcher.shows(lamp, "confirmed"), 8)
+    wait_for("the lamp is on", lambda: watched.lamp == "confirmed", 8)
     hang_up(*both)
-    wait_for("the lamp is off", lambda: watcher.shows(lamp, "terminated"), 8)
+    wait_for("the lamp is off", lambda: watched.lamp == "terminated", 8)
 
 
 def test_access_lists(office):

@@ -2,10 +2,14 @@
 
 import pytest
 
-from rig import VICTIMS
-from sites import dead_switch, sites, stranger
+from phones.cluster import VICTIMS
+from phones.sites import dead_switch, sites, stranger
 
-pytestmark = [pytest.mark.group("sites"), pytest.mark.needs("baresip", "sipp")]
+pytestmark = [
+    pytest.mark.freeswitch,
+    pytest.mark.group("sites"),
+    pytest.mark.needs("baresip", "sipp"),
+]
 
 SWITCHES = 2
 

@@ -2,26 +2,13 @@
 
 import pytest
 
-from calls import CALLS
-from office import OFFICE
-from programs import programs
-from rig import VICTIMS
+from phones.calls import CALLS, features
+from phones.cluster import VICTIMS
 
-pytestmark = pytest.mark.needs("baresip")
-
-FEATURES = [
-    pytest.param(feature, id=name, marks=pytest.mark.group(name))
-    for name, feature in (CALLS | OFFICE).items()
-]
+pytestmark = [pytest.mark.freeswitch, pytest.mark.needs("baresip")]
 
 
 @pytest.mark.parametrize("victim", VICTIMS)
-@pytest.mark.parametrize("feature", FEATURES)
+@pytest.mark.parametrize("feature", features(CALLS))
 def test_feature(cluster, phones, feature, victim):
     feature(cluster, phones, victim)
-
-
-@pytest.mark.group("programs")
-@pytest.mark.needs("sipp")
-def test_applications_start_calls_and_set_permissions(cluster, phones, account):
-    programs(cluster, phones, account)

@@ -4,11 +4,11 @@ import time
 
 import pytest
 
-from company import Company
-from phone import Phone
-from waiting import wait_for
+from phones.company import Company
+from rig.softphone import LocalPhone
+from rig.waiting import wait_for
 
-pytestmark = [pytest.mark.group("texts"), pytest.mark.needs("baresip")]
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("texts"), pytest.mark.needs("baresip")]
 
 # How many messages each phone writes, and after how many a node is killed.
 COUNT, BETWEEN_KILLS = 30, 10
@@ -26,7 +26,7 @@ def company(cluster):
 def softphone(cluster, company):
     account = company.account
     login = {"username": "102", "realm": account.realm, "password": account.passwords["102"]}
-    softphone = Phone(cluster.folder / "softphone", login, cluster.switch, 1000, contact="101")
+    softphone = LocalPhone(cluster.folder / "softphone", login, cluster.switch, 1000, contact="101")
     yield softphone
     softphone.stop()
 

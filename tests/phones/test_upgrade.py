@@ -2,19 +2,20 @@
 
 import pytest
 
-from company import Company, talk
-from peer import RINGS, Answer
-from rig import FIPPLE, running_nodes, running_switches
-from stock_switch import StockSwitch, install
-from waiting import wait_for
+from phones.company import Company
+from rig.hearing import talk
+from rig.installed import FIPPLE
+from rig.peer import RINGS, Answer
+from rig.running import running_nodes, running_switches
+from rig.stock_switch import StockSwitch, install
+from rig.waiting import wait_for
 
-pytestmark = pytest.mark.group("upgrade")
+pytestmark = [pytest.mark.freeswitch, pytest.mark.group("upgrade")]
 
 
 @pytest.fixture
-def cluster(request, options):
+def cluster(request, previous):
     """Nodes and a stock switch, both of the previous release."""
-    previous = options.previous or pytest.skip("--previous names no binary")
     with running_switches(request, fipple=previous, kind=StockSwitch) as (folder, [switch]):
         prepare(switch, folder, previous)
         try:

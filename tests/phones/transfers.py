@@ -2,10 +2,10 @@
 
 import time
 
-from account import ABROAD, MOBILE
-from company import hears, talk
-from peer import RINGS, Answer, answers
-from waiting import wait_for
+from phones.account import ABROAD, MOBILE
+from rig.hearing import hears, talk
+from rig.peer import RINGS, Answer, answers
+from rig.waiting import wait_for
 
 
 def connected(company):

@@ -6,10 +6,10 @@ import time
 from contextlib import contextmanager
 from decimal import Decimal
 
-from account import MOBILE, RINGS_S
-from company import accept, talk
-from peer import RINGS, SILENT, Answer, forwards
-from waiting import wait_for
+from phones.account import MOBILE, RINGS_S
+from rig.hearing import accept, talk
+from rig.peer import RINGS, SILENT, Answer, forwards
+from rig.waiting import wait_for
 
 # The statuses with which a call is over, and those after which the next carrier gets it.
 FINAL = [404, 410, 480, 484, 486, 487, 600, 603, 604, 606]

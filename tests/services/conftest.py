@@ -2,8 +2,6 @@
 
 import pytest
 
-from cluster import Cluster
-
 
 class Office:
     def __init__(self, node):
@@ -20,9 +18,8 @@ class Office:
 
 
 @pytest.fixture
-def node(tmp_path):
-    with Cluster(tmp_path) as cluster:
-        yield cluster.node("a").found()
+def node(machines):
+    return machines.node("a").found()
 
 
 @pytest.fixture

@@ -1,38 +1,17 @@
 """Mail servers that answer as Gmail and Microsoft 365 do."""
 
-import email
-import json
-import socketserver
-import threading
-
 import pytest
 
-from cluster import wait_for
-
-
-class Session(socketserver.StreamRequestHandler):
-    def handle(self):
-        self.wfile.write(b"220 mail.example\r\n")
-        for line in self.rfile:
-            reply = self.server.refusals.get(line[:4].decode(), "250 ok")
-            self.server.refused += reply != "250 ok"
-            if line.startswith(b"DATA"):
-                self.wfile.write(b"354 go on\r\n")
-                text = b"".join(iter(self.rfile.readline, b".\r\n"))
-                self.server.emails += [email.message_from_bytes(text)] * (reply == "250 ok")
-            self.wfile.write(reply.encode() + b"\r\n")
+from rig.mail import MailServer, use_mail_server
+from rig.ports import HOST
+from rig.waiting import eventually
 
 
 @pytest.fixture
 def smtp(node):
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Session) as server:
-        server.daemon_threads, server.emails, server.refusals, server.refused = True, [], {}, 0
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        address = f"localhost:{server.server_address[1]}"
-        settings = {"server": address, "encryption": "none", "from": "pbx@office.example"}
-        node.run("docs", "put", "cluster", "email", json.dumps(settings))
-        yield server
-        server.shutdown()
+    server = MailServer()
+    use_mail_server(node, server.address.replace(HOST, "localhost"))
+    return server
 
 
 def problem(node, to="ann@office.example"):
@@ -63,8 +42,8 @@ def test_an_email_waits_while_the_sender_is_refused(office, smtp, command, refus
     smtp.refusals[command] = refusal
     user = {"first_name": "Ann", "last_name": "Lee", "username": "ann", "password": "a-secret-1"}
     office.ask("PUT", "users", user | {"email": "ann@x.example", "send_email_on_creation": True})
-    wait_for("it is tried again", lambda: smtp.refused > 1)
+    eventually("it is tried again", lambda: smtp.refused > 1)
     assert refusal[4:] in office.node.log.read_text()
     smtp.refusals.clear()
-    (arrived,) = wait_for("it arrives", lambda: smtp.emails)
+    (arrived,) = eventually("it arrives", lambda: smtp.emails)
     assert "Bäckerei" in arrived.get_payload(decode=True).decode()

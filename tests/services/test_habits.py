@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from cluster import Failed
+from rig.rest import Failed
 
 
 def test_an_accent_may_be_written_apart(office):

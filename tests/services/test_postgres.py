@@ -1,53 +1,40 @@
 """The URLs that psql takes, at a real PostgreSQL and PgBouncer."""
 
-import os
-import shutil
 import subprocess
-import tempfile
 from pathlib import Path
 
 import pytest
 
-from cluster import free_address, wait_for
+from rig.installed import POSTGRES
+from rig.ports import free_address
+from rig.postgres import USER, Postgres
+from rig.waiting import eventually
 
-SERVERS = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
-# Both refuse to run as root.
-USER = "postgres" if os.geteuid() == 0 else None
-
-pytestmark = pytest.mark.skipif(
-    not SERVERS or not shutil.which("pgbouncer"), reason="apt install postgresql pgbouncer"
-)
+pytestmark = pytest.mark.needs(POSTGRES, "pgbouncer", "openssl")
 
 
 @pytest.fixture(scope="module")
 def server():
     """Its folder, its address and PgBouncer's. Its certificate is signed with SHA-384."""
-    address, pooler = free_address(), free_address()
-    (host, port), (pool_host, pool_port) = address.split(":"), pooler.split(":")
+    pooler = free_address()
+    pool_host, pool_port = pooler.split(":")
     new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-384 -sha384 -nodes"
-    with tempfile.TemporaryDirectory() as folder:
-        if USER:
-            shutil.chown(folder, USER)
-
-        def sh(script):
-            subprocess.run(["sh", "-ec", script], cwd=folder, user=USER, check=True)
-
+    with Postgres() as postgres:
+        folder, host, port = postgres.folder, postgres.host, postgres.port
         Path(folder, "pool.ini").write_text(
             f"[databases]\n* = host={host} port={port}\n[pgbouncer]\nlisten_addr={pool_host}\n"
             f"listen_port={pool_port}\nunix_socket_dir=\nauth_file=users\npool_mode=transaction\n"
             "default_pool_size=1\n"
         )
-        sh(f"""echo secret >password; echo '"fipple" "secret"' >users
-            {SERVERS[-1]}/initdb -D data -U fipple -A scram-sha-256 --pwfile password
+        postgres.sh(f"""echo '"fipple" "secret"' >users
             {new} -subj /CN=lab -keyout ca.key -out ca.pem
             {new} -subj /CN=db -CA ca.pem -CAkey ca.key -keyout data/server.key \
                 -out data/server.crt -addext subjectAltName=IP:{host} \
-                -addext basicConstraints=CA:FALSE
-            {SERVERS[-1]}/pg_ctl -D data -l log -o '-l -h {host} -p {port} -k {folder}' start""")
+                -addext basicConstraints=CA:FALSE""")
+        postgres.start("-l")
         pool = subprocess.Popen(["pgbouncer", "pool.ini"], cwd=folder, user=USER)
-        yield {"folder": folder, "address": address, "port": port, "pooler": pooler}
+        yield {"folder": folder, "address": postgres.address, "port": port, "pooler": pooler}
         pool.kill()
-        sh(f"{SERVERS[-1]}/pg_ctl -D data -m immediate stop")
 
 
 def follow(node, server, url):
@@ -83,7 +70,9 @@ def test_errors_name_the_cause_and_no_password(node, server, url, said):
 
 
 def test_followers_share_one_pooled_connection(node, server):
-    wait_for("PgBouncer listens", lambda: not follow(node, server, "{pooler}/postgres").returncode)
+    eventually(
+        "PgBouncer listens", lambda: not follow(node, server, "{pooler}/postgres").returncode
+    )
     url = f"postgres://fipple:secret@{server['pooler']}/postgres"
     command = node.command("records", "follow", "--once", "--to", url)
     followers = [subprocess.Popen(command, env=node.env) for _ in range(8)]
@@ -94,5 +83,5 @@ def test_a_sink_that_keeps_failing_raises_a_notice(office):
     node, address = office.node, free_address()
     url = f"postgres://fipple:secret@{address}/postgres"
     node.cluster.spawn("sink", node.command("records", "follow", "--to", url))
-    (title,) = wait_for("a notice", lambda: office.notices("sink"), 240)
+    (title,) = eventually("a notice", lambda: office.notices("sink"), 240)
     assert address in title and "secret" not in title

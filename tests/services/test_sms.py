@@ -4,8 +4,9 @@ import time
 
 import pytest
 
-from cluster import Failed, wait_for
-from smsc import BIND, DATA, UNBIND, Smsc, option
+from rig.rest import Failed
+from rig.smsc import BIND, DATA, UNBIND, Smsc, option
+from rig.waiting import eventually
 
 OWN, OTHER = "+13125550100", "+14155550123"
 SYSTEM_ERROR, NO_CREDIT, BAD_RECIPIENT, THROTTLED = 8, 0x401, 0x0B, 0x58
@@ -23,7 +24,7 @@ def carrier(office):
         smpp = {"server": "127.0.0.1", "port": smsc.port, "system_id": "pbx", "password": "x"}
         trunk = {"name": f"telco{len(added)}", "gateways": [], "weight_cost": len(added)}
         office.ask("PUT", "resources", trunk | {"smpp": smpp | settings})
-        wait_for("the node binds", lambda: smsc.requests)
+        eventually("the node binds", lambda: smsc.requests)
         return smsc
 
     return add
@@ -37,7 +38,7 @@ def reaches(office, message, state):
     def found():
         return (one := office.ask("GET", f"sms/{message}"))["state"] == state and one
 
-    return wait_for(f"the message is {state}", found, 30)
+    return eventually(f"the message is {state}", found, 30)
 
 
 def test_what_can_be_understood_is_taken(office, carrier):
@@ -54,9 +55,9 @@ def test_what_can_be_understood_is_taken(office, carrier):
     reaches(office, message, "delivered")
 
     assert smsc.request(0x21, b"\0") != 0
-    assert "SubmitMulti" in wait_for("a notice", lambda: office.notices("smsc_pdu"))[0]
+    assert "SubmitMulti" in eventually("a notice", lambda: office.notices("smsc_pdu"))[0]
     office.node.stop()
-    wait_for("the node unbinds", lambda: smsc.requests[-1][0] == UNBIND, 5)
+    eventually("the node unbinds", lambda: smsc.requests[-1][0] == UNBIND, 5)
 
 
 def test_the_default_alphabet_can_be_latin1(office, carrier):
@@ -74,10 +75,10 @@ def test_the_next_smsc_gets_what_one_refuses_and_a_notice_names_it(office, carri
     second.status = lambda: refusal
     for _ in range(2):
         send(office)
-    wait_for("both are tried", lambda: len(second.requests) > 2)
+    eventually("both are tried", lambda: len(second.requests) > 2)
     second.status = lambda: 0
     reaches(office, send(office), "sent")
-    (title,) = wait_for("a notice", lambda: office.notices("smsc_refusing"), 240)
+    (title,) = eventually("a notice", lambda: office.notices("smsc_refusing"), 240)
     assert "telco1" in title
 
 
@@ -100,7 +101,7 @@ def test_an_smsc_that_throttles_is_not_flooded(office, carrier):
     smsc.status = ten_a_second
     for number in range(100):
         send(office, to=f"+1415555{1000 + number}")
-    wait_for("all are sent", lambda: len(smsc.accepted) == 100)
+    eventually("all are sent", lambda: len(smsc.accepted) == 100)
     assert len(smsc.requests) < 150
 
 

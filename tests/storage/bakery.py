@@ -1,4 +1,4 @@
-"""The account in `Cluster.unpack`, which has some of everything that a cluster stores."""
+"""The account in `Machines.unpack`, which has some of everything that a cluster stores."""
 
 import hashlib
 import io

@@ -1,6 +1,6 @@
 """Times a backup and its restore on an empty machine, after killing each halfway once.
 
-FIPPLE names the binary. The default sizes need 17 GB of disk. It fails if anything is missing
+The default sizes need 17 GB of disk. It fails if anything is missing
 afterward, or if a process has used over 200 MB.
 """
 
@@ -14,9 +14,9 @@ import tempfile
 import time
 from pathlib import Path
 
-from bakery import audio_hash, wav
-from cluster import Cluster
-from seeding import store_recordings, store_records
+from rig.node import Machines
+from storage.bakery import audio_hash, wav
+from storage.seeding import store_recordings, store_records
 
 MEMORY_MAX_MB = 200
 SECONDS_PER_MB = 62.5
@@ -98,6 +98,17 @@ class Benchmark:
         assert sum(day.read_bytes().count(b"\n") for day in days) == self.records
 
 
+def check(cluster, audio_mb, records, kinds=("folder", "file")):
+    benchmark = Benchmark(cluster, audio_mb, records)
+    for kind in kinds:
+        benchmark.round_trip(kind)
+    assert benchmark.peak < MEMORY_MAX_MB, f"{benchmark.peak:.0f} MB"
+
+
+def test_five_gigabytes_and_a_million_cdrs(cluster):
+    check(cluster, 5000, 1_000_000)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--audio-mb", type=int, default=5000)
@@ -105,11 +116,8 @@ def main():
     parser.add_argument("--to", nargs="+", choices=["folder", "file"], default=["folder", "file"])
     parser.add_argument("--folder", help="where to work, instead of TMPDIR")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=options.folder) as work, Cluster(Path(work)) as cluster:
-        benchmark = Benchmark(cluster, options.audio_mb, options.records)
-        for kind in options.to:
-            benchmark.round_trip(kind)
-    assert benchmark.peak < MEMORY_MAX_MB, f"{benchmark.peak:.0f} MB"
+    with tempfile.TemporaryDirectory(dir=options.folder) as work, Machines(Path(work)) as cluster:
+        check(cluster, options.audio_mb, options.records, options.to)
 
 
 if __name__ == "__main__":

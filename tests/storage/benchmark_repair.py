@@ -13,8 +13,9 @@ import uuid
 from contextlib import contextmanager
 from pathlib import Path
 
-from cluster import start_all, wait_for
-from test_repair import copies, kill, newcomer, stored_cdrs, wait_until_repaired
+from rig.node import start_all
+from rig.waiting import eventually
+from storage.test_repair import copies, kill, newcomer, stored_cdrs, wait_until_repaired
 
 RECORDS = int(os.environ.get("RECORDS", 1_000_000))
 HOUR = 3600
@@ -51,13 +52,13 @@ def test_many_cdrs_in_one_day(cluster):
     kill(dead, empty)
     holder.start()
     with measured("repair", holder, empty):
-        wait_for("removal", lambda: empty.run("members", "remove", dead.name))
+        eventually("removal", lambda: empty.run("members", "remove", dead.name))
         wait_until_repaired(holder, empty, seconds=HOUR)
     assert len(stored_cdrs(empty)) == RECORDS + 20
     with measured("idle", holder, empty):
         time.sleep(65)
     new = newcomer(cluster, "new", empty)
-    wait_for("it has counted", lambda: not copies(new)["is_counting"])
+    eventually("it has counted", lambda: not copies(new)["is_counting"])
     with measured("leave", empty, new):
         subprocess.run(holder.command("leave"), env=holder.env, check=True)
     assert len(stored_cdrs(new)) == RECORDS + 20

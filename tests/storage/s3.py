@@ -1,14 +1,12 @@
 """MinIO on loopback."""
 
 import os
-import shutil
 import subprocess
-from contextlib import closing
-from http.client import HTTPConnection
 
-import pytest
-
-from cluster import ENVIRONMENT, free_address, wait_for
+from rig.installed import environment
+from rig.ports import free_address
+from rig.rest import Rest
+from rig.waiting import eventually
 
 
 class S3:
@@ -16,7 +14,6 @@ class S3:
 
     def __init__(self, cluster):
         self.cluster, self.address, self.secret = cluster, free_address(), os.urandom(16).hex()
-        self.binary = shutil.which("minio") or pytest.skip("minio is not installed")
         self.credentials = {"AWS_ACCESS_KEY_ID": "fipple", "AWS_SECRET_ACCESS_KEY": self.secret}
         self.folder = cluster.folder / "s3"
         (self.folder / "backups").mkdir(parents=True)
@@ -26,7 +23,7 @@ class S3:
         return f"s3://{path}?endpoint=http://{self.address}"
 
     def start(self):
-        env = ENVIRONMENT | {
+        env = environment() | {
             "HOME": str(self.cluster.folder),
             "MINIO_ROOT_USER": "fipple",
             "MINIO_ROOT_PASSWORD": self.secret,
@@ -34,14 +31,12 @@ class S3:
             "MINIO_BROWSER": "off",
             "MINIO_CI_CD": "on",
         }
-        command = [self.binary, "server", "--quiet", "--address", self.address, self.folder]
+        command = ["minio", "server", "--quiet", "--address", self.address, self.folder]
         self.process = self.cluster.spawn("minio", command, env)
-        wait_for("MinIO is ready", self.is_ready)
+        eventually("MinIO is ready", self.is_ready)
 
     def is_ready(self):
-        with closing(HTTPConnection(self.address, timeout=10)) as connection:
-            connection.request("GET", "/minio/health/cluster")
-            return connection.getresponse().status == 200
+        return Rest(self.address).raw("GET", "/minio/health/cluster")[0] == 200
 
     def request(self, method, path, *flags):
         """Returns the body of a signed request's response."""

@@ -7,7 +7,7 @@ import tarfile
 import time
 import uuid
 
-from cluster import ARCHIVE
+from rig.node import ARCHIVE
 
 GREGORIAN_1970 = 62167219200
 

@@ -10,8 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from bakery import Bakery, add_greeting, audio_hash
-from cluster import start_all, wait_for
+from rig.installed import FIPPLE, is_d0ed2280
+from rig.node import start_all
+from rig.waiting import eventually
+from storage.bakery import Bakery, add_greeting, audio_hash
 
 
 def office(node):
@@ -47,7 +49,7 @@ def migration(node):
 
 
 def wait_until_migrated(*nodes):
-    wait_for("migrated", lambda: not any(has_database(it) or migration(it) for it in nodes), 180)
+    eventually("migrated", lambda: not any(has_database(it) or migration(it) for it in nodes), 180)
 
 
 def bytes_read(node):
@@ -58,8 +60,17 @@ def restart(nodes, binary=None):
     """Kills the nodes, and starts them with this release or another."""
     for node in nodes:
         node.kill()
-        node.binary = binary or os.environ["FIPPLE"]
+        node.binary = binary or FIPPLE
     start_all(nodes)
+
+
+def with_old_store(cluster, binary, megabytes=None):
+    """A lone node that keeps its audio in sounds.redb, as only a cluster of d0ed2280 does."""
+    node, *others = cluster.unpack(binary)
+    start_all([node.small_disk(megabytes) if megabytes else node, *others])
+    for other in others:
+        eventually(f"{other.name} leaves", lambda other=other: other.run("leave"))
+    return node
 
 
 def test_files_take_their_own_size_and_a_start_reads_none(cluster):
@@ -87,8 +98,8 @@ def test_a_damaged_file_is_replaced_from_its_copy_or_reported(cluster):
         file.write_bytes(file.read_bytes()[:-6] + b"damage")
     assert plays(a, dict([saved]))
     assert audio_hash(a, lost[0]) is None
-    wait_for("replaced", lambda: [it.stem for it in files(a) if is_intact(it)] == [saved[1]])
-    wait_for("reported", lambda: "with no other copy: 1" in a.cli("notices").stdout, 300)
+    eventually("replaced", lambda: [it.stem for it in files(a) if is_intact(it)] == [saved[1]])
+    eventually("reported", lambda: "with no other copy: 1" in a.cli("notices").stdout, 300)
 
 
 def test_a_cluster_can_go_back_until_the_operator_upgrades_it(cluster, previous):
@@ -102,13 +113,14 @@ def test_a_cluster_can_go_back_until_the_operator_upgrades_it(cluster, previous)
     assert plays(alpha, hashes)
     hashes |= upload(alpha, bakery.path, [20] * 3)
     restart([alpha, beta])
-    wait_for("gamma is seen", lambda: alpha.sees(gamma))
-    assert "Upgrade fipple on gamma" in alpha.cli("docs", "upgrade").stdout
+    eventually("gamma is seen", lambda: alpha.sees(gamma))
+    if is_d0ed2280(previous):
+        assert "Upgrade fipple on gamma" in alpha.cli("docs", "upgrade").stdout
     hashes |= upload(alpha, bakery.path, [20] * 3)
     assert not any((node.dir / "audio").exists() for node in nodes)
 
     restart([gamma])
-    wait_for("all can", lambda: "run `fipple docs upgrade`" in alpha.cli("status").stdout)
+    eventually("all can", lambda: "run `fipple docs upgrade`" in alpha.cli("status").stdout)
     gamma.kill()
     assert alpha.run("docs", "upgrade")["audio"]["is_upgraded"]
     wait_until_migrated(alpha, beta)
@@ -119,16 +131,17 @@ def test_a_cluster_can_go_back_until_the_operator_upgrades_it(cluster, previous)
 
     new, old = cluster.node("new").join(alpha), cluster.node("old", binary=previous).join(alpha)
     hashes |= upload(alpha, bakery.path, [1] * 30)
-    wait_for("all play everything", lambda: all(plays(it, hashes) for it in (alpha, new, old)))
+    eventually("all play everything", lambda: all(plays(it, hashes) for it in (alpha, new, old)))
     restart([old])
     wait_until_migrated(new, old)
     assert files(new) and files(old)
 
 
 @pytest.mark.parametrize("is_tight", [False, True])
+@pytest.mark.root
 def test_a_migration_serves_audio_and_survives_kills(cluster, previous, is_tight):
-    node = cluster.node("a", binary=previous)
-    account = office((node.small_disk(300) if is_tight else node).found())
+    node = with_old_store(cluster, previous, 300 if is_tight else None)
+    account = office(node)
     hashes = upload(node, account, [0.1, 2, 9, 30, 90] * 20)
     restart([node])
     assert plays(node, hashes)
@@ -151,11 +164,13 @@ def test_a_migration_serves_audio_and_survives_kills(cluster, previous, is_tight
     assert kills > 1
     wait_until_migrated(node)
     assert plays(node, hashes)
-    assert {file.stem for file in files(node)} == set(hashes.values())
+    own = [file for file in files(node) if account.split("/")[-1] in str(file)]
+    assert {file.stem for file in own} == set(hashes.values())
 
 
+@pytest.mark.root
 def test_a_migration_waits_on_a_full_disk_and_finishes_with_what_it_asks_for(cluster, previous):
-    node = cluster.node("a", binary=previous).small_disk(200).found()
+    node = with_old_store(cluster, previous, 200)
     hashes = upload(node, office(node), [60] * 30)
     node.kill()
     node.fill_disk()
@@ -163,10 +178,10 @@ def test_a_migration_waits_on_a_full_disk_and_finishes_with_what_it_asks_for(clu
     assert plays(node, hashes)
     node.free_disk()
     node.fill_disk(leave_bytes=3 << 20)
-    wait_for("upgraded", lambda: node.run("docs", "upgrade"))
+    eventually("upgraded", lambda: node.run("docs", "upgrade"))
     node.fill_disk()
     restart([node])
-    needed = wait_for("it asks for room", lambda: migration(node)["needs_free_bytes"])
+    needed = eventually("it asks for room", lambda: migration(node)["needs_free_bytes"])
     assert "Paused: needs" in node.cli("status").stdout
     assert plays(node, hashes)
 

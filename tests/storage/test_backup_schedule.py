@@ -7,9 +7,10 @@ import time
 
 import pytest
 
-from bakery import add_greeting, audio_hash
-from cluster import wait_for
-from s3 import S3
+from rig.installed import FAKETIME
+from rig.waiting import eventually
+from storage.bakery import add_greeting, audio_hash
+from storage.s3 import S3
 
 
 def office(node):
@@ -27,7 +28,7 @@ def status(node):
 
 
 def settled(node):
-    return wait_for("the job ends", lambda: (found := status(node))["job"] is None and found)
+    return eventually("the job ends", lambda: (found := status(node))["job"] is None and found)
 
 
 def schedule(node, target):
@@ -52,8 +53,7 @@ def files(folder):
 
 def mount(cluster, folder, options):
     folder.mkdir(exist_ok=True)
-    if subprocess.call(["mount", "-t", "tmpfs", "-o", options, "tmpfs", folder]):
-        pytest.skip("mounting a tmpfs needs root")
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", options, "tmpfs", folder])
     cluster.callback(subprocess.call, ["umount", "--quiet", "--lazy", folder])
 
 
@@ -90,13 +90,14 @@ def test_an_unmounted_folder_raises_a_notice_and_stays_empty(cluster):
     assert "Mount it" in refusal(a, "run")
     assert "Mount it" in refusal(a, "schedule", target)
     assert "FAILING" in a.cli("status").stdout
-    wait_for("the notice", lambda: notices(a) == ["backup/failing"], 150)
+    eventually("the notice", lambda: notices(a) == ["backup/failing"], 150)
     assert b"fipple_backup_problem 1" in a.raw("GET", "/metrics")[1]
     assert not files(target)
     disk.replace(target)
-    wait_for("a retry succeeds", lambda: status(a)["health"] == "ok", 180)
+    eventually("a retry succeeds", lambda: status(a)["health"] == "ok", 180)
 
 
+@pytest.mark.root
 def test_a_full_target_fails_the_backup_and_keeps_the_last_one(cluster):
     (a,), target = cluster.start("a"), cluster.folder / "target"
     mount(cluster, target, "size=256k")
@@ -107,6 +108,8 @@ def test_a_full_target_fails_the_backup_and_keeps_the_last_one(cluster):
     a.run("backup", "verify", target, *key(a))
 
 
+@pytest.mark.needs(FAKETIME)
+@pytest.mark.root
 def test_a_node_with_a_full_disk_still_backs_up(cluster):
     a = cluster.node("a").small_disk().set_clock(0).found()
     add_greeting(a, office(a))
@@ -131,6 +134,7 @@ def test_verification_finds_damage_and_the_next_backup_repairs_it(cluster):
     assert settled(a)["health"] == "damaged"
 
 
+@pytest.mark.needs("minio", "curl")
 def test_one_node_backs_up_to_s3_and_another_takes_over(cluster):
     (a, b, c), s3 = cluster.start("abc"), S3(cluster)
     greeting = add_greeting(a, office(a), seconds=20)
@@ -172,7 +176,7 @@ def test_an_incomplete_backup_is_repeated_when_the_nodes_return(cluster):
     assert [it["is_complete"] for it in status(a)["snapshots"]] == [False, True]
     b.start()
     c.start()
-    wait_for("a complete one", lambda: status(a)["health"] == "ok")
+    eventually("a complete one", lambda: status(a)["health"] == "ok")
 
 
 def test_a_rehearsal_leaves_the_originals_backups_alone(cluster):
@@ -191,6 +195,7 @@ def test_a_rehearsal_leaves_the_originals_backups_alone(cluster):
     assert "another cluster" in refusal(a, "run")
 
 
+@pytest.mark.needs(FAKETIME)
 def test_snapshots_expire_only_by_a_confirmed_clock(cluster):
     a, target = cluster.node("a").set_clock(0).found(), cluster.folder / "target"
     greeting = add_greeting(a, office(a), seconds=20)
@@ -224,13 +229,14 @@ def test_pruning_and_another_backup_keep_out_of_each_others_way(cluster):
     assert not upload.exists()
 
 
+@pytest.mark.needs(FAKETIME)
 def test_a_missing_backup_is_noticed_after_a_day_and_a_manual_one_counts(cluster):
     a = cluster.node("a").set_clock(0).found()
     assert status(a)["health"] == "not_yet"
     assert "backup       none" in a.cli("status").stdout
     a.stop()
     a.set_clock(1.1).start()
-    wait_for("the notice", lambda: notices(a) == ["backup/missing"], 150)
+    eventually("the notice", lambda: notices(a) == ["backup/missing"], 150)
     a.run("backup", cluster.folder / "backup.jsonl")
     assert a.run("backup", "status")["last"]["is_manual"]
     a.stop()

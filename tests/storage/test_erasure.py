@@ -4,10 +4,14 @@ import json
 import os
 import shutil
 
-from bakery import Bakery, add_greeting, audio_hash
-from cluster import start_all, wait_for
-from s3 import S3
-from test_retention import RESELLER, invoices, ledger
+import pytest
+
+from rig.installed import FAKETIME, is_d0ed2280
+from rig.node import start_all
+from rig.waiting import eventually
+from storage.bakery import Bakery, add_greeting, audio_hash
+from storage.s3 import S3
+from storage.test_retention import RESELLER, invoices, ledger
 
 CALLER, DIGITS = "+491713920001", b"3920001"
 DOCUMENTS = f"/v2/databases/account.{Bakery.id}/documents"
@@ -24,7 +28,7 @@ def waiting(node):
 
 
 def upgrade(node):
-    wait_for("the upgrade", lambda: node.run("docs", "upgrade")["audio"]["is_upgraded"])
+    eventually("the upgrade", lambda: node.run("docs", "upgrade")["audio"]["is_upgraded"])
 
 
 def add_media(node, kind, timestamp=63965742000, **fields):
@@ -68,7 +72,7 @@ def test_a_caller_leaves_no_bytes_on_any_node_even_after_a_restore(cluster):
     a.ask("PATCH", f"{DOCUMENTS}/forward", {"number": "102"})
     traces = [DIGITS, b"Private Person", b"my diagnosis", *(it[1] for it in media)]
     assert all(files_with(nodes, trace) for trace in traces)
-    wait_for("the edge has the number", lambda: files_with([edge], DIGITS))
+    eventually("the edge has the number", lambda: files_with([edge], DIGITS))
     a.run("backup", cluster.folder / "before.jsonl")
     c.stop()
     edge.stop()
@@ -84,7 +88,7 @@ def test_a_caller_leaves_no_bytes_on_any_node_even_after_a_restore(cluster):
     assert unfinished.returncode and "It is down" in unfinished.stdout
     assert b.ask("GET", "/v2/records?since_ms=0&number=1713920001") == []
     start_all([c, edge])
-    wait_for("all are done", lambda: not waiting(a), 240)
+    eventually("all are done", lambda: not waiting(a), 240)
     assert files_with([*nodes, edge], *traces) == []
     assert (invoices(c), ledger(c)) == before
     assert len(bakery.contents(c)["records"]) == 20
@@ -92,13 +96,14 @@ def test_a_caller_leaves_no_bytes_on_any_node_even_after_a_restore(cluster):
 
     b.run("restore", cluster.folder / "before.jsonl", "--yes")
     assert all(b.raw("GET", path)[0] == 404 for path, _ in media)
-    wait_for("nothing is back", lambda: not files_with([*nodes, edge], *traces))
+    eventually("nothing is back", lambda: not files_with([*nodes, edge], *traces))
     later, _ = add_media(a, "message", timestamp=70000000000, caller_number=CALLER)
     earlier, _ = add_media(a, "message", caller_number=CALLER)
-    wait_for("a late arrival is erased", lambda: a.raw("GET", earlier)[0] == 404)
+    eventually("a late arrival is erased", lambda: a.raw("GET", earlier)[0] == 404)
     assert a.ask("GET", later)
 
 
+@pytest.mark.needs(FAKETIME)
 def test_an_account_is_erased_once_the_last_node_is_upgraded(cluster, previous):
     a, b, c = nodes = cluster.unpack()
     c.binary = previous
@@ -107,17 +112,18 @@ def test_an_account_is_erased_once_the_last_node_is_upgraded(cluster, previous):
     traces = [b"bakery.example", b"Anybody?", DIGITS, add_media(a, "fax")[1]]
     assert "sub-accounts" in a.cli("erase", "account", RESELLER, "--yes").stderr
     assert a.cli("erase", "account", "Bakery", "--yes", "--wait", 5).returncode
-    assert "upgrade it" in waiting(a)[c.name]
+    reason = "upgrade it" if is_d0ed2280(previous) else "old audio store"
+    eventually("it waits for the old node", lambda: reason in waiting(a)[c.name])
     assert invoices(a) == before
     c.stop()
     c.binary = a.binary
     c.start()
-    wait_for("the old store is named", lambda: "old audio store" in waiting(a).get(c.name, ""))
+    eventually("the old store is named", lambda: "old audio store" in waiting(a).get(c.name, ""))
     upgrade(a)
-    wait_for("all are done", lambda: not waiting(a), 180)
+    eventually("all are done", lambda: not waiting(a), 180)
     assert files_with(nodes, *traces) == []
     records = f"/v2/records?since_ms=0&account={Bakery.id}"
-    wait_for("its charges are totals", lambda: not b.ask("GET", records), 150)
+    eventually("its charges are totals", lambda: not b.ask("GET", records), 150)
     assert invoices(b) == before
 
 
@@ -139,11 +145,12 @@ def test_a_tenant_erases_only_its_own_callers(cluster):
     assert status("POST", own, confirm=True) == 400
     assert status("POST", own, number=shared, account_id=RESELLER, confirm=True) == 400
     assert status("POST", own, number=shared, confirm=True) == 202
-    wait_for("all are done", lambda: a.run("erase", "status"))
+    eventually("all are done", lambda: a.run("erase", "status"))
     left = a.ask("GET", "/v2/records?since_ms=0&number=2079460142")
     assert {record["account"] for record in left} == {RESELLER}
 
 
+@pytest.mark.needs("minio", "curl")
 def test_audio_is_erased_in_the_s3_store(cluster):
     s3, (a, *_) = S3(cluster), start_all(cluster.unpack())
     upgrade(a)
@@ -156,7 +163,7 @@ def test_audio_is_erased_in_the_s3_store(cluster):
     def objects():
         return {file.stem for file in (s3.folder / "backups" / Bakery.id).glob("*")}
 
-    wait_for("both have moved", lambda: {gone, kept} <= objects(), 720)
+    eventually("both have moved", lambda: {gone, kept} <= objects(), 720)
     a.run("erase", "caller", CALLER, "--all-accounts", "--yes", "--wait", 120)
     assert objects() & {gone, kept} == {kept}
     a.ask("DELETE", Bakery.path)

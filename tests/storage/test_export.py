@@ -2,8 +2,9 @@
 
 import json
 
-from bakery import Bakery, add_greeting, audio_hash
-from cluster import start_all
+from rig.installed import is_d0ed2280
+from rig.node import start_all
+from storage.bakery import Bakery, add_greeting, audio_hash
 
 
 def test_audio_moves_with_its_account(cluster):
@@ -32,7 +33,7 @@ def test_audio_moves_with_its_account(cluster):
 def test_an_old_export_is_imported_and_its_missing_audio_is_named(cluster, previous):
     old = cluster.unpack(binary=previous)[0].start()
     file, recording = cluster.folder / "bakery.jsonl", Bakery(old).recordings[0].split("/")[-2]
-    old.run("export", Bakery.id, file)
+    old.run("export", Bakery.id, file, *([] if is_d0ed2280(previous) else ["--no-audio"]))
     (new,) = cluster.start("a")
     imported = new.cli("import", file)
     assert imported.returncode == 0 and recording in imported.stderr

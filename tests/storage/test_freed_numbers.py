@@ -4,7 +4,7 @@ import contextlib
 import signal
 import threading
 
-from test_backup_schedule import office
+from storage.test_backup_schedule import office
 
 
 @contextlib.contextmanager

@@ -6,7 +6,12 @@ import os
 import time
 from pathlib import Path
 
-from cluster import form, free_address, wait_for
+import pytest
+
+from rig.installed import FAKETIME
+from rig.node import form
+from rig.ports import free_address
+from rig.waiting import eventually
 
 DAY_MS = 86_400_000
 
@@ -16,8 +21,10 @@ def has_renewed(node, days):
     return any("fs1-at-" in file.read_text() for file in node.dir.glob(f"log-{day}.jsonl"))
 
 
+@pytest.mark.needs(FAKETIME)
+@pytest.mark.simulator
 def test_checkpoints_are_bounded_while_a_member_is_down(cluster):
-    switch = cluster.switch(address := free_address())
+    switch = cluster.emulate_switch(address := free_address())
     a, b, c = form([cluster.node(it, f"--switch=fs1={address}").set_clock(0) for it in "abc"])
     shop = a.run("account", "create", "Shop", "--realm", "shop.example")["id"]
     document = f"account.{shop}", f"payment-pot-{hashlib.sha256(b'fs1').hexdigest()[:16]}"
@@ -27,7 +34,7 @@ def test_checkpoints_are_bounded_while_a_member_is_down(cluster):
         for node in (a, b, c):
             node.set_clock(hours / 24)
         time.sleep(2)
-        wait_for("it pays", lambda: a.run("credit", "pay", "Shop", 1, "--id", f"at-{hours}"))
+        eventually("it pays", lambda: a.run("credit", "pay", "Shop", 1, "--id", f"at-{hours}"))
         time.sleep(2)
         return len(a.run("docs", "history", *document))
 
@@ -44,10 +51,11 @@ def test_checkpoints_are_bounded_while_a_member_is_down(cluster):
     for days in (170, 230):
         for node in (a, b):
             node.set_clock(days)
-        wait_for("the copy is renewed", lambda days=days: has_renewed(a, days), 90)
+        eventually("the copy is renewed", lambda days=days: has_renewed(a, days), 90)
     assert a.run("credit", "show", "Shop")["balance"] == "14.00"
 
 
+@pytest.mark.needs(FAKETIME)
 def test_a_months_sums_are_the_same_from_stored_totals(cluster):
     lines = [file.read_text() for node in cluster.unpack() for file in node.dir.glob("rec*.jsonl")]
     cdr = next(json.loads(it) for it in "".join(lines).splitlines() if '"price":"0.09"' in it)
@@ -71,16 +79,17 @@ def test_a_months_sums_are_the_same_from_stored_totals(cluster):
     [row], days = listed = sums()
     assert len(days) == 4
     assert (row["calls"], row["price"]) == (10_000, "900.00")
-    wait_for("the days are stored", lambda: len(list(node.dir.glob("totals-*.jsonl"))) == 20, 240)
+    eventually("the days are stored", lambda: len(list(node.dir.glob("totals-*.jsonl"))) == 20, 240)
     assert sums() == listed
 
 
+@pytest.mark.simulator
 def test_a_hundred_switches_have_three_probes_each(cluster):
     node = cluster.node("a")
     node.run("init", "--name", node.name)
     with (node.dir / "fipple.toml").open("a") as settings:
         for number in range(100):
-            cluster.switch(address := free_address())
+            cluster.emulate_switch(address := free_address())
             settings.write(f'[[switch]]\nname = "fs{number}"\naddress = "{address}"\n')
             settings.write(f'sip = "127.0.1.{number + 1}:5080"\n')
     node.start()
@@ -92,8 +101,8 @@ def test_a_hundred_switches_have_three_probes_each(cluster):
     def attached():
         return sum(bool(one.get("attached_to")) for one in node.ask("GET", "/v2/cluster/switches"))
 
-    wait_for("all are attached", lambda: attached() == 100, 180)
-    [probe] = wait_for("there is a probe", lambda: node.ask("GET", "/v2/probes"))
+    eventually("all are attached", lambda: attached() == 100, 180)
+    [probe] = eventually("there is a probe", lambda: node.ask("GET", "/v2/probes"))
     assert len(probe["paths"]) == 300
     before = cpu_seconds()
     time.sleep(60)

@@ -2,8 +2,10 @@
 
 import pytest
 
-from cluster import Failed, form, wait_for
-from test_backup_schedule import office
+from rig.node import form
+from rig.rest import Failed
+from rig.waiting import eventually
+from storage.test_backup_schedule import office
 
 
 def test_permanent_agents_wait_for_the_last_upgrade(cluster, previous):
@@ -14,4 +16,4 @@ def test_permanent_agents_wait_for_the_last_upgrade(cluster, previous):
     old.stop()
     old.binary = new.binary
     old.start()
-    wait_for("the queue is accepted", lambda: new.ask("PUT", queues, queue))
+    eventually("the queue is accepted", lambda: new.ask("PUT", queues, queue))

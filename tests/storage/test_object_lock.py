@@ -9,11 +9,13 @@ from xml.etree import ElementTree
 
 import pytest
 
-from bakery import add_greeting, audio_hash, wav
-from cluster import wait_for
-from s3 import S3
-from seeding import store_recordings
-from test_backup_schedule import key, office, schedule
+from rig.waiting import eventually
+from storage.bakery import add_greeting, audio_hash, wav
+from storage.s3 import S3
+from storage.seeding import store_recordings
+from storage.test_backup_schedule import key, office, schedule
+
+pytestmark = pytest.mark.needs("minio", "curl")
 
 RETENTION = """<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>
 <Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>
@@ -94,8 +96,8 @@ def test_a_recording_is_stored_played_and_erased(cluster, s3):
     [(path, expected)] = store_recordings(a, office(a), [wav(5)]).items()
     # Leaving moves it to S3 at once.
     b = cluster.node("b").join(a)
-    wait_for("the first node leaves", lambda: a.run("leave"))
-    wait_for("the other one is alone", lambda: len(b.run("members")) == 1)
+    eventually("the first node leaves", lambda: a.run("leave"))
+    eventually("the other one is alone", lambda: len(b.run("members")) == 1)
     assert expected in str(current(s3)) and not list(b.dir.glob("audio/*/*/*.wav"))
     assert audio_hash(b, path) == expected
     b.run("erase", "account", "Office", "--yes", "--wait", 120)

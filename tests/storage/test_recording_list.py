@@ -3,7 +3,7 @@
 import json
 import uuid
 
-from test_audio_files import office, restart
+from storage.test_audio_files import office, restart
 
 START_S = 63_950_000_000
 

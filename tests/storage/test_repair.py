@@ -4,14 +4,15 @@ import json
 import os
 import shutil
 import signal
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from bakery import Bakery, add_greeting
-from cluster import meet, start_all, wait_for
+from rig.installed import FIPPLE, is_d0ed2280
+from rig.node import meet, start_all
+from rig.waiting import eventually
+from rig.webhooks import Receiver
+from storage.bakery import Bakery, add_greeting
 
 KEEP_ALL = ("--record-days", 36500)
 SINCE = ("--since", "2026-01-01")
@@ -25,7 +26,7 @@ def wait_until_repaired(*nodes, seconds=120):
     def is_done():
         return all(it["total"] == 0 and not it["is_counting"] for it in map(copies, nodes))
 
-    wait_for("everything has two copies", is_done, seconds)
+    eventually("everything has two copies", is_done, seconds)
 
 
 def stored_cdrs(node):
@@ -39,7 +40,7 @@ def audio_files(*nodes):
 
 def newcomer(cluster, name, seed, *flags):
     node = cluster.node(name, *KEEP_ALL, *flags).join(seed)
-    wait_for("it has the account", lambda: node.ask("GET", Bakery.path))
+    eventually("it has the account", lambda: node.ask("GET", Bakery.path))
     return node
 
 
@@ -50,7 +51,7 @@ def leave(node, *flags):
         done = node.cli("leave", *flags)
         return "all of its keys" not in done.stderr and done
 
-    return wait_for("its keys are on another member", attempt)
+    return eventually("its keys are on another member", attempt)
 
 
 def retire(node, how, survivors):
@@ -61,14 +62,14 @@ def retire(node, how, survivors):
     else:
         wait_until_repaired(node, *survivors)
         node.kill()
-        removed = wait_for("removal", lambda: survivors[-1].run("members", "remove", node.name))
+        removed = eventually("removal", lambda: survivors[-1].run("members", "remove", node.name))
         assert "may_be_lost" not in removed
     shutil.rmtree(node.dir)
 
 
 def kill(node, witness):
     node.kill()
-    wait_for(f"{node.name} is down", lambda: not witness.sees(node))
+    eventually(f"{node.name} is down", lambda: not witness.sees(node))
 
 
 def read_feed(node, position):
@@ -81,17 +82,16 @@ def read_feed(node, position):
             return uuids, position
 
 
-class Webhook(ThreadingHTTPServer):
+class Webhook(Receiver):
     """Hears about the bakery's new users."""
 
-    def __init__(self, cluster, node):
-        super().__init__(("127.0.0.1", 0), self.Handler)
-        self.is_up, self.received, self.expected = True, [], []
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-        cluster.callback(self.shutdown)
-        address = f"127.0.0.1:{self.server_port}"
-        node.run("account", "allow", "Bakery", address)
-        hook = {"name": "CRM", "uri": f"http://{address}", "hook": "object", "format": "json"}
+    retry_after = "2"
+
+    def __init__(self, node):
+        super().__init__()
+        self.expected = []
+        node.run("account", "allow", "Bakery", self.address)
+        hook = {"name": "CRM", "uri": self.url, "hook": "object", "format": "json"}
         node.ask("PUT", f"{Bakery.path}/webhooks", hook | {"custom_data": {"type": "user"}})
 
     def add_users(self, node):
@@ -99,28 +99,20 @@ class Webhook(ThreadingHTTPServer):
             user = {"first_name": "User", "last_name": os.urandom(4).hex()}
             self.expected.append(node.ask("PUT", f"{Bakery.path}/users", user)["id"])
 
+    @property
+    def received(self):
+        return [event["id"] for event in self.events]
+
     def check(self):
-        wait_for("all events arrive", lambda: set(self.received) >= set(self.expected))
+        eventually("all events arrive", lambda: set(self.received) >= set(self.expected))
         time.sleep(5)
         assert sorted(self.received) == sorted(self.expected)
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self):
-            event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            if is_up := self.server.is_up:
-                self.server.received.append(event["id"])
-            self.send_response(204 if is_up else 503)
-            self.send_header("Retry-After", "2")
-            self.end_headers()
-
-        def log_message(self, *_):
-            pass
 
 
 @pytest.mark.parametrize("how", ["leave", "death"])
 def test_all_machines_are_replaced(cluster, how):
     nodes = start_all(cluster.unpack())
-    webhook = Webhook(cluster, nodes[0])
+    webhook = Webhook(nodes[0])
     bakery = Bakery(nodes[0], greetings=28)
     before = bakery.contents(nodes[0])
     assert len(before["records"]) == 20 and all(before["audio"].values())
@@ -128,7 +120,7 @@ def test_all_machines_are_replaced(cluster, how):
     now_ms = int(time.time() * 1000)
     webhook.add_users(nodes[0])
     webhook.check()
-    webhook.is_up = False
+    webhook.status = 503
 
     for number in range(3):
         old = nodes.pop(0)
@@ -136,13 +128,13 @@ def test_all_machines_are_replaced(cluster, how):
         nodes.append(new := newcomer(cluster, f"new-{number}", old))
         webhook.add_users(nodes[0])
         retire(old, how, nodes)
-        assert wait_for("a whole answer", lambda: bakery.contents(nodes[-1])) == before
+        assert eventually("a whole answer", lambda: bakery.contents(nodes[-1])) == before
         again, position = read_feed(new, position)
         assert not again
         assert new.ask("GET", f"/v2/records/new?after={now_ms}") == []
 
     assert sorted(read_feed(new, 0)[0]) == before["records"]
-    webhook.is_up = True
+    webhook.status = 204
     webhook.check()
     wait_until_repaired(*nodes)
     assert "two of all records and audio" in new.cli("status").stdout
@@ -166,7 +158,7 @@ def test_sums_fail_only_if_they_may_be_incomplete(cluster):
     assert copies(asked)["single"]["cdrs"] == 20
     assert "ONLY ONE of 20 CDRs" in asked.cli("status").stdout
     assert b'fipple_single_copies{kind="cdrs"} 20' in asked.raw("GET", "/metrics")[1]
-    wait_for("a notice", lambda: "only one copy" in asked.cli("notices").stdout)
+    eventually("a notice", lambda: "only one copy" in asked.cli("notices").stdout)
 
     kill(second, asked)
     # After a restart, it knows the others only from its disk.
@@ -186,7 +178,7 @@ def test_sums_fail_only_if_they_may_be_incomplete(cluster):
     asked.run("members", "remove", second.name)
     asked.kill()
     new = newcomer(cluster, "new", asked.start())
-    wait_for("a notice", lambda: f"accept-loss {first.name}" in new.cli("notices").stdout)
+    eventually("a notice", lambda: f"accept-loss {first.name}" in new.cli("notices").stdout)
     assert first.name in new.cli(*commands[0]).stderr
     assert new.cli(*commands[0], "--until", "2026-12-01").returncode == 0
     for lost in first, second:
@@ -199,7 +191,7 @@ def test_survivors_repair_without_a_removal_and_delete_surplus_audio(cluster):
     nodes = start_all(cluster.unpack())
     nodes[0].run("docs", "upgrade")
     Bakery(nodes[0], greetings=18)
-    wait_for("audio is in files", lambda: len(audio_files(*nodes)) == 2 * 21)
+    eventually("audio is in files", lambda: len(audio_files(*nodes)) == 2 * 21)
     wait_until_repaired(*nodes)
     before = audio_files(*nodes)
     empty, other, dead = sorted(nodes, key=lambda node: len(stored_cdrs(node)))
@@ -209,54 +201,55 @@ def test_survivors_repair_without_a_removal_and_delete_surplus_audio(cluster):
     wait_until_repaired(empty, other, seconds=420)
     assert len(stored_cdrs(empty)) == 20 and audio_files(empty, other) == before
     dead.start()
-    wait_for("the third copies are gone", lambda: audio_files(*nodes) == before)
+    eventually("the third copies are gone", lambda: audio_files(*nodes) == before)
 
 
 def test_wiped_files_are_restored_while_the_node_runs(cluster):
     nodes = start_all(cluster.unpack())
     nodes[0].run("docs", "upgrade")
     Bakery(nodes[0], greetings=18)
-    wait_for("audio is in files", lambda: len(audio_files(*nodes)) == 2 * 21)
+    eventually("audio is in files", lambda: len(audio_files(*nodes)) == 2 * 21)
     wait_until_repaired(*nodes)
     before = audio_files(*nodes)
     wiped = next(node for node in nodes if stored_cdrs(node))
     for file in [*wiped.dir.glob("records-*.jsonl"), *wiped.dir.glob("audio/account.*/*/*")]:
         file.unlink()
-    wait_for("CDRs", lambda: sum(len(stored_cdrs(node)) for node in nodes) == 40, 180)
-    wait_for("audio", lambda: audio_files(*nodes) == before, 180)
+    eventually("CDRs", lambda: sum(len(stored_cdrs(node)) for node in nodes) == 40, 180)
+    eventually("audio", lambda: audio_files(*nodes) == before, 180)
 
 
+@pytest.mark.root
 def test_leave_is_refused_if_nobody_can_take_the_data_unless_forced(cluster):
     (old,) = cluster.start(["old"])
     account = f"/v2/accounts/{old.ask('PUT', '/v2/accounts', {'name': 'Office'})['id']}"
     add_greeting(old, account)
-    wait_for("it is counted", lambda: copies(old)["single"]["audio"] == 1)
+    eventually("it is counted", lambda: copies(old)["single"]["audio"] == 1)
     assert "the only full member" in old.cli("status").stdout
     assert b'fipple_single_copies{kind="audio"} 0' in old.raw("GET", "/metrics")[1]
     new = cluster.node("new").small_disk().join(old)
     wait_until_repaired(old, new)
 
     new.fill_disk()
-    wait_for("it steps back", lambda: new.raw("GET", "/ready")[0] == 503)
+    eventually("it steps back", lambda: new.raw("GET", "/ready")[0] == 503)
     add_greeting(old, account)
     refused = leave(old)
     assert refused.returncode == 4 and "1 audio or fax file" in refused.stderr
     assert "new cannot write to its disk" in refused.stderr and old.sees(old)
     forced = leave(old, "--force")
     assert forced.returncode == 0 and "may be lost" in forced.stderr
-    wait_for("the loss is remembered", lambda: copies(new)["lost"] == ["old"])
+    eventually("the loss is remembered", lambda: copies(new)["lost"] == ["old"])
 
 
 def test_an_interrupted_leave_changes_nothing_and_can_be_repeated(cluster):
     nodes = start_all(cluster.unpack())
-    webhook = Webhook(cluster, nodes[0])
+    webhook = Webhook(nodes[0])
     wait_until_repaired(*nodes)
     # A node with queued events pauses before it leaves.
     old = max(nodes, key=lambda node: len(list(node.dir.glob("queue-*.jsonl"))))
     others = [node for node in nodes if node is not old]
     webhook.add_users(old)
     command = cluster.spawn("leave", old.command("leave"))
-    wait_for("it drains", lambda: "draining" in str(old.ask("GET", "/v2/cluster/members")))
+    eventually("it drains", lambda: "draining" in str(old.ask("GET", "/v2/cluster/members")))
     command.send_signal(signal.SIGTERM)
     meet(nodes)
     assert copies(old)["handover"] is None
@@ -268,12 +261,13 @@ def test_an_interrupted_leave_changes_nothing_and_can_be_repeated(cluster):
 def test_a_node_hands_over_to_the_previous_release(cluster, previous):
     nodes = cluster.unpack(previous)
     empty, old, upgraded = sorted(nodes, key=lambda node: len(stored_cdrs(node)))
-    upgraded.binary = os.environ["FIPPLE"]
+    upgraded.binary = FIPPLE
     start_all(nodes)
     bakery = Bakery(upgraded, greetings=10)
     before = bakery.contents(old)
     wait_until_repaired(upgraded)
-    assert set(copies(upgraded)["not_counted"]) == {empty.name, old.name}
+    silent = {empty.name, old.name} if is_d0ed2280(previous) else set()
+    assert set(copies(upgraded)["not_counted"]) == silent
     assert not stored_cdrs(empty), "the copies on the previous release count"
     retire(upgraded, "leave", [old, empty])
     assert bakery.contents(empty) == before

@@ -1,19 +1,19 @@
 """`fipple backup` and `fipple restore`."""
 
 import json
-import subprocess
-import sys
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 
 import pytest
 
-from bakery import Bakery, add_greeting, audio_hash, wav
-from cluster import free_address, start_all, wait_for
-from s3 import S3
-from seeding import store_recordings, store_records
+from rig.installed import FAKETIME, is_d0ed2280
+from rig.node import start_all
+from rig.ports import free_address
+from rig.waiting import eventually
+from rig.webhooks import Receiver
+from storage import benchmark_backup
+from storage.bakery import Bakery, add_greeting, audio_hash, wav
+from storage.s3 import S3
+from storage.seeding import store_recordings, store_records
 
 
 @pytest.fixture
@@ -65,7 +65,7 @@ def test_an_empty_machine_gets_all_that_three_nodes_had(cluster, file, folder):
     assert not any(b"Bakery" in it.read_bytes() for it in folder[0].rglob("*") if it.is_file())
 
     nodes[1].kill()
-    wait_for("it is down", lambda: not nodes[0].sees(nodes[1]))
+    eventually("it is down", lambda: not nodes[0].sees(nodes[1]))
     assert "beta is down" in said(nodes[0], 1, "backup", *file)
     assert "beta is down" in said(new, 1, "backup", "verify", file[0])
 
@@ -113,44 +113,34 @@ def test_revocations_and_erasures_stay(cluster, file):
 
     node.run("docs", "upgrade")
     node.run("erase", "account", "Bakery", "--yes")
-    wait_for("it is erased", lambda: node.raw("GET", account)[0] == 404)
+    eventually("it is erased", lambda: node.raw("GET", account)[0] == 404)
     assert node.run("restore", *file, "--yes")["audio_files"] == 0
     assert node.raw("GET", account)[0] == 404 and not audio_hash(node, audio)
     assert b"+491713920001" not in node.raw("GET", "/v2/records?since_ms=0")[1]
 
 
 def test_nothing_is_sent_again(cluster, file):
-    events = []
-
-    class Receiver(BaseHTTPRequestHandler):
-        def do_POST(self):
-            events.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
-            self.send_response(204)
-            self.end_headers()
-
-    server = cluster.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
-    threading.Thread(target=server.serve_forever).start()
-    cluster.callback(server.shutdown)
     old, new = cluster.node("old").found(), cluster.node("new").found()
-    account, address = office(old), f"127.0.0.1:{server.server_port}"
-    old.run("account", "allow", "Office", address)
+    account, crm = office(old), Receiver()
+    old.run("account", "allow", "Office", crm.address)
     old.run("person", "add", "Office", "Front Desk", "--number", "+13125550110")
-    hook = {"name": "CRM", "hook": "object", "uri": f"http://{address}/"}
+    hook = {"name": "CRM", "hook": "object", "uri": crm.url}
     old.ask("PUT", f"{account}/webhooks", hook)
     old.ask("PUT", f"{account}/sms", {"from": "+13125550110", "to": "101", "body": "waiting"})
     old.run("backup", *file)
     old.stop()
-    events.clear()
+    crm.requests.clear()
     new.run("restore", *file, "--yes")
     later = new.ask("PUT", f"{account}/media", {"name": "Later"})["id"]
-    wait_for("a new change is sent", lambda: any(later in event for event in events))
-    assert len(events) == 1
+    eventually("a new change is sent", lambda: any(later in event for event in crm.bodies))
+    assert len(crm.bodies) == 1
     assert [text["state"] for text in new.ask("GET", f"{account}/sms")] == ["unknown"]
 
 
+@pytest.mark.simulator
 def test_credit_on_two_lost_switches_moves_to_a_new_one(cluster, file):
     def switch(name):
-        cluster.switch(address := free_address())
+        cluster.emulate_switch(address := free_address())
         return f"--switch={name}={address}"
 
     def free(node):
@@ -159,18 +149,19 @@ def test_credit_on_two_lost_switches_moves_to_a_new_one(cluster, file):
     old, new = cluster.node("old", switch("a"), switch("b")), cluster.node("new", switch("c"))
     office(old.found())
     old.run("credit", "enable", "Office")
-    wait_for("it is paid", lambda: old.run("credit", "pay", "Office", 20, "--id", "in"))
-    wait_for("both have half", lambda: free(old) == {"a": "10.00", "b": "10.00"})
+    eventually("it is paid", lambda: old.run("credit", "pay", "Office", 20, "--id", "in"))
+    eventually("both have half", lambda: free(old) == {"a": "10.00", "b": "10.00"})
     old.run("credit", "withdraw", "Office", 12, "--id", "out")
     old.run("backup", *file)
     old.kill()
     new.run("restore", *file, "--yes")
     new.start()
     for lost in "ab":
-        wait_for("it is written off", lambda it=lost: new.run("credit", "write-off", it, "--yes"))
-    wait_for("the new switch has the rest", lambda: free(new)["c"] == "8.00")
+        eventually("it is written off", lambda it=lost: new.run("credit", "write-off", it, "--yes"))
+    eventually("the new switch has the rest", lambda: free(new)["c"] == "8.00")
 
 
+@pytest.mark.needs(FAKETIME)
 def test_the_preview_counts_cdrs_that_would_expire(cluster, file):
     old, new = cluster.node("old").found(), cluster.node("new", "--record-days", 10).found()
     store_records(old, office(old), 30, days=30)
@@ -209,6 +200,7 @@ def test_wrong_or_missing_keys_are_named(cluster, file, tmp_path):
     assert "cannot be decrypted" in said(node, 1, "backup", *file)
 
 
+@pytest.mark.needs(FAKETIME)
 def test_a_snapshot_from_a_wrong_clock_is_not_the_latest(cluster, folder):
     cluster.node("ahead").set_clock(60).found().run("backup", *folder)
     node = cluster.node("a").found()
@@ -223,6 +215,7 @@ def test_a_customer_and_its_reseller_both_keep_their_entry_for_a_call(cluster, f
     assert node.run("backup", *file)["entries"] == 2
 
 
+@pytest.mark.needs("minio", "curl")
 def test_recordings_in_s3_outlive_their_bucket(cluster, folder):
     node, empty, store = cluster.node("a").found(), cluster.node("empty"), S3(cluster)
     account = office(node)
@@ -232,8 +225,8 @@ def test_recordings_in_s3_outlive_their_bucket(cluster, folder):
     [(path, expected)] = store_recordings(node, account, [wav(40)]).items()
     # Leaving moves it to S3 at once.
     other = cluster.node("b").join(node)
-    wait_for("the first node leaves", lambda: node.run("leave"))
-    wait_for("the other one is alone", lambda: len(other.run("members")) == 1)
+    eventually("the first node leaves", lambda: node.run("leave"))
+    eventually("the other one is alone", lambda: len(other.run("members")) == 1)
     assert not list(other.dir.glob("audio/*/*/*.wav"))
     other.run("backup", *folder)
     store.stop()
@@ -257,14 +250,17 @@ def test_both_releases_work_together(cluster, previous, file):
     assert (saved["records"], saved["audio_files"]) == (20, 3)
     assert old.run("restore", *file, "--yes")["refused"] == []
     new.binary, old.binary = previous, current
-    assert "were not restored" in said(old, 1, "restore", *file, "--yes")
-    assert "only documents" in said(old, 0, "backup", *file)
+    if is_d0ed2280(previous):
+        assert "were not restored" in said(old, 1, "restore", *file, "--yes")
+        assert "only documents" in said(old, 0, "backup", *file)
+    else:
+        assert old.run("restore", *file, "--yes")["refused"] == []
+        saved = old.run("backup", *file)
+        assert (saved["records"], saved["audio_files"]) == (20, 3)
     new.ask("PATCH", Bakery.path, {"name": "Wrong"})
     assert new.run("restore", *file, "--yes")["changed"] == 1
     assert new.run("backup", *file)["documents"] > 0
 
 
-def test_killed_runs_can_be_repeated(tmp_path):
-    benchmark = Path(__file__).with_name("benchmark_backup.py")
-    sizes = ["--audio-mb", "40", "--records", "2000"]
-    subprocess.check_call([sys.executable, benchmark, "--folder", tmp_path, *sizes])
+def test_killed_runs_can_be_repeated(cluster):
+    benchmark_backup.check(cluster, audio_mb=40, records=2000)

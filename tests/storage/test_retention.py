@@ -4,8 +4,12 @@ import json
 import time
 from decimal import Decimal
 
-from bakery import Bakery, audio_hash
-from cluster import start_all, wait_for
+import pytest
+
+from rig.installed import FAKETIME
+from rig.node import start_all
+from rig.waiting import eventually
+from storage.bakery import Bakery, audio_hash
 
 RESELLER = "563f5a1c9b1b3191b0596ecc2b270f95"
 # A node catches up for half a minute, and then looks twice a minute.
@@ -45,6 +49,7 @@ def start_later(nodes, days):
     return start_all([node.set_clock(days) for node in nodes])
 
 
+@pytest.mark.needs(FAKETIME)
 def test_totals_wait_for_all_members_and_outlive_the_records(cluster):
     a, b, c = nodes = start_later(cluster.unpack(), 40)
     bakery, before, bought = Bakery(a), invoices(a), a.ask("GET", f"{Bakery.path}/charges")
@@ -56,20 +61,21 @@ def test_totals_wait_for_all_members_and_outlive_the_records(cluster):
     assert {"kind": "ledger", "days": 30, "source": "parent"} in a.run(
         "retention", "--account", "Bakery"
     )
-    wait_for("the numbers are gone", lambda: not stored([a, b], "+491713920001"), 150)
+    eventually("the numbers are gone", lambda: not stored([a, b], "+491713920001"), 150)
     assert a.ask("GET", "/v2/records/totals") == []
     c.start()
-    wait_for("CDRs are gone", lambda: not stored(nodes, '"billing_seconds":'), 180)
-    wait_for("the ledger's calls are gone", lambda: not stored(nodes, '"booking"'))
+    eventually("CDRs are gone", lambda: not stored(nodes, '"billing_seconds":'), 180)
+    eventually("the ledger's calls are gone", lambda: not stored(nodes, '"booking"'))
     for node in nodes:
         assert invoices(node) == before
         assert node.ask("GET", f"{Bakery.path}/charges") == bought
         assert ledger(node)["total-2026-12-per-minute-voip"] == -0.136173
-    wait_for("voicemail is gone", lambda: not audio_hash(a, bakery.voicemail[0]))
+    eventually("voicemail is gone", lambda: not audio_hash(a, bakery.voicemail[0]))
     assert audio_hash(a, bakery.recordings[0])
     assert len(bakery.contents(a)["texts"]) == 3
 
 
+@pytest.mark.needs(FAKETIME)
 def test_one_short_record_days_takes_nothing_from_the_others(cluster):
     nodes = cluster.unpack()
     short = max(nodes, key=lambda node: stored([node], '"booking"'))
@@ -79,12 +85,13 @@ def test_one_short_record_days_takes_nothing_from_the_others(cluster):
     before = bakery.contents(short)
     short.run("retention", "set", "texts=forever")
     texts = stored([short], '"kind":"sms"')
-    wait_for("its ledger has expired", lambda: not stored([short], '"booking"'), 150)
+    eventually("its ledger has expired", lambda: not stored([short], '"booking"'), 150)
     assert stored([short], '"kind":"sms"') >= texts > 0
     for node in nodes:
         assert (bakery.contents(node), invoices(node)) == (before, sums)
 
 
+@pytest.mark.needs(FAKETIME)
 def test_a_node_that_missed_a_longer_period_deletes_nothing(cluster):
     nodes = cluster.unpack()
     late = max(nodes, key=lambda node: stored([node], '"kind":"sms"'))
@@ -96,7 +103,7 @@ def test_a_node_that_missed_a_longer_period_deletes_nothing(cluster):
     late.set_clock(40).start().cli("clock", "confirm")
     time.sleep(TWO_ROUNDS_S)
     start_all(others)
-    wait_for("the rest has expired", lambda: not stored([late], '"booking"'), 150)
+    eventually("the rest has expired", lambda: not stored([late], '"booking"'), 150)
     assert stored([late], '"kind":"sms"') >= texts > 0
 
 
@@ -109,14 +116,17 @@ def test_charges_that_an_earlier_release_deleted_are_an_opening_balance(cluster)
     assert ledger(start_all(nodes)[0])["opening-balance"] == -0.136173
 
 
+@pytest.mark.needs(FAKETIME)
 def test_a_deleted_account_takes_its_audio_along(cluster):
     a, *_ = start_later(cluster.unpack(), 3)
     a.run("docs", "upgrade")
-    wait_for("audio is in files", lambda: list(cluster.folder.glob("*/audio/account.*/*/*")))
+    eventually("audio is in files", lambda: list(cluster.folder.glob("*/audio/account.*/*/*")))
     a.ask("DELETE", Bakery.path)
-    wait_for("it is gone", lambda: not list(cluster.folder.glob("*/audio/account.*/*/*")), 150)
+    eventually("it is gone", lambda: not list(cluster.folder.glob("*/audio/account.*/*/*")), 150)
 
 
+@pytest.mark.needs(FAKETIME)
+@pytest.mark.root
 def test_lowering_record_days_frees_a_full_disk(cluster):
     lines = [file.read_text() for node in cluster.unpack() for file in node.dir.glob("rec*.jsonl")]
     cdr = next(json.loads(it) for it in "".join(lines).splitlines() if '"price":"0.09"' in it)
@@ -132,5 +142,5 @@ def test_lowering_record_days_frees_a_full_disk(cluster):
     node.fill_disk()
     node.flags = ["--record-days", 10]
     node.start()
-    wait_for("the CDRs are gone", lambda: not stored([node], "leg-"), 240)
+    eventually("the CDRs are gone", lambda: not stored([node], "leg-"), 240)
     assert node.run(*total)[0]["price"] == "180.00"

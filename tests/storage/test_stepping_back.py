@@ -8,8 +8,12 @@ import time
 
 import pytest
 
-from cluster import form, free_address, wait_for
-from subscriber import Subscriber
+from rig.node import form
+from rig.ports import free_address
+from rig.waiting import eventually
+from storage.subscriber import Subscriber
+
+pytestmark = pytest.mark.root
 
 
 @pytest.fixture
@@ -17,7 +21,7 @@ def switch(cluster):
     """The flags of a node that reaches it."""
     address = free_address()
     # With `--node` it writes CDRs. It has no phones to ask about.
-    cluster.switch(address, "--node", address)
+    cluster.emulate_switch(address, "--node", address)
     return ["--switch", f"fs1={address}"]
 
 
@@ -40,7 +44,7 @@ def notices(node):
 def new_call(node):
     """Returns its UUID and its owner."""
     uuid = node.run("originate", "null/x")["uuid"]
-    return uuid, wait_for("an owner", lambda: node.ask("GET", f"/v2/channels/{uuid}")["owner"])
+    return uuid, eventually("an owner", lambda: node.ask("GET", f"/v2/channels/{uuid}")["owner"])
 
 
 def knows_phone(node, user):
@@ -49,22 +53,23 @@ def knows_phone(node, user):
     return b"a1-hash" in node.raw("POST", "/fetch", form, headers)[1]
 
 
+@pytest.mark.simulator
 def test_switch_and_new_calls_move_to_a_healthy_node(cluster, switch):
     full = cluster.node("full", *switch).small_disk().found()
-    wait_for("it attaches", lambda: is_attached(full))
+    eventually("it attaches", lambda: is_attached(full))
     call, _ = new_call(full)
     healthy = cluster.node("healthy", *switch).join(full)
 
     full.fill_disk()
-    wait_for("the switch moves", lambda: is_attached(healthy), 20)
+    eventually("the switch moves", lambda: is_attached(healthy), 20)
     assert not is_ready(full) and is_ready(healthy)
     assert "alive, disk full" in healthy.cli("members").stdout
     assert {new_call(full)[1] for _ in range(10)} == {member(healthy, healthy)["id"]}
     healthy.run("call", call, "hangup")
-    wait_for("the CDR arrives", lambda: call in healthy.cli("--json", "records").stdout)
+    eventually("the CDR arrives", lambda: call in healthy.cli("--json", "records").stdout)
 
     healthy.kill()
-    wait_for("alone, it works again", lambda: is_attached(full) and is_ready(full), 30)
+    eventually("alone, it works again", lambda: is_attached(full) and is_ready(full), 30)
     assert new_call(full)[1] == member(full, full)["id"]
     assert notices(full) and not full.run("status")["healthy"]
 
@@ -74,27 +79,28 @@ def test_a_peer_reports_the_lead_which_returns_by_itself(cluster):
     lead, peer = sorted(nodes, key=lambda node: member(node, node)["id"])
     lead.fill_disk()
     expected = [f"Node {lead.name} cannot store: its disk is full"]
-    assert wait_for("the peer reports it", lambda: notices(peer)) == expected
+    assert eventually("the peer reports it", lambda: notices(peer)) == expected
     lead.free_disk()
     time.sleep(10)
     assert not is_ready(lead), "it is on probation"
-    wait_for("it returns", lambda: is_ready(lead))
+    eventually("it returns", lambda: is_ready(lead))
     lead.run("docs", "put", "notes", "back", "{}")
-    wait_for("the notice is cleared", lambda: not notices(peer))
+    eventually("the notice is cleared", lambda: not notices(peer))
 
 
+@pytest.mark.simulator
 def test_the_only_node_that_reaches_a_switch_keeps_it_and_relays_lookups(cluster, switch):
     full, healthy = form([cluster.node("full", *switch).small_disk(), cluster.node("healthy")])
     healthy.run("account", "create", "Office", "--realm", "a.example")
     healthy.run("phone", "add", "Office", "101")
-    wait_for("it has the phone", lambda: knows_phone(full, "101") and is_attached(full))
+    eventually("it has the phone", lambda: knows_phone(full, "101") and is_attached(full))
     full.fill_disk()
-    wait_for("it steps back", lambda: not is_ready(full))
+    eventually("it steps back", lambda: not is_ready(full))
     # More than fits into the database's free pages.
     for number in range(20):
         healthy.run("docs", "put", "notes", number, json.dumps({"text": "x" * 50_000}))
     healthy.run("phone", "add", "Office", "102")
-    wait_for("the new phone can register", lambda: knows_phone(full, "102"), 10)
+    eventually("the new phone can register", lambda: knows_phone(full, "102"), 10)
     assert is_attached(full)
     assert new_call(full)[1] == member(healthy, healthy)["id"]
 
@@ -109,41 +115,42 @@ def test_a_read_only_disk_counts(cluster):
     node.stop()
     subprocess.check_call(["mount", "-o", "remount,ro", node.dir])
     node.start()
-    wait_for("it steps back", lambda: member(healthy, node).get("disk") == "read-only")
+    eventually("it steps back", lambda: member(healthy, node).get("disk") == "read-only")
     subprocess.check_call(["mount", "-o", "remount,rw", node.dir])
-    wait_for("it returns", lambda: "disk" not in member(healthy, node))
+    eventually("it returns", lambda: "disk" not in member(healthy, node))
     healthy.stop()
     crm.change(node).expect_each_once()
 
 
+@pytest.mark.simulator
 def test_the_previous_release_takes_over_the_switch(cluster, switch, previous):
     full = cluster.node("full", *switch).small_disk().found()
-    wait_for("it attaches", lambda: is_attached(full))
+    eventually("it attaches", lambda: is_attached(full))
     old = cluster.node("old", *switch, binary=previous).join(full)
     full.fill_disk()
-    wait_for("the switch moves", lambda: is_attached(old), 30)
+    eventually("the switch moves", lambda: is_attached(old), 30)
 
 
 def test_waiting_and_new_webhook_events_arrive_once(cluster):
     nodes = form([cluster.node(name).small_disk() for name in "ab"])
     crm = Subscriber(nodes[0], status=503)
     crm.change(nodes[0])
-    wait_for("an attempt fails", lambda: crm.requests)
+    eventually("an attempt fails", lambda: crm.requests)
     queued = json.loads(next(nodes[0].dir.glob("queue-*.jsonl")).read_text().splitlines()[0])
     other, sender = sorted(nodes, key=lambda node: member(node, node)["id"] == queued["node"])
     sender.fill_disk()
-    wait_for("it steps back", lambda: not is_ready(sender))
+    eventually("it steps back", lambda: not is_ready(sender))
     crm.status = 204
     crm.change(other).expect_each_once()
     sender.free_disk()
-    wait_for("it returns", lambda: is_ready(sender))
+    eventually("it returns", lambda: is_ready(sender))
     crm.change(sender).expect_each_once()
 
 
 def test_what_was_sent_with_a_full_disk_is_not_repeated_after_a_restart(cluster):
     node = cluster.node("a").small_disk().found()
     crm = Subscriber(node, status=503).change(node)
-    wait_for("an attempt fails", lambda: crm.requests)
+    eventually("an attempt fails", lambda: crm.requests)
     node.fill_disk()
     crm.status = 204
     crm.expect_each_once()

@@ -5,9 +5,14 @@ import time
 
 import pytest
 
-from bakery import Bakery
-from cluster import form, free_address, meet, start_all, wait_for
-from subscriber import Subscriber
+from rig.installed import FAKETIME
+from rig.node import form, meet, start_all
+from rig.ports import free_address
+from rig.waiting import eventually
+from storage.bakery import Bakery
+from storage.subscriber import Subscriber
+
+pytestmark = pytest.mark.needs(FAKETIME)
 
 # The archive's data has 90 days left, whenever the test runs.
 KEPT_DAYS = (datetime.date.today() - datetime.date(2026, 12, 29)).days + 90
@@ -16,7 +21,7 @@ ROUND_SECONDS = 75
 
 
 def wait_for_state(node, state):
-    wait_for(f"the clock of {node.name} is {state}", lambda: node.run("clock")["state"] == state)
+    eventually(f"the clock of {node.name} is {state}", lambda: node.run("clock")["state"] == state)
 
 
 def has_notice(node):
@@ -60,7 +65,7 @@ def test_a_node_that_starts_first_and_a_year_ahead_deletes_nothing(nodes):
 def test_a_lone_node_waits_after_a_jump_until_the_operator_confirms(nodes, is_running):
     alpha, bakery = nodes[0], Bakery(nodes[0])
     for other in nodes[1:]:
-        wait_for(f"{other.name} leaves", lambda other=other: other.run("leave"))
+        eventually(f"{other.name} leaves", lambda other=other: other.run("leave"))
     before = bakery.contents(alpha)
 
     if is_running:
@@ -70,15 +75,15 @@ def test_a_lone_node_waits_after_a_jump_until_the_operator_confirms(nodes, is_ru
         alpha.set_clock(365).start()
     wait_for_state(alpha, "jumped")
     time.sleep(ROUND_SECONDS)
-    wait_for("a notice says so", lambda: has_notice(alpha))
+    eventually("a notice says so", lambda: has_notice(alpha))
     alpha.kill()
     wait_for_state(alpha.start(), "jumped")
     assert bakery.contents(alpha) == before
 
     assert alpha.run("clock", "confirm")["state"] == "confirmed"
-    wait_for("the CDRs expire", lambda: stored_bytes(alpha) == 0, 180)
-    wait_for("the recording expires", lambda: not Bakery(alpha).recordings, 180)
-    wait_for("the notice is cleared", lambda: not has_notice(alpha))
+    eventually("the CDRs expire", lambda: stored_bytes(alpha) == 0, 180)
+    eventually("the recording expires", lambda: not Bakery(alpha).recordings, 180)
+    eventually("the notice is cleared", lambda: not has_notice(alpha))
 
 
 def test_a_weekend_off_and_a_corrected_jump_need_no_confirmation(cluster):
@@ -86,7 +91,7 @@ def test_a_weekend_off_and_a_corrected_jump_need_no_confirmation(cluster):
     node.stop()
     assert node.set_clock(3).start().run("clock")["state"] == "confirmed"
     node.set_clock(400)
-    wait_for("the jump is reported", lambda: has_notice(node))
+    eventually("the jump is reported", lambda: has_notice(node))
     wait_for_state(node.set_clock(3), "confirmed")
     assert not has_notice(node)
 
@@ -111,7 +116,7 @@ def test_a_node_that_once_started_in_the_future_takes_changes_again(cluster, was
             node.run("clock", "confirm")
     node.run("account", "create", "Office", "--realm", "a.example")
     other = cluster.node("other").join(node)
-    wait_for("a new member takes changes too", lambda: other.run("phone", "add", "Office", "101"))
+    eventually("a new member takes changes too", lambda: other.run("phone", "add", "Office", "101"))
 
 
 def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
@@ -124,19 +129,20 @@ def test_what_a_peer_said_before_a_jump_does_not_confirm_it(cluster):
 
 
 @pytest.mark.parametrize("days_behind", [200, time.time() // 86400], ids=["months", "1970"])
+@pytest.mark.simulator
 def test_cdrs_of_a_switch_that_is_far_behind_are_kept_for_their_whole_period(cluster, days_behind):
     address = free_address()
     node = cluster.node("office", "--switch", f"fs1={address}").set_clock(0).found()
-    cluster.switch(
+    cluster.emulate_switch(
         address, "--node", node.api, env=cluster.node("router").set_clock(-days_behind).env
     )
-    wait_for("the node attaches", lambda: node.run("switches")[0]["state"] == "attached")
+    eventually("the node attaches", lambda: node.run("switches")[0]["state"] == "attached")
     node.run("call", node.run("originate", "null/x")["uuid"], "hangup")
 
     def records():
         return node.ask("GET", "/v2/records?since_ms=0")
 
-    (record,) = wait_for("the CDR arrives", records)
+    (record,) = eventually("the CDR arrives", records)
     # Only an impossible date is corrected.
     age_days = round((time.time() - record["ended_at_ms"] / 1000) / 86400)
     assert age_days == (200 if days_behind == 200 else 0)
@@ -144,4 +150,4 @@ def test_cdrs_of_a_switch_that_is_far_behind_are_kept_for_their_whole_period(clu
     assert records() == [record]
     wait_for_state(node.set_clock(100), "jumped")
     node.run("clock", "confirm")
-    wait_for("it expires", lambda: not records(), 180)
+    eventually("it expires", lambda: not records(), 180)

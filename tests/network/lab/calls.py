@@ -4,7 +4,7 @@ import contextlib
 import re
 import time
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 # A call whose ACK gets lost ends after 32 seconds.
 CALL_SECONDS = 40
@@ -39,7 +39,7 @@ def talk(*pairs, seconds=CALL_SECONDS):
         time.sleep(PERIOD_SECONDS)
         for (listener, speaker), mark in zip(ears, marks, strict=True):
             assert listener.is_talking(), f"{listener.name} is cut off after {elapsed} s"
-            heard = listener.heard(speaker, mark)
+            heard = listener.heard(speaker.tone, mark)
             assert heard >= PERIOD_SECONDS / 2, (
                 f"after {elapsed} s, {listener.name} hears {speaker.name} for {heard:.1f} s"
             )
@@ -59,7 +59,7 @@ def dialing(phone, number):
     try:
         yield lambda source, seconds=2: wait_for(
             f"{phone.name} hears {source.name}",
-            lambda: time.sleep(2) or phone.heard(source, mark) >= seconds,
+            lambda: time.sleep(2) or phone.heard(source.tone, mark) >= seconds,
             45,
         )
     finally:

@@ -5,9 +5,10 @@ import threading
 import time
 from unittest.mock import patch
 
-from dialog import Dialog
-from media import RATE, STUDIO
-from peer import Answer
+from rig.dialog import Dialog
+from rig.media import STUDIO
+from rig.peer import Answer
+from rig.tones import RATE
 
 from . import ears
 from .firm import answered

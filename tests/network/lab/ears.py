@@ -1,15 +1,13 @@
 """Measures for how long a party does not hear the tone that it should."""
 
 import array
-import functools
 import itertools
-import math
 import statistics
 import threading
 import time
-from operator import mul
 
-from media import LOUD, RATE, SAMPLES, SOUNDS
+from rig.media import SAMPLES, SOUNDS
+from rig.tones import RATE, has_tone
 
 # Each ear is sampled this often, in seconds, for one packet's worth of audio.
 STEP_SECONDS, LENGTH = 0.1, 160
@@ -23,18 +21,6 @@ STEADY_SECONDS = 1.5
 EARS = []
 
 
-@functools.cache
-def waves(frequency):
-    angles = [2 * math.pi * frequency * place / RATE for place in range(LENGTH)]
-    return [list(map(function, angles)) for function in (math.sin, math.cos)]
-
-
-def has_tone(samples, frequency):
-    energy = sum(map(mul, samples, samples))
-    power = sum(sum(map(mul, samples, wave)) ** 2 for wave in waves(frequency))
-    return energy > LOUD * LOUD * LENGTH and 2 * power / LENGTH / energy > SHARE
-
-
 class Ear:
     def __init__(self, frequency):
         self.frequency, self.times = frequency, []
@@ -44,7 +30,7 @@ class Ear:
         """`news` has the age in seconds and the samples of what has come, the oldest first."""
         now = time.monotonic()
         self.times += [
-            now - age for age, samples in self.news() if has_tone(samples, self.frequency)
+            now - age for age, samples in self.news() if has_tone(samples, self.frequency, SHARE)
         ]
 
     def hears(self):

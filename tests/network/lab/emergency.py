@@ -9,9 +9,9 @@ import time
 import uuid
 from pathlib import Path
 
-from company import hears, talk
-from peer import Peer
-from waiting import wait_for
+from rig.hearing import hears, talk
+from rig.peer import Peer
+from rig.waiting import wait_for
 
 from .hosts import run
 from .internet import Router

@@ -4,8 +4,8 @@ import itertools
 import socket
 import time
 
-from media import STUDIO
-from waiting import wait_for
+from rig.media import STUDIO
+from rig.waiting import wait_for
 
 from . import ears
 from .internet import PUBLIC, Router

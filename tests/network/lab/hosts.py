@@ -5,10 +5,8 @@ import ctypes
 import os
 import signal
 import subprocess
-import tempfile
-from pathlib import Path
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 DNS_SERVER = "203.0.113.1"
 
@@ -33,8 +31,8 @@ def run(*command, check=True):
 class Lab:
     """Owns the hosts. Their namespaces are named after its folder, so labs can run side by side."""
 
-    def __init__(self):
-        self.folder = Path(tempfile.mkdtemp(prefix="fipple-lab-"))
+    def __init__(self, folder, binaries):
+        self.folder, self.binaries = folder, binaries
         self.folder.chmod(0o755)
         (self.folder / "resolv.conf").write_text(f"nameserver {DNS_SERVER}\n")
         self.hosts = []

@@ -4,7 +4,7 @@ import contextlib
 import sys
 from pathlib import Path
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from .hosts import Host
 

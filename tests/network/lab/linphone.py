@@ -2,7 +2,7 @@
 
 import os
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from .phone import Phone
 

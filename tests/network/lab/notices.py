@@ -2,7 +2,7 @@
 
 import time
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 # The slowest checks run once a minute, and a finding has to last for half a minute.
 NOTICE_SECONDS = 120

@@ -3,7 +3,7 @@
 import shutil
 from pathlib import Path
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from . import freeswitch
 from .phone import Phone

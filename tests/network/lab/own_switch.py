@@ -3,7 +3,7 @@
 import re
 import shutil
 
-from stock_switch import stock_configuration
+from rig.stock_switch import stock_configuration
 
 from . import freeswitch
 

@@ -5,7 +5,7 @@ import os
 import signal
 import time
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from . import processes
 from .firm import ADDRESS, Firm

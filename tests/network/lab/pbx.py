@@ -1,14 +1,15 @@
 """The two ways to set up a PBX. Both follow the manual, as an unprivileged user."""
 
-import http.client
 import json
 import os
 import re
 import shutil
 import socket
 
-from stock_switch import stock_configuration
-from waiting import wait_for
+from rig.freeswitch import give_keys
+from rig.rest import Rest
+from rig.stock_switch import stock_configuration
+from rig.waiting import wait_for
 
 from . import freeswitch, manual
 
@@ -22,7 +23,9 @@ class Pbx:
     def __init__(self, host, public=None):
         self.flags = f" --public {public}" if public else ""
         self.host, self.data = host, host.folder / "data"
-        path = f"{os.environ['LAB_BIN']}:{freeswitch.BINARY.parent}:{os.environ['PATH']}"
+        self.client = Rest("127.0.0.1:8000", self.data, host.inside)
+        self.anonymous = Rest(self.client.api, None, host.inside)
+        path = f"{host.lab.binaries}:{freeswitch.BINARY.parent}:{os.environ['PATH']}"
         host.environment |= {"PATH": path, "FIPPLE_DATA_DIR": self.data}
 
     def sh(self, script, check=True):
@@ -50,18 +53,11 @@ class Pbx:
 
     def request(self, method, path, body=None, headers=None):
         """Returns the status and the body. Without other headers, it sends the admin key."""
-        headers = headers or {"X-Auth-Token": (self.data / "admin.key").read_text().strip()}
-        with self.host.inside():
-            link = http.client.HTTPConnection("127.0.0.1", 8000, timeout=40)
-            link.request(method, f"/v2/{path}", body, headers)
-        with link.getresponse() as response:
-            return response.status, response.read()
+        client = self.anonymous if headers else self.client
+        return client.raw(method, f"/v2/{path}", body, headers)
 
     def rest(self, method, path, data=None):
-        status, body = self.request(method, path, data and json.dumps({"data": data}))
-        answer = json.loads(body)
-        assert status < 300, answer
-        return answer["data"]
+        return self.client.ask(method, f"/v2/{path}", data)
 
     def findings(self):
         """What `switch check` finds, by subject."""
@@ -92,9 +88,17 @@ class Pbx:
 class Managed(Pbx):
     """`fipple up`, as in docs/start.md."""
 
+    def prepare(self):
+        """Saves the switch its key generation. test_up.py and test_main_job.py begin without."""
+        folder = self.data / "switch"
+        self.log = folder / "log/freeswitch.log"
+        certs = folder / "certs"
+        self.sh(f"umask 077; mkdir -p {certs}; cd {certs}; touch dtls-srtp.pem wss.pem")
+        give_keys(folder)
+
     def install(self):
         """Returns what the commands printed."""
-        self.log = self.data / "switch/log/freeswitch.log"
+        self.prepare()
         steps = [line + self.flags * (line == "fipple up") for line in manual.first_steps()]
         printed = [self.sh(command) for command in steps]
         self.wait_until_attached()
@@ -102,7 +106,7 @@ class Managed(Pbx):
 
     def join(self, seed, token_flags="", flags=""):
         """Runs the line that `fipple token create` prints on `seed`, with `flags` added."""
-        self.log = self.data / "switch/log/freeswitch.log"
+        self.prepare()
         self.line = f"{self.join_line(seed, token_flags)}{self.flags} {flags}"
         self.printed = self.sh(self.line)
         self.wait_until_attached()

@@ -5,7 +5,7 @@ import os
 import signal
 from pathlib import Path
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from .hosts import run
 

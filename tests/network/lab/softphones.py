@@ -1,6 +1,6 @@
 """Calls between two softphones of the same kind, so that each kind is both caller and callee."""
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from .ears import PhoneEar
 

@@ -5,8 +5,8 @@ import socket
 import threading
 import time
 
-from peer import Peer
-from sip import Message
+from rig.peer import Peer
+from rig.sip import Message
 
 # The pauses before each retransmission of a request, in seconds.
 RETRANSMISSIONS = [0.5, 1, 2, 4, 4, 4, 4, 4, 4]

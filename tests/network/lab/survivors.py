@@ -2,9 +2,9 @@
 
 import time
 
-from media import SOUNDS
-from peer import RINGS, answers
-from waiting import wait_for
+from rig.media import SOUNDS
+from rig.peer import RINGS, answers
+from rig.waiting import wait_for
 
 from . import ears
 from .books import Books

@@ -3,8 +3,8 @@
 import re
 import shlex
 
-from peer import Peer
-from waiting import wait_for
+from rig.peer import Peer
+from rig.waiting import wait_for
 
 PASSWORD = "a-long-secret"
 

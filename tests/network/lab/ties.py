@@ -2,7 +2,7 @@
 
 import re
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 from .calls import call
 

@@ -2,7 +2,7 @@
 
 import time
 
-from waiting import wait_for
+from rig.waiting import wait_for
 
 VERDICTS = ["ok", "limited", "unknown", "fails"]
 

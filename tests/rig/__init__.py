@@ -1,0 +1,1 @@
+"""What all Python suites share: nodes, switches, phones and servers. See tests/README.md."""

@@ -1,0 +1,121 @@
+"""Nodes that control switches, and are killed and started again."""
+
+import json
+
+from rig.node import Machines
+from rig.ports import HOST, free_address
+from rig.rest import Failed
+from rig.waiting import eventually
+
+NODES = ["a", "b", "c"]
+
+
+class Cluster(Machines):
+    """`nodes` has those that run, by name. `fipple` is the binary for the next ones that start."""
+
+    # Added to each fipple.toml.
+    SETTINGS = ""
+
+    def __init__(self, fipple, folder, switches, names=NODES, has_streams=False):
+        super().__init__(folder)
+        self.fipple, self.switch, self.switches = fipple, switches[0], list(switches)
+        self.all = {name: self.node(name, binary=fipple) for name in names}
+        self.nodes, self.killed = {}, 0
+        # The nodes serve phones and REST at the addresses that the switch knows.
+        asked = iter(self.switch.asked())
+        self.rest = {name: next(asked, None) or free_address(HOST) for name in names}
+        # The address at which each node carries audio.
+        self.streams = {name: free_address(HOST) for name in names if has_streams}
+        for name, node in self.all.items():
+            node.api, node.listen = self.rest[name], free_address(HOST)
+            node.flags = ["--streams", self.streams[name]] if has_streams else []
+
+    def at(self, name=None):
+        """This node, or else the one that has run longest."""
+        return self.all[name or next(iter(list(self.nodes)))]
+
+    def run(self, *words, node=None):
+        return self.at(node).run(*words)
+
+    def text(self, *words, node=None):
+        return self.at(node).text(*words)
+
+    def ask(self, node, *request):
+        """Returns the body of a request that must succeed."""
+        return self.at(node).fetch(*request)
+
+    def api(self, command):
+        """Runs an API command on the first switch."""
+        return self.run("api", "fs1", *command.split())["result"].strip()
+
+    def records(self, *flags, node=None):
+        return list(map(json.loads, self.text("records", *flags, node=node).splitlines()))
+
+    def found(self):
+        first, *others = self.all.values()
+        first.run("init", "--name", first.name)
+        self.start_node(first.name)
+        eventually("the node attaches", lambda: self.attached() == first.name)
+        for node in others:
+            self.start_node(node.name, *first.invitation())
+        self.settle()
+
+    def start_node(self, name, *flags):
+        """Returns at once."""
+        node = self.all[name]
+        node.binary = self.fipple
+        node.dir.mkdir(exist_ok=True)
+        settings = "".join(switch.settings() for switch in self.switches)
+        (node.dir / "fipple.toml").write_text(settings + self.SETTINGS)
+        self.nodes[name] = node.launch(*flags)
+
+    def settle(self):
+        """Starts the nodes that were killed, and waits until all know each other."""
+        for name in self.all:
+            if name not in self.nodes:
+                self.start_node(name)
+        nodes = self.all.values()
+        eventually("all are up", lambda: all(it.sees(*nodes) for it in nodes) and self.attached())
+
+    def attached(self):
+        """The name of the node that is attached to the first switch."""
+        try:
+            switches = self.at().ask("GET", "/v2/cluster/switches")
+        except (OSError, Failed):
+            return None
+        attached = [switch["attached_to"] for switch in switches if switch["name"] == "fs1"]
+        return self.name(attached[0]) if attached and attached[0] else None
+
+    def calls(self):
+        """All channels."""
+        return self.at().ask("GET", "/v2/channels")
+
+    def owner(self, number):
+        """The node that owns the call to a number."""
+        owners = [c["owner"] for c in self.calls() if c["destination_number"] == number]
+        return next((self.name(owner) for owner in owners if owner), None)
+
+    def carrier_of(self, channels):
+        """The node that has a leg in a switch's list of channels."""
+        return next(name for name, address in self.streams.items() if f"@{address}," in channels)
+
+    def name(self, node):
+        """The name of the node with this ID."""
+        return next(one["name"] for one in self.at().members() if one["id"] == node)
+
+    def kill(self, *names):
+        """Kills nodes at the same moment."""
+        self.killed += len(names)
+        for name in names:
+            self.nodes[name].process.kill()
+        for name in names:
+            self.nodes.pop(name).kill()
+
+    def restart(self, name):
+        """Stops a node properly, and starts it again."""
+        self.nodes.pop(name).stop()
+        self.start_node(name)
+
+    def stop(self):
+        """Kills all nodes."""
+        self.kill(*self.nodes)

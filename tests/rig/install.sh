@@ -1,0 +1,63 @@
+# shellcheck shell=bash
+# Installs what the tests need, outside the repository. Runs may do that at the same time.
+
+repository=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/fipple-tests
+venv=$cache/venv
+export PYTHONPYCACHEPREFIX=$cache/bytecode PATH=$PATH:/usr/sbin:/sbin:$cache/minio/bin
+mkdir -p "$cache"
+
+# pip_install NAME PACKAGE...
+pip_install() (
+    is_installed() { [ "$(cat "$venv/$1.installed" 2>/dev/null)" = "${*:2}" ]; }
+    is_installed "$@" && return
+    flock 9
+    is_installed "$@" && return
+    [ -x "$venv/bin/pip" ] || python3 -m venv "$venv"
+    "$venv/bin/pip" install --quiet --disable-pip-version-check --no-compile "${@:2}"
+    echo "${*:2}" >"$venv/$1.installed"
+) 9>"$cache/lock"
+
+# Only as root on Debian. Elsewhere, the tests say what they lack.
+apt_install() {
+    local package missing=()
+    { [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; } || return 0
+    for package; do
+        [ "$(dpkg-query -Wf '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] ||
+            missing+=("$package")
+    done
+    [ ${#missing[@]} -gt 0 ] || return 0
+    apt-get update -qq
+    # RUNLEVEL keeps servers from starting: the tests start their own.
+    DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 \
+        apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+install_for() {
+    case $1 in
+        base) pip_install "$1" 'pytest==9.*' 'pytest-xdist==3.*' aiosmtpd websockets ;;
+        bots) pip_install "$1" 'pipecat-ai[websocket,runner]' ;;
+        openapi) pip_install "$1" schemathesis==4.32.5 ;;
+        rabbitmq) pip_install "$1" 'pika==1.*' ;;
+        numbering)
+            pip_install "$1" 'mypy==1.*' \
+                "$(grep '^[^#]' "$repository/node/callflow/numbering/requirements.txt")"
+            ;;
+        storage)
+            apt_install libfaketime
+            if ! command -v minio >/dev/null && command -v micromamba >/dev/null; then
+                micromamba create --quiet --yes --prefix "$cache/minio" --channel conda-forge \
+                    minio-server
+            fi
+            ;;
+    esac
+}
+
+install_all() {
+    local name
+    apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
+        curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
+        kamailio-tls-modules postgresql pgbouncer rabbitmq-server
+    for name in base numbering rabbitmq openapi bots storage; do install_for $name; done
+    bash "$repository/tests/console/run" install
+}
