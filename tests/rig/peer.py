@@ -196,6 +196,9 @@ class Peer:
         if answer.status in (401, 407) and method in ("INVITE", "MESSAGE", "REGISTER", "SUBSCRIBE"):
             body = one.sdp() if method == "INVITE" else one.text
             header = proof(answer, one.target, self.user, self.password)
+            if method == "MESSAGE":
+                # With the same From tag, a quick retry can get 500: see assumptions.md.
+                one.local += "a"
             one.send(method, [*one.headers, header], body)
         elif method == "INVITE":
             self.progresses(one, answer)
