@@ -8,7 +8,7 @@ import pytest
 from phones.account import Account
 from phones.desk_phone import DeskPhone
 from phones.proxy import HOST, Proxy
-from rig.hearing import hears, talk
+from rig.hearing import hang_up, hears, talk
 from rig.media import SOUNDS
 from rig.peer import Peer
 from rig.running import running_cluster
@@ -69,12 +69,6 @@ def office(request):
         stack.callback(office.proxy.stop)
         office.register()
         yield office
-
-
-def hang_up(one, other):
-    """One party hangs up, and the other one notices."""
-    one.hang_up()
-    wait_for("the call ends", lambda: other.has_ended, 5)
 
 
 def test_calls(office):

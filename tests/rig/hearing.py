@@ -1,4 +1,4 @@
-"""Asserts what scripted parties hear."""
+"""Asserts what scripted parties hear and notice."""
 
 import time
 
@@ -31,3 +31,9 @@ def hears(call, sound, seconds=1, within=10, since=0.0, gives_up=lambda: False):
         raise AssertionError(
             f"{call.sound.plays} does not hear {sound} for {seconds} s, but {heard}"
         )
+
+
+def hang_up(one, other):
+    """One party hangs up, and the other one notices."""
+    one.hang_up()
+    wait_for("the call ends", lambda: other.has_ended, 5)

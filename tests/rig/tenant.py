@@ -8,6 +8,7 @@ from decimal import Decimal
 from urllib.parse import quote
 
 from rig.hearing import talk
+from rig.media import STUDIO
 from rig.ports import address
 from rig.provider import PHONE_HOST, Endpoint
 from rig.waiting import wait_for
@@ -95,6 +96,13 @@ class Tenant:
         self.add_number(number, flow)
         time.sleep(SPREADS_S)
         return number
+
+    def add_music(self):
+        """Sets the hold music, and returns its ID."""
+        music = self.add("media")
+        self.rest("POST", f"media/{music}/raw", STUDIO.file("music", 2), "audio/wav")
+        self.change("", music_on_hold={"media_id": music})
+        return music
 
     def group(self, delay=0, timeout=20):
         """A ring group of 101 and, after a delay, the mobile."""
