@@ -33,15 +33,7 @@ pub(crate) async fn run_command(
     command: &ChannelCommand,
     id: u64,
 ) -> Result<String, Refusal> {
-    let outcome = switch.outcomes.observe(id, channel, command);
-    let carried = async {
-        let reply = command_channel(switch, from, channel, command, id).await?;
-        match outcome {
-            Some(outcome) => outcome.known().await.map(|()| reply),
-            None => Ok(reply),
-        }
-    };
-    let answer = keyed::once(switch, id, channel, command, carried).await;
+    let answer = run_in_turn(switch, from, channel, command, id).await;
     let call = switch.call_of(channel);
     switch.note(&call, What::of_command(id, command, Part::Carried, &answer));
     if matches!(answer, Err(Refusal::Fenced { .. })) {
@@ -50,6 +42,28 @@ pub(crate) async fn run_command(
         switch.read_again(&call).await;
     }
     answer
+}
+
+async fn run_in_turn(
+    switch: &Switch,
+    from: NodeId,
+    channel: &str,
+    command: &ChannelCommand,
+    id: u64,
+) -> Result<String, Refusal> {
+    let window = switch.attachment()?.connection().window().clone();
+    let turn = window.turn(id, &switch.call_of(channel)).await?;
+    let outcome = switch.outcomes.observe(id, channel, command);
+    let carried = async {
+        let reply = command_channel(switch, from, channel, command, id).await?;
+        // The outcome arrives on the event connection.
+        drop(turn);
+        match outcome {
+            Some(outcome) => outcome.known().await.map(|()| reply),
+            None => Ok(reply),
+        }
+    };
+    keyed::once(switch, id, channel, command, carried).await
 }
 
 /// Carries a command to a channel, for the owner of its call only.

@@ -20,6 +20,7 @@ use crate::control::attached::trace::{Part, What};
 use crate::control::switch::Fence;
 use crate::control::switch::attachment::{COMMAND_HOP_MS, SWITCH_JOB_TIMEOUT_MS};
 use crate::control::switch::identifiers::random_id;
+use crate::control::switch::window::TURN_WAIT;
 use crate::net::Locked;
 use crate::request_id;
 
@@ -231,7 +232,10 @@ impl Calls {
                 _ => {}
             }
             let pause = Duration::from_millis(COMMAND_RETRY_MS);
-            if Instant::now() + pause >= deadline {
+            // An attempt that the deadline cuts short would leave the outcome unknown.
+            let is_queued = matches!(refusal, Refusal::Overloaded { .. });
+            let needed = if is_queued { 2 * TURN_WAIT } else { pause };
+            if Instant::now() + needed >= deadline {
                 return Err(maybe_done_by.map_or(refusal, |(refusal, _)| refusal));
             }
             sleep(pause).await;

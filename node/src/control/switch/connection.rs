@@ -23,6 +23,7 @@ use super::login::connect_and_log_in;
 use super::loss::Loss;
 use super::pace::{Pace, SWITCH_SLOW_MS};
 use super::script_errors::{self, ScriptError};
+use super::window::Window;
 use crate::cluster::SwitchTrouble;
 use crate::cluster::keeper::KeeperLink;
 use crate::metrics::Counter;
@@ -73,6 +74,7 @@ struct Shared {
     host: Host,
     traffic: Traffic,
     queues: Mutex<Queues>,
+    window: Window,
     /// Bytes wait in `Queues::outgoing`.
     outgoing: Notify,
     /// Why the connection is lost, once it is.
@@ -153,6 +155,7 @@ impl Connection {
             host: host.clone(),
             traffic,
             queues: Mutex::default(),
+            window: Window::default(),
             outgoing: Notify::new(),
             lost: watch::Sender::new(None),
         });
@@ -187,14 +190,21 @@ impl Connection {
         self.shared.traffic.pace.timeout()
     }
 
+    /// Where REST commands wait before they use this connection.
+    pub(crate) fn window(&self) -> &Window {
+        &self.shared.window
+    }
+
     /// Whether the switch is behind with this connection's commands. Work that can wait should. A
     /// switch that has been slow for a while gets such work one piece at a time: with hundreds of
-    /// calls and too little CPU time, it runs only a few commands a second.
+    /// calls and too little CPU time, it runs only a few commands a second. REST commands do not
+    /// count as such a piece, or a steady stream of them would keep new calls out.
     pub(crate) fn is_behind(&self) -> bool {
         let is_strained = self.shared.traffic.pace.lasting_delay().is_some();
         let slow = Duration::from_millis(SWITCH_SLOW_MS);
         let queues = self.shared.queues();
-        let is_late = |(_, sent): &(_, Instant)| is_strained || sent.elapsed() >= slow;
+        let is_occupied = is_strained && queues.replies.len() > self.shared.window.in_progress();
+        let is_late = |(_, sent): &(_, Instant)| is_occupied || sent.elapsed() >= slow;
         !queues.permit.is_valid() || queues.replies.front().is_some_and(is_late)
     }
 
@@ -441,6 +451,7 @@ impl Shared {
             self.outgoing.notify_one();
         }
         if let Some((waiting, sent)) = queues.replies.pop_front() {
+            self.window.note_reply(sent.elapsed());
             if self.traffic.pace.note(sent.elapsed()) {
                 self.traffic.slow_replies.inc();
             }

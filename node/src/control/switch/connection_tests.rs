@@ -73,6 +73,9 @@ async fn a_command_waits_as_long_as_the_switch_answers_those_before_it() {
         }
     });
     assert_eq!((reply.unwrap().as_str(), connection.is_behind()), ("+OK", false));
+    let _turn = connection.window().turn(1, "call").await.unwrap();
+    connection.send(&[Command::Api("uuid_hold call")]).unwrap();
+    assert!(!connection.is_behind(), "a REST command defers no call");
     connection.send(&[Command::Api("status")]).unwrap();
     assert!(connection.is_behind(), "a slow switch gets one question at a time");
 }

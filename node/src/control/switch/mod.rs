@@ -5,7 +5,7 @@
 //! this node holds the gate (`held_gate`). `variables` and `dump` say what a channel tells about
 //! itself. `run` puts several steps into one run of the script, and `pace` sets the timeouts.
 //! `check` tests whether a switch is ready for fipple. A `tunnel` leads to another machine's
-//! managed switch.
+//! managed switch. REST commands wait for a turn in the `window`.
 
 pub(crate) mod answers;
 pub(crate) mod attachment;
@@ -48,6 +48,7 @@ pub(crate) mod trunk_tls;
 pub mod tunnel;
 pub(crate) mod variables;
 pub(crate) mod version;
+pub(crate) mod window;
 
 pub use check::{Finding, Verdict, check};
 pub(crate) use config::SHIPPED_PASSWORD;
