@@ -16,6 +16,7 @@ pub mod limits;
 mod cache;
 mod change;
 mod codec;
+mod contained;
 mod deleting;
 mod disk;
 mod document;

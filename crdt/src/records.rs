@@ -14,6 +14,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128};
 use crate::Error;
 use crate::change::{Change, ChangeId};
 use crate::codec::{append, decode_digest, encode_digest};
+use crate::contained::Contained;
 
 /// The name of a table of byte strings. A key is made of parts that are separated by NUL, which no
 /// name contains; so the keys that begin with the same parts lie together.
@@ -145,7 +146,7 @@ const NO_SUM: [u8; 8] = [0; 8];
 /// One open table.
 pub(crate) struct Records<T> {
     name: TableName,
-    table: T,
+    table: Contained<T>,
     /// The record that was written last. The next is put together in its memory.
     written: Vec<u8>,
 }
@@ -157,7 +158,7 @@ impl Records<ReadTable> {
     pub(crate) fn read(transaction: &ReadTransaction, name: TableName) -> Result<Self, Error> {
         Ok(Self {
             name,
-            table: transaction.open_table(TableDefinition::new(name))?,
+            table: Contained::new(transaction.open_table(TableDefinition::new(name))?),
             written: Vec::new(),
         })
     }
@@ -170,7 +171,7 @@ impl<'transaction> Records<WriteTable<'transaction>> {
     ) -> Result<Self, Error> {
         Ok(Self {
             name,
-            table: transaction.open_table(TableDefinition::new(name))?,
+            table: Contained::new(transaction.open_table(TableDefinition::new(name))?),
             written: Vec::new(),
         })
     }

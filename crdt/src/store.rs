@@ -378,10 +378,6 @@ fn write_format(database: &Database) -> Result<(), Error> {
 }
 
 fn begin_write(database: &Database) -> Result<WriteTransaction, Error> {
-    // redb panics if the description of a table is damaged. That ends the program if another table
-    // is open for writing, so it has to happen here, where `guard` can catch it. Errors come again
-    // below.
-    let _error = Tables::read(&database.begin_read()?);
     let mut transaction = database.begin_write()?;
     transaction.set_durability(Durability::Immediate)?;
     Ok(transaction)

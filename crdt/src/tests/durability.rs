@@ -250,6 +250,24 @@ fn a_damaged_description_of_a_table_does_not_end_the_program() {
     }
 }
 
+/// With a wrong count, redb creates the first table anew, and panics over another while it is open.
+#[test]
+fn a_damaged_count_of_tables_does_not_end_the_program() {
+    let (disk, member) = (VolatileDisk::default(), Member::new(1));
+    member.write(&disk.store().unwrap(), "device", create(json!({ "number": 1 })));
+    let names = b"bucketschanges";
+    for bit in 0..8 {
+        let mut damaged = disk.bytes();
+        for page in damaged.chunks_mut(4_096) {
+            if page.windows(names.len()).any(|bytes| bytes == names) {
+                page[2] ^= 1 << bit;
+            }
+        }
+        let opened = VolatileDisk::holding(damaged).store();
+        assert!(matches!(opened, Err(Error::DamagedStore { .. })), "bit {bit}");
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(96))]
 
