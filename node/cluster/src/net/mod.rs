@@ -178,7 +178,7 @@ pub trait StoreThread: Send + Sync {
     }
 
     /// Queues a job that hashes a password. A user waits for it, perhaps to find out why the
-    /// machine is busy, so it has the priority of REST and waits for no sound.
+    /// machine is busy, so it gets a full share of the CPU and waits for no audio conversion.
     ///
     /// # Errors
     /// As for [`StoreThread::run`].

@@ -3,6 +3,9 @@
 /// How much a thread gives way to those that control calls, as `nice` counts it.
 #[derive(Clone, Copy)]
 pub(super) enum Priority {
+    /// The thread that hashes passwords: an equal share, but calls can interrupt it. A hash takes
+    /// up to a second of CPU time, and with less a login would time out on a busy machine.
+    Login = 0,
     /// The thread of REST: a tenth of a processor that calls need too.
     Service = 10,
     /// The thread that writes documents: a quarter.

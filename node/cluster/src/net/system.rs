@@ -244,7 +244,7 @@ impl SystemThreads {
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
             audio: JobThread::start("fipple-files", Some(Priority::Store))?,
             computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
-            hashing: JobThread::start("fipple-hash", Some(Priority::Service))?,
+            hashing: JobThread::start("fipple-hash", Some(Priority::Login))?,
             service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
             sound: SecondRuntime::new("fipple-sound", None),
             backup: SecondRuntime::new("fipple-backup", Some(Priority::Service)),

@@ -79,7 +79,7 @@ impl Accounts {
         self.slowly(move || verify(&hash, &password).is_some()).await
     }
 
-    /// Computes one hash at a time, on a thread that gives way to calls.
+    /// Computes one hash at a time, on a thread that calls can interrupt.
     async fn slowly<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
