@@ -279,8 +279,10 @@ impl Peers {
         while let Some(incoming) = self.endpoint.accept().await {
             match self.admit(&incoming) {
                 Admission::Begin => {
-                    let address = incoming.remote_address();
-                    match incoming.accept() {
+                    let (address, began) = (incoming.remote_address(), Instant::now());
+                    let accepted = incoming.accept();
+                    self.strangers().spend(began, began.elapsed());
+                    match accepted {
                         Ok(connecting) => {
                             drop(crate::spawn(self.clone().shake_hands(connecting, address)))
                         }

@@ -2,7 +2,8 @@
 //!
 //! A handshake costs two signatures and some memory, a request at the door more. Each source has an
 //! allowance that refills over time. Members are refunded at once, so that a whole site behind one
-//! address is not throttled.
+//! address is not throttled. All unknown sources together get a share of the node's time: the same
+//! thread runs calls, and members' probes wait in the same socket.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -32,6 +33,13 @@ pub const STRANGER_INTERVAL: Duration = Duration::from_millis(125);
 /// Most source addresses tracked separately; further ones share one allowance. They are forgotten
 /// within 8 s.
 pub const STRANGER_SOURCES: usize = 1_024;
+
+/// Answering the hellos of unknown sources may take one part in this many of the node's time. The
+/// rest of their handshakes costs about as much again.
+const TIME_SHARE: u32 = 10;
+
+/// How much of that time they may use at once: well within `PROBE_CHECK_MS`.
+const TIME_BURST: Duration = Duration::from_millis(100);
 
 /// The decision on an incoming handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,6 +81,8 @@ pub(super) struct Strangers {
     /// When each source's allowance is full again, kept separately for validated and unvalidated
     /// addresses. Spoofing an address only uses up its unvalidated allowance.
     costs: BTreeMap<(Source, bool), Instant>,
+    /// When the time spent on hellos is paid off.
+    spent_until: Option<Instant>,
 }
 
 impl Strangers {
@@ -87,13 +97,22 @@ impl Strangers {
         crowd: usize,
     ) -> Admission {
         let room = QUIC_HANDSHAKES + if is_known { QUIC_HANDSHAKES_KNOWN } else { 0 };
+        let is_spent = self.spent_until.is_some_and(|until| until > now + TIME_BURST * TIME_SHARE);
         match is_proved {
             _ if crowd >= room => Admission::Ignore,
-            false if crowd >= QUIC_HANDSHAKES_UNVALIDATED => Admission::Prove,
+            false if is_spent || crowd >= QUIC_HANDSHAKES_UNVALIDATED => Admission::Prove,
+            true if is_spent && !is_known => Admission::Ignore,
             false if !self.charge(now, from, false, is_known) => Admission::Prove,
             true if !self.charge(now, from, true, is_known) => Admission::Ignore,
             _ => Admission::Begin,
         }
+    }
+
+    /// Notes how long the answer to a hello took.
+    pub(super) fn spend(&mut self, began: Instant, took: Duration) {
+        // Any longer, and the node was frozen.
+        let cost = took.min(TIME_BURST) * TIME_SHARE;
+        self.spent_until = Some(self.spent_until.map_or(began, |until| until.max(began)) + cost);
     }
 
     /// Whether this source may make a request at the door.
@@ -161,6 +180,27 @@ mod tests {
         assert_eq!(begun(&mut strangers, now, "2001:db8:0:1::1", true, 1), 1);
         let later = now + STRANGER_INTERVAL * 3;
         assert_eq!(begun(&mut strangers, later, "192.0.2.1", true, 10), 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn many_sources_together_get_a_share_of_the_time_on_any_machine() {
+        for hello in [1, 25].map(Duration::from_millis) {
+            let (mut strangers, start) = (Strangers::default(), Instant::now());
+            let (mut now, mut spent) = (start, Duration::ZERO);
+            for number in 0..10_000 {
+                let from = address(&format!("192.0.2.{}", number % 250));
+                if strangers.admit(now, from, true, false, 0) == Admission::Begin {
+                    strangers.spend(now, hello);
+                    spent += hello;
+                }
+                let member = address("198.51.100.1");
+                assert_eq!(strangers.admit(now, member, true, true, 0), Admission::Begin);
+                strangers.forgive(member);
+                now += hello;
+            }
+            let share = (now - start) / TIME_SHARE;
+            assert!((share..=share + TIME_BURST + hello).contains(&spent), "{spent:?}");
+        }
     }
 
     #[tokio::test(start_paused = true)]
