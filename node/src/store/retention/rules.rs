@@ -101,7 +101,8 @@ impl Rules {
 
     /// The first day on which anything of this day can expire.
     pub(crate) fn earliest_due(&self, day: u32) -> u32 {
-        due(day, self.periods.shortest(self.record_days))
+        let days = self.periods.shortest(self.record_days);
+        due(day, if self.orders.accounts.is_empty() { days } else { days.min(SETTLING_DAYS) })
     }
 
     pub(crate) fn is_due(&self, day: u32) -> bool {

@@ -93,3 +93,12 @@ fn record_days_needs_a_confirmed_clock_and_hides_nothing() {
     assert_eq!([None, Some(90), Some(91)].map(is_kept), [true, true, false]);
     assert_eq!(sifted(&after(Some(91)), &line), line);
 }
+
+#[test]
+fn a_late_copy_of_an_erased_accounts_charges_is_read_when_they_are_due() {
+    let order = Order { at_ms: NOW_MS, account: "shop".into(), subject: Subject::Account };
+    let rules = Rules { record_days: 90, ..Rules::of([("1".to_owned(), order)].into()) };
+    let cdr = json!({ "account": "shop", "seller": "top", "answered_at_ms": NOW_MS });
+    let day = day_of(NOW_MS);
+    assert_eq!(rules.fate(&cdr.to_string(), day).due, Some(rules.earliest_due(day)));
+}
