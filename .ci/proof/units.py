@@ -21,9 +21,11 @@ SHARES = {
     "features": 100,
     "debits": 50,
     "edges": 50,
+    "ties": 50,
     "slow-scripts": 30,
     "distant-credit": 30,
     "branch": 20,
+    "episodes": 20,
     "sites": 5,
     "webhooks": 5,
     "full-disk": 5,
@@ -128,6 +130,7 @@ def measurements() -> Iterator[Unit]:
         "bench/protocol": f"{bench} fipple-protocol",
         "bench/documents": f"{bench} fipple-crdt -- writes catching-up",
         "bench/rates": f"{bench} fipple-rates --features import",
+        "bench/flood": f"{TASKS} ignored no_member_is_lost_in_a_flood",
         "bench/simulator": '"$RELEASE-sim" bench',
     }
     for file in sorted(Path("tests").glob("*/benchmark_*.py")):
