@@ -18,7 +18,10 @@ local GRACE_SECONDS = 10
 local PROBE = [[
 for file in /proc/$$/fd/*; do [ "${file##*/}" -gt 2 ] && eval "exec ${file##*/}>&-"; done
 if [ "$BASH" ]; then : >"/dev/tcp/$0/$1"; else exec nc "$0" "$1" >/dev/null; fi &
-sleep 2; kill -9 $!; wait $! && echo open]]
+client=$!
+(sleep 2; kill -9 $client) >/dev/null &
+wait $client && echo open
+kill -9 $!]]
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -30,13 +33,13 @@ local outages = Common.realm("fipple_tie_outages")
 ---@param name string
 ---@param address string
 local function probe(name, address)
-  local began, host, port = Common.tick(), address:match("^%[?([%x.:]+)%]?:(%d+)$")
+  local host, port = address:match("^%[?([%x.:]+)%]?:(%d+)$")
   local shell = [[exec "$(command -v bash || echo sh)" -c '%s' %s %s 2>/dev/null]]
   local pipe = assert(io.popen(shell:format(PROBE, host, port)))
   local is_open = pipe:read("*a"):find("open")
   pipe:close()
   if is_open then
-    outages("insert_ifempty", name, began)
+    outages("insert_ifempty", name, Common.tick())
     api:execute("sofia", "profile " .. Tls.PROFILE .. " register all")
   end
 end

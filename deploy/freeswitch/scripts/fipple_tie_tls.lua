@@ -11,11 +11,16 @@ local PROFILE = "fipple_ties"
 -- Above the trunk port and its TLS port. Keep in line with node/src/pbx/tie_lines/certificate.rs.
 local PORT_OFFSET = 2
 
--- Retransmissions in a row. They take at least 1.4 s, and the next one at least as long again.
+-- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine, so a
+-- shorter interval would cost calls their signaling in a brief outage.
+local KEEPALIVE_SECONDS = 2
+
+-- Unanswered keepalives and retransmissions in a row. The last may still be on its way, and one
+-- lost packet must not take a line down.
 local STALLED_RETRIES = 3
 
--- Linux's numbers for ESTABLISHED and SYN_SENT.
-local LIVE_STATES = { ["01"] = true, ["02"] = true }
+-- An ESTABLISHED row of Linux's TCP table: remote address, retransmissions and keepalives.
+local ESTABLISHED = ": %S+ (%S+) 01 %S+ %S+ (%x+) +%d+ +(%d+)[^\n]*"
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -38,7 +43,7 @@ local function profile_xml()
     "tls-cert-dir " .. folder, "tls-verify-policy out", "bind-attempts 0",
     "inbound-codec-prefs G722,PCMU,PCMA,OPUS", "outbound-codec-prefs G722,PCMU,PCMA",
     "inbound-late-negotiation true", "rfc2833-pt 101", "rtp-timer-name soft",
-    "hold-music $${hold_music}",
+    "hold-music $${hold_music}", "socket-tcp-keepalive " .. KEEPALIVE_SECONDS,
     -- As in sip_profiles/fipple/external.xml.
     "disable-transfer true", "timer-T1X64 5000", "inbound-reg-in-new-thread true",
   }
@@ -73,37 +78,27 @@ function Tls.address(plain)
 end
 
 local function read_connections()
-  local text, states = Files.read("/proc/self/net/tcp"), {}
-  for remote, state, retries in (text or ""):gmatch(": %S+ (%S+) (%x%x) %S+ %S+ (%x+)[^\n]*") do
-    if LIVE_STATES[state] and states[remote] ~= "open" then
-      states[remote] = tonumber(retries, 16) < STALLED_RETRIES and "open" or "stalled"
+  local text, working = Files.read("/proc/self/net/tcp"), {}
+  for remote, retries, keepalives in (text or ""):gmatch(ESTABLISHED) do
+    if tonumber(retries, 16) + tonumber(keepalives) < STALLED_RETRIES then
+      working[remote] = true
     end
   end
-  return text and states
+  return text and working
 end
 
 local connections
 
--- Returns "open", "stalled" or "closed" for the TCP connection with an address; "unknown" off
--- Linux. mod_sofia keeps a registration after its connection has failed.
-function Tls.connection(address)
+-- Whether a TCP connection with an address is established and answers. Off Linux, that is assumed.
+function Tls.is_connected(address)
   connections = connections or read_connections()
   local a, b, c, d, port = address:match("^(%d+)%.(%d+)%.(%d+)%.(%d+):(%d+)$")
   if not (connections and port) then
-    return "unknown"
+    return true
   end
   -- The address is in the host's byte order.
   local hex = "%02X%02X%02X%02X:%04X"
   return connections[hex:format(d, c, b, a, port)] or connections[hex:format(a, b, c, d, port)]
-    or "closed"
-end
-
--- Drops all its connections, unless it has a call. After an outage, TCP waits for up to two minutes
--- before it tries again.
-function Tls.reconnect()
-  if not api:execute("show", "channels as delim |"):find("|sofia/" .. PROFILE .. "/", 1, true) then
-    api:execute("bgapi", "sofia profile " .. PROFILE .. " restart")
-  end
 end
 
 -- The keeper tells only its own profiles of a new public address.
@@ -130,7 +125,10 @@ local function install(own, ...)
       Files.remove(folder .. "/" .. file)
     end
   end
-  is_new = write(profile_path, profile_xml()) or is_new
+  -- A restart ends calls, so settings other than the key and the port wait for the next one.
+  local xml, port = profile_xml(), '"sip%-port" value="(%d+)"'
+  is_new = is_new or xml:match(port) ~= (Files.read(profile_path) or ""):match(port)
+  write(profile_path, xml)
   if not is_running() then
     api:execute("sofia", "profile " .. PROFILE .. " start")
   elseif is_new then

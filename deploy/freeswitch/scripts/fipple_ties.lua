@@ -37,19 +37,6 @@ local LATE_SECONDS = 60
 -- mod_sofia waits longer after each failure, so `check` retries: soon if calls depend on it.
 local RETRY_SECONDS = { down = 5, relayed = 60, plain = 15, silent = 600, up = 600 }
 
--- A registration with less time left has missed its renewal.
-local OVERDUE_SECONDS = 8
-
--- How long the plain line may be ahead of TLS after an outage.
-local LACKING_SECONDS = 4
-
--- TLS is restarted when it has been down for this long, and at most this often. That drops the
--- lines to all peers, and TCP gets over a shorter outage by itself.
-local RECONNECT_SECONDS = 30
-
--- How long that is also done for a new peer, while the installer is likely to open the port.
-local INSTALLING_SECONDS = 600
-
 -- How long the result of an audio test counts, and how long a test may take.
 local HEARD_SECONDS, UNHEARD_SECONDS, TEST_SECONDS = 3600, 20, 60
 
@@ -98,14 +85,10 @@ local function remember(key, value, seconds)
   api:execute("hash", ("insert/fipple_ties/%s/%d:%s"):format(key, now + seconds, value))
 end
 
--- Returns the value, and how many seconds it still counts, if any.
+-- Returns the value, and whether it still counts.
 local function recall(key)
   local ends, value = api:execute("hash", "select/fipple_ties/" .. key):match("^(%d+):(.*)$")
-  return value, ends and tonumber(ends) > now and ends - now
-end
-
-local function is_remembered(key)
-  return select(2, recall(key))
+  return value, ends and tonumber(ends) > now
 end
 
 -- Returns this switch's name, and its peers both as a list and by name.
@@ -167,42 +150,31 @@ local function inbound(peer, index)
     local host = ip:find(":") and "[" .. ip .. "]" or ip
     remember(user, host .. ":" .. port, tonumber(seconds) - LATE_SECONDS)
   end
-  local address, left = recall(user)
-  return left and address or nil, left
+  local address, counts = recall(user)
+  return counts and address or nil
 end
 
--- Kept for a second: the kernel's table is long on a switch with many phones.
-local function connection(key, address)
+-- The address of a registration, unless it has outlived its TCP connection.
+local function if_connected(address, key)
   local state, counts = recall("tcp." .. key)
   if address and not counts then
-    state = Tls.connection(address)
+    state = Tls.is_connected(address) and "open" or "closed"
+    -- The kernel's table is long on a switch with many phones.
     remember("tcp." .. key, state, 1)
   end
-  return address and state
+  return state == "open" and address or nil
 end
 
-local function is_stalled(peer, index)
-  return connection("to" .. index .. peer.name, peer.addresses[index]) == "stalled"
-end
-
-local function plain_line(peer, index)
-  return outbound(peer, index) or inbound(peer, index)
-end
-
-local function tls_line(peer, index)
-  if outbound(peer, index) and not is_stalled(peer, index) then
-    return peer.addresses[index]
+local function line(peer, index)
+  if index < FIRST_TLS then
+    return outbound(peer, index) or inbound(peer, index)
   end
-  local address, left = inbound(peer, index)
-  local state = connection("from" .. index .. peer.name, address)
-  -- Only the sender sees a stall. If this switch has one, it explains the peer's silence.
-  local is_cut = address and left < OVERDUE_SECONDS and is_stalled(peer, index)
-  return state ~= "closed" and state ~= "stalled" and not is_cut and address or nil
+  return if_connected(outbound(peer, index), "to" .. index .. peer.name)
+    or if_connected(inbound(peer, index), "from" .. index .. peer.name)
 end
 
 -- The private address is first, for the sake of a VPN.
 local function line_from(peer, first)
-  local line = first < FIRST_TLS and plain_line or tls_line
   return line(peer, first) or line(peer, first + 1)
 end
 
@@ -416,7 +388,7 @@ end
 -- The result of the last test. Starts the next one if it is due, one at a time.
 local function tested(peer)
   local result, counts = recall("test." .. peer.name)
-  if not counts and not is_remembered("testing") then
+  if not counts and not select(2, recall("testing")) then
     remember("testing", peer.name, TEST_SECONDS)
     api:execute("luarun", "fipple_ties.lua test " .. peer.name)
   end
@@ -438,7 +410,6 @@ local function retry(peer, state)
 end
 
 local function note_tls(peer)
-  remember("tls." .. peer.name, "", RECONNECT_SECONDS)
   if not needs_tls(peer) then
     local proven = peer.certificate .. "\n"
     for _, other in ipairs(peers) do
@@ -448,31 +419,9 @@ local function note_tls(peer)
   end
 end
 
--- Whether the plain line shows that a new TLS connection might get through.
-local function may_reconnect(peer)
-  local path = outbound(peer, 1) and 1 or outbound(peer, 2) and 2
-  if not path or needs_tls(peer) then
-    return path and not is_remembered("tls." .. peer.name)
-  end
-  if not recall("new." .. peer.name) then
-    remember("new." .. peer.name, "", INSTALLING_SECONDS)
-  end
-  return is_remembered("new." .. peer.name) and read("fipple_ties.proven") == ""
-    and is_stalled(peer, FIRST_TLS - 1 + path)
-end
-
-local function restore_tls(peer)
-  local since, counts = recall("lacks." .. peer.name)
-  since = counts and tonumber(since) or now
-  remember("lacks." .. peer.name, since, RETRY_SECONDS.down * 2)
-  if now - since >= LACKING_SECONDS and not is_remembered("reconnected") then
-    remember("reconnected", "", RECONNECT_SECONDS)
-    Tls.reconnect()
-  end
-end
-
 function commands.check(...)
   local reply, to_test = "+OK\n", " " .. table.concat({ ... }, " ") .. " "
+  local lacking = {}
   Tls.follow_address()
   for _, peer in ipairs(peers) do
     local hop, _, has_tls = next_hop(peer.name, true)
@@ -480,8 +429,9 @@ function commands.check(...)
     local is_plain = state == "up" and peer.certificate and not has_tls
     if hop == peer and has_tls then
       note_tls(peer)
-    elseif peer.certificate and may_reconnect(peer) then
-      restore_tls(peer)
+    elseif peer.certificate then
+      local plain = outbound(peer, 1) or outbound(peer, 2)
+      lacking[peer.name] = plain and Tls.address(plain)
     end
     retry(peer, is_plain and "plain" or state)
     if state == "up" and to_test:find(" " .. peer.name .. " ", 1, true) then
@@ -492,6 +442,7 @@ function commands.check(...)
     state = is_plain and state == "up" and "plain" or state
     reply = reply .. peer.name .. " " .. state .. "\n"
   end
+  Common.script("fipple_tie_recovery.lua")(peers, lacking)
   return reply
 end
 
