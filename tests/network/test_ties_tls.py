@@ -30,6 +30,17 @@ def tls_blocked(router, match=""):
         router.sh("nft delete table inet block")
 
 
+@contextlib.contextmanager
+def only_busybox(host):
+    """A switch that starts meanwhile has no bash. test_sites.py covers one that has."""
+    host.sh("""mkdir tools; "$(command -v busybox)" --install -s tools
+               for tool in setpriv fipple; do ln -sf "$(command -v $tool)" tools; done""")
+    path = host.environment["PATH"]
+    host.environment["PATH"] = f"{host.folder}/tools:{host.sh('dirname $(command -v freeswitch)')}"
+    yield
+    host.environment["PATH"] = path
+
+
 @pytest.fixture(scope="module")
 def sites(internet):
     router = Router(internet, "hq-router", 10, "192.168.1")
@@ -38,7 +49,8 @@ def sites(internet):
     remote = Router(internet, "branch-router", 20, "192.168.2")
     branch = Managed(remote.host("branch", 10))
     phones = office.phone(router, office.pbx.host.ip), office.person(remote)
-    branch.join(office.pbx, "--role edge --zone branch", "--name branch")
+    with only_busybox(branch.host):
+        branch.join(office.pbx, "--role edge --zone branch", "--name branch")
     # As if it had had TLS with some other switch.
     branch.sh("echo 0123abcd >data/switch/storage/fipple_ties.proven")
     wait_for("the phone registers", lambda: phones[1].register(branch.host.ip) == 200, 60)

@@ -158,6 +158,20 @@ function Files.prune(folder, pattern, last, spared)
   return true
 end
 
+-- Whether an IP address and port accept a TCP connection within two seconds. Debian has bash, and
+-- BusyBox has nc. Inherited sockets would keep a restarting FreeSWITCH from binding its ports.
+function Files.is_port_open(address)
+  local probe = [[
+    for file in /proc/$$/fd/*; do [ "${file##*/}" -gt 2 ] && eval "exec ${file##*/}>&-"; done
+    if [ "$BASH" ]; then : >"/dev/tcp/$0/$1"; else exec nc "$0" "$1" >/dev/null; fi &
+    client=$!
+    (sleep 2; kill -9 $client) >/dev/null &
+    wait $client && echo open
+    kill -9 $!]]
+  local shell = [[exec "$(command -v bash || echo sh)" -c '%s' %s %s 2>/dev/null]]
+  return run_in("/", shell:format(probe, address:match("^%[?([%x.:]+)%]?:(%d+)$"))) == "open\n"
+end
+
 -- The reply to `digests`: +OK, then "<name> <MD5>" for each file in the storage folder that
 -- `name_of` names. The brackets keep the switch from trimming the text.
 function Files.digests(name_of)

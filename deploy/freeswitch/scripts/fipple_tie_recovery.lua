@@ -13,16 +13,6 @@ local PROBE_INTERVAL_SECONDS = 10
 -- Enough for a registration, and for TCP to get over a short outage by itself.
 local GRACE_SECONDS = 10
 
--- Prints a line if host $0 accepts a connection at port $1. Debian has bash, and BusyBox has nc.
--- The sockets that the shell inherits would keep a restarting FreeSWITCH from binding its ports.
-local PROBE = [[
-for file in /proc/$$/fd/*; do [ "${file##*/}" -gt 2 ] && eval "exec ${file##*/}>&-"; done
-if [ "$BASH" ]; then : >"/dev/tcp/$0/$1"; else exec nc "$0" "$1" >/dev/null; fi &
-client=$!
-(sleep 2; kill -9 $client) >/dev/null &
-wait $client && echo open
-kill -9 $!]]
-
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Tls = Common.script("fipple_tie_tls.lua")
@@ -33,12 +23,7 @@ local outages = Common.realm("fipple_tie_outages")
 ---@param name string
 ---@param address string
 local function probe(name, address)
-  local host, port = address:match("^%[?([%x.:]+)%]?:(%d+)$")
-  local shell = [[exec "$(command -v bash || echo sh)" -c '%s' %s %s 2>/dev/null]]
-  local pipe = assert(io.popen(shell:format(PROBE, host, port)))
-  local is_open = pipe:read("*a"):find("open")
-  pipe:close()
-  if is_open then
+  if Common.script("fipple_files.lua").is_port_open(address) then
     outages("insert_ifempty", name, Common.tick())
     api:execute("sofia", "profile " .. Tls.PROFILE .. " register all")
   end
