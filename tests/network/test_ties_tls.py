@@ -88,11 +88,10 @@ def test_a_port_that_opens_late_is_used_before_tcp_retries(sites):
 
 def test_both_ends_notice_a_short_cut_and_a_call_outlasts_it(sites):
     callee, caller = sites.phones
-    wait_for_line(sites.hq, sites.branch)
+    wait_for_renewal(sites)
     with connected(caller, callee.extension, callee):
-        wait_for_renewal(sites)
         with tls_blocked(sites.router):
-            time.sleep(7.5)
+            time.sleep(16.5)
             assert not is_up(sites.hq, sites.branch)
             assert not is_up(sites.branch, sites.hq)
         wait_for_line(sites.hq, sites.branch)

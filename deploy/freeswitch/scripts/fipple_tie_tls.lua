@@ -11,9 +11,9 @@ local PROFILE = "fipple_ties"
 -- Above the trunk port and its TLS port. Keep in line with node/src/pbx/tie_lines/certificate.rs.
 local PORT_OFFSET = 2
 
--- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine, so a
--- shorter interval would cost calls their signaling in a brief outage.
-local KEEPALIVE_SECONDS = 2
+-- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine. That must
+-- take longer than the 45 s between session refreshes, or calls would drop that outlast the cut.
+local KEEPALIVE_SECONDS = 5
 
 -- Unanswered keepalives and retransmissions in a row. The last may still be on its way, and one
 -- lost packet must not take a line down.
