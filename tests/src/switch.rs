@@ -13,6 +13,7 @@ use fipple_emulator::{
 };
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::{Builder, Runtime};
+use tokio::task::JoinHandle;
 
 use crate::TestCluster;
 
@@ -23,6 +24,7 @@ const NODES_ASKED: usize = 3;
 pub struct TestSwitch {
     runtime: Runtime,
     handle: SwitchHandle,
+    served: JoinHandle<()>,
     /// Where its Event Socket listens.
     pub address: SocketAddr,
     /// The REST addresses of the nodes that it asks about phones.
@@ -32,6 +34,14 @@ pub struct TestSwitch {
 /// A switch that hangs as long as this lasts.
 pub struct Frozen {
     _thaw: std::sync::mpsc::Sender<()>,
+}
+
+impl Drop for TestSwitch {
+    /// A Lua error panics on the switch's own thread, which a test might not notice.
+    fn drop(&mut self) {
+        let has_panicked = self.served.is_finished();
+        assert!(!has_panicked || std::thread::panicking(), "the emulated switch has panicked");
+    }
 }
 
 impl TestSwitch {
@@ -64,7 +74,7 @@ impl TestSwitch {
             })
         };
         let (handle, served) = serve_with(config, seed, connect);
-        runtime.spawn(served);
+        let served = runtime.spawn(served);
         let listener =
             runtime.block_on(TcpListener::bind("127.0.0.1:0")).expect("loopback has a free port");
         let address = listener.local_addr().expect("a bound socket has an address");
@@ -79,7 +89,7 @@ impl TestSwitch {
                 }
             }
         });
-        Self { runtime, handle, address, nodes }
+        Self { runtime, handle, served, address, nodes }
     }
 
     /// From here on, the switch asks the nodes of this cluster about phones.

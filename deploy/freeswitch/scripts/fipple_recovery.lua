@@ -163,17 +163,16 @@ local function end_if_silent(leg)
 end
 
 local function attend(legs)
-  local began, waiting = Common.tick(), {}
-  for _, leg in ipairs(legs) do
-    waiting[leg] = true
-  end
-  while next(waiting) do
+  local began, waiting = Common.tick(), legs
+  while waiting[1] do
     freeswitch.msleep(LOOK_MS)
-    for leg in pairs(waiting) do
-      if not Common.exists(leg) or attend_bridge(leg, Common.ms_since(began)) then
-        waiting[leg] = nil
+    local rest = {}
+    for _, leg in ipairs(waiting) do
+      if Common.exists(leg) and not attend_bridge(leg, Common.ms_since(began)) then
+        rest[#rest + 1] = leg
       end
     end
+    waiting = rest
   end
   -- In short steps, because the switch waits for this thread when it shuts down.
   while Common.now() and Common.ms_since(began) < SILENCE_MAX_MS do

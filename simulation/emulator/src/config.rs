@@ -97,6 +97,9 @@ pub struct Config {
     pub mod_lua: bool,
     /// Lua scripts, by the name under which `lua` runs them.
     pub lua_scripts: BTreeMap<String, String>,
+    /// Whether a Lua error in one of fipple's scripts panics, so that it fails the test. Otherwise
+    /// it is only in the log and the journal. A test plants one with `error("broken by the test")`.
+    pub panics_on_lua_error: bool,
     /// How long a script is delayed on each call into the switch, in milliseconds; drawn each time.
     /// With 0 it continues at once, and nothing interleaves with it unless it sleeps or executes an
     /// application. On a real switch scripts run in threads, and anything may interleave.
@@ -175,6 +178,7 @@ impl Default for Config {
             missing_paths: vec!["/nonexistent/".into(), "/proc/".into()],
             globals: vec![
                 ("domain".into(), "lab.local".into()),
+                ("external_sip_port".into(), "5080".into()),
                 ("internal_sip_port".into(), "5060".into()),
                 ("local_ip_v4".into(), "127.0.0.1".into()),
                 ("log_dir".into(), "/var/log/freeswitch".into()),
@@ -187,6 +191,7 @@ impl Default for Config {
             mod_hash: true,
             mod_lua: true,
             lua_scripts: deployed_scripts(),
+            panics_on_lua_error: true,
             lua_pause_ms: 0..=0,
             cores: 0,
             event_lag_ms: 17..=54,

@@ -21,7 +21,7 @@ impl Switch {
         if self.check_sessions().is_err() || !self.takes_calls(true) {
             return Err(Cause::named("SWITCH_CONGESTION"));
         }
-        // Emulated switches cannot call each other.
+        // Conferences, queues and parking lots are not carried between emulated switches.
         if target.destination.contains("fipple~home") {
             return Err(Cause::named("NO_ROUTE_DESTINATION"));
         }

@@ -44,10 +44,15 @@ impl Switch {
     /// happens.
     pub(crate) fn execute_on(&mut self, uuid: &Uuid, prefix: &str) {
         for action in self.hooks_of(uuid, prefix) {
-            let depth = self.channels.get(uuid).map_or(0, |channel| channel.stack.len());
-            self.execute(uuid, action, None);
-            self.run_down_to(uuid, depth);
+            self.execute_now(uuid, action);
         }
+    }
+
+    /// Runs an application until it waits or has ended.
+    pub(crate) fn execute_now(&mut self, uuid: &Uuid, action: Action) {
+        let depth = self.channels.get(uuid).map_or(0, |channel| channel.stack.len());
+        self.execute(uuid, action, None);
+        self.run_down_to(uuid, depth);
     }
 
     /// A transfer begins: gives what the channel does until it leaves. `None` if nothing holds it

@@ -118,6 +118,16 @@ pub enum Entry {
         /// Whose command.
         connection: ConnectionId,
     },
+    /// A script or a library ran for the first time since the switch started.
+    ScriptRan {
+        /// Its file name.
+        name: String,
+    },
+    /// One of fipple's scripts raised a Lua error, which it may have caught and logged.
+    ScriptFailed {
+        /// The command, and Lua's message.
+        error: String,
+    },
     /// A listener's queue was full.
     ListenerQueueFull {
         /// Whose.

@@ -79,6 +79,7 @@ pub mod random;
 pub mod registrar;
 pub mod server;
 pub mod texts;
+pub mod tie_lines;
 pub mod time;
 pub mod traffic;
 pub mod xml_dialplan;

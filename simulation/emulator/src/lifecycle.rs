@@ -283,6 +283,7 @@ impl Switch {
         self.schedule = Default::default();
         self.scripts = Default::default();
         self.config.globals.clone_from(&self.configured_globals);
+        self.restart_tie_lines();
         self.forget_timers();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
         // The startup-script that `fipple switch install` adds to lua.conf.xml.

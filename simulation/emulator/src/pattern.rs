@@ -1,10 +1,35 @@
 //! Regular expressions that a controller or a dialplan gives, compiled and matched within bounds.
 
+use std::collections::BTreeMap;
+
 use regex_lite::{Captures, Regex, RegexBuilder};
 
 /// Bytes of a compiled regular expression, and of the text that one is held against: together they
 /// bound its time, to some hundred milliseconds at the worst.
 pub(crate) const REGEX_MAX_BYTES: usize = 64 << 10;
+
+/// Compiled expressions that a switch keeps: several times as many as fipple's dialplan has.
+const PATTERNS_MAX: usize = 256;
+
+/// The dialplan's expressions. Compiling one takes much longer than matching it.
+#[derive(Debug, Default)]
+pub(crate) struct Patterns(BTreeMap<String, Option<Pattern>>);
+
+impl Patterns {
+    /// The groups of a match, the whole first.
+    pub(crate) fn groups(&mut self, expression: String, text: &str) -> Option<Vec<String>> {
+        // The library has no lookahead, which the dialplan only uses to negate an expression.
+        if let Some(negated) = expression.strip_prefix("^(?!").and_then(|it| it.strip_suffix(')')) {
+            return self.groups(format!("^(?:{negated})"), text).is_none().then(Vec::new);
+        }
+        if self.0.len() >= PATTERNS_MAX {
+            self.0.clear();
+        }
+        let pattern = self.0.entry(expression).or_insert_with_key(|it| Pattern::new(it));
+        let found = pattern.as_ref()?.captures(text)?;
+        Some(found.iter().map(|group| group.map_or("", |it| it.as_str()).to_owned()).collect())
+    }
+}
 
 /// A regular expression that matches in a bounded time.
 #[derive(Debug, Clone)]

@@ -26,9 +26,11 @@ use crate::ledger::Ledger;
 use crate::lifecycle::{Life, Paused, Track};
 use crate::login::{Logins, Reply};
 use crate::lua::Scripts;
+use crate::pattern::Patterns;
 use crate::random::Random;
 use crate::registrar::{RegistrationKey, Registrations};
 use crate::schedule::Schedule;
+use crate::tie_lines::TieLines;
 use crate::time::Time;
 use crate::xml_curl::{Directory, LookupId};
 
@@ -209,6 +211,10 @@ pub struct Switch {
     pub(crate) limits: Limits,
     pub(crate) schedule: Schedule,
     pub(crate) scripts: Scripts,
+    /// Whether the caller of what runs now cannot be suspended: see [`Switch::inline`].
+    pub(crate) is_inline: bool,
+    pub(crate) patterns: Patterns,
+    pub(crate) tie_lines: TieLines,
     /// See [`Switch::set_slowness`].
     pub(crate) slowness: u32,
     /// What commands have cost for which nobody has waited yet.
@@ -290,6 +296,9 @@ impl Switch {
             limits: Limits::default(),
             schedule: Schedule::default(),
             scripts: Scripts::default(),
+            is_inline: false,
+            patterns: Patterns::default(),
+            tie_lines: TieLines::default(),
             slowness: 0,
             owed: Duration::ZERO,
             ledger: Ledger::default(),
@@ -393,6 +402,11 @@ impl Switch {
         self.channels.get(uuid)?.variables.get(name)
     }
 
+    /// A global variable; empty if it is not set.
+    pub fn global_variable(&self, name: &str) -> &str {
+        self.config.global(name)
+    }
+
     /// The living channels, in the order of their uuids.
     pub fn living_channels(&self) -> impl Iterator<Item = &Uuid> {
         self.channels.keys()
@@ -471,6 +485,15 @@ impl Switch {
                 break;
             }
         }
+    }
+
+    /// Runs part of an expansion or of the dialplan hunt, which cannot be suspended. Scripts
+    /// are not delayed meanwhile, and users come from the cache or the switch's own copies.
+    pub(crate) fn inline<R>(&mut self, run: impl FnOnce(&mut Self) -> R) -> R {
+        let outside = std::mem::replace(&mut self.is_inline, true);
+        let result = run(self);
+        self.is_inline = outside;
+        result
     }
 
     /// Nothing is due any more that was.

@@ -138,7 +138,9 @@ impl Switch {
         if let Some(known) = directory.cached.get(&format!("{user}{domain}")) {
             return Ok(Some(known.clone()));
         }
-        if directory.lookups.len() >= LOOKUPS_MAX || self.config.bindings.is_empty() {
+        let cannot_wait = self.is_inline && matches!(asker, Asker::Command(_));
+        if cannot_wait || directory.lookups.len() >= LOOKUPS_MAX || self.config.bindings.is_empty()
+        {
             return Ok(self.user_in_files(user, domain));
         }
         let mut form = format!(
@@ -172,7 +174,7 @@ impl Switch {
     }
 
     /// The user in the files on the switch.
-    fn user_in_files(&self, user: &str, domain: &str) -> Found {
+    pub(crate) fn user_in_files(&self, user: &str, domain: &str) -> Found {
         let is_wanted = |one: &&Arc<DirectoryUser>| one.id == user && one.domain == domain;
         let copy = self.directory.copies.iter().find(is_wanted).cloned();
         copy.or_else(|| self.config.user(user, domain).cloned().map(Arc::new))

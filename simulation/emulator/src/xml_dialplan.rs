@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::pattern::Pattern;
 use roxmltree::{Document, Node};
 
 use crate::channel::Uuid;
@@ -27,6 +26,8 @@ pub struct XmlDialplan {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Context {
     extensions: Arc<Vec<Extension>>,
+    /// What a node has stored for calls from other switches. It comes last.
+    for_peers: Arc<Vec<Extension>>,
     /// The context is all here: what it does not serve has no route.
     complete: bool,
 }
@@ -39,9 +40,8 @@ struct Extension {
 
 #[derive(Debug, Clone)]
 struct Condition {
-    /// `None` is always true.
-    field: Option<String>,
-    expression: String,
+    /// Fields and their expressions, of which one has to match. Without any, it is true.
+    tests: Vec<(String, String)>,
     breaks: Break,
     actions: Vec<XmlAction>,
     anti_actions: Vec<XmlAction>,
@@ -71,8 +71,8 @@ impl XmlDialplan {
 
     /// The same, and the contexts of the phones and carriers of accounts.
     pub fn deployed_with_phones() -> Self {
-        let phones = with_carrier_call(include_str!("../../../deploy/freeswitch/phones.xml"));
-        let carriers = with_carrier_call(include_str!("../../../deploy/freeswitch/carriers.xml"));
+        let phones = with_includes(include_str!("../../../deploy/freeswitch/phones.xml"));
+        let carriers = with_includes(include_str!("../../../deploy/freeswitch/carriers.xml"));
         Self::deployed()
             .with_deployed(&[include_str!("../../../deploy/freeswitch/site.xml"), &phones])
             .with_deployed_in("public", &[&carriers])
@@ -172,14 +172,17 @@ fn parse(text: &str) -> Result<Document<'_>, Error> {
     Document::parse(text).map_err(|error| unreadable(error.to_string()))
 }
 
-/// Puts `carrier_call.xml` where a file includes it. It is part of an extension, so it cannot be
-/// added by itself.
-fn with_carrier_call(text: &str) -> String {
-    let included = include_str!("../../../deploy/freeswitch/carrier_call.xml");
-    let included = included.replace("<include>", "").replace("</include>", "");
-    text.split_inclusive('\n')
-        .map(|line| if line.contains("/carrier_call.xml\"") { &included } else { line })
-        .collect()
+/// Inserts the files that are included in the middle of a context or an extension.
+fn with_includes(text: &str) -> String {
+    let files = [
+        ("/carrier_call.xml\"", include_str!("../../../deploy/freeswitch/carrier_call.xml")),
+        ("/overload.xml\"", include_str!("../../../deploy/freeswitch/overload.xml")),
+    ];
+    let resolve = |line: &str| match files.iter().find(|(name, _)| line.contains(name)) {
+        Some((_, file)) => file.replace("<include>", "").replace("</include>", ""),
+        None => line.to_owned(),
+    };
+    text.split_inclusive('\n').map(resolve).collect()
 }
 
 /// The text of the context with this name in a file.
@@ -206,7 +209,14 @@ impl Condition {
                 node.tag_name().name()
             )));
         }
-        known_attributes(node, &["field", "expression", "break"])?;
+        let is_any = attribute(node, "regex") == "any";
+        known_attributes(
+            node,
+            if is_any { &["regex", "break"] } else { &["field", "expression", "break"] },
+        )?;
+        let test = |node: Node<'_, '_>| {
+            Some((node.attribute("field")?.to_owned(), attribute(node, "expression").to_owned()))
+        };
         let breaks = match attribute(node, "break") {
             "" | "on-false" => Break::OnFalse,
             "on-true" => Break::OnTrue,
@@ -215,13 +225,17 @@ impl Condition {
             other => return Err(unreadable(format!("break={other} is not supported"))),
         };
         let mut condition = Self {
-            field: node.attribute("field").map(str::to_owned),
-            expression: attribute(node, "expression").to_owned(),
+            tests: Vec::from_iter(test(node)),
             breaks,
             actions: Vec::new(),
             anti_actions: Vec::new(),
         };
         for child in node.children().filter(Node::is_element) {
+            if is_any && child.has_tag_name("regex") {
+                known_attributes(child, &["field", "expression"])?;
+                condition.tests.extend(test(child));
+                continue;
+            }
             known_attributes(child, &["application", "data", "inline"])?;
             let data = child.text().filter(|text| !text.trim().is_empty());
             let action = XmlAction {
@@ -254,13 +268,27 @@ impl Switch {
         text.cloned().unwrap_or_else(|| "can't find anything\n".into())
     }
 
+    /// `reloadxml`: reads the extensions for calls from other switches.
+    pub(crate) fn read_peer_extensions(&mut self) {
+        let text = self.stored_file("fipple_addresses.switches.xml").unwrap_or_default();
+        let mut stored = XmlDialplan::default();
+        if !text.trim().is_empty()
+            && let Err(error) = stored.add(text, "public")
+        {
+            self.log("ERR", &error.to_string(), "");
+        }
+        if let Some(public) = self.config.xml_dialplan.contexts.get_mut("public") {
+            public.for_peers = stored.contexts.remove("public").unwrap_or_default().extensions;
+        }
+    }
+
     /// The actions for a channel's destination in its context; `None` if nothing serves it.
     pub(crate) fn hunt(&mut self, uuid: &Uuid) -> Option<Vec<Action>> {
         let profile = self.channels.get(uuid)?.profile.as_ref()?;
         let destination = profile.destination_number.clone();
         let context = self.config.xml_dialplan.contexts.get(&profile.context).cloned();
         if let Some(context) = context {
-            let actions = self.hunt_in(uuid, &context.extensions);
+            let actions = self.hunt_in(uuid, &context);
             if !actions.is_empty() || context.complete {
                 return Some(actions).filter(|actions| !actions.is_empty());
             }
@@ -268,9 +296,9 @@ impl Switch {
         self.config.dialplan.route(&destination).map(<[Action]>::to_vec)
     }
 
-    fn hunt_in(&mut self, uuid: &Uuid, extensions: &[Extension]) -> Vec<Action> {
+    fn hunt_in(&mut self, uuid: &Uuid, context: &Context) -> Vec<Action> {
         let mut actions = Vec::new();
-        for extension in extensions {
+        for extension in context.extensions.iter().chain(&*context.for_peers) {
             let served = self.try_extension(uuid, extension, &mut actions);
             if served && !extension.continues {
                 break;
@@ -294,12 +322,17 @@ impl Switch {
             served = groups.is_some() || !chosen.is_empty();
             for chosen in chosen {
                 let mut action = chosen.action.clone();
-                if let Some(groups) =
-                    groups.as_deref().filter(|_| condition.expression.contains('('))
+                if let Some(groups) = groups
+                    .as_deref()
+                    .filter(|_| condition.tests.iter().any(|it| it.1.contains('(')))
                 {
                     action.argument = substitute(&action.argument, groups);
                 }
-                if chosen.inline { self.execute(uuid, action, None) } else { actions.push(action) }
+                if chosen.inline {
+                    self.inline(|switch| switch.execute_now(uuid, action));
+                } else {
+                    actions.push(action);
+                }
             }
             let stops = match condition.breaks {
                 Break::OnTrue => groups.is_some(),
@@ -316,17 +349,18 @@ impl Switch {
 
     /// The groups of a condition's expression, the whole first; `None` if it is not true.
     fn match_condition(&mut self, uuid: &Uuid, condition: &Condition) -> Option<Vec<String>> {
-        let Some(field) = &condition.field else { return Some(Vec::new()) };
-        let expression = self.expand(uuid, None, &condition.expression);
-        let value = if field.contains('$') {
-            self.expand(uuid, None, field)
-        } else {
-            self.channels.get(uuid)?.profile_field(field).unwrap_or_default().to_owned()
-        };
-        let captures = Pattern::new(&expression)?.captures(&value)?;
-        let group =
-            |group: Option<regex_lite::Match<'_>>| group.map(|group| group.as_str().to_owned());
-        Some(captures.iter().map(|found| group(found).unwrap_or_default()).collect())
+        if condition.tests.is_empty() {
+            return Some(Vec::new());
+        }
+        condition.tests.iter().find_map(|(field, expression)| {
+            let expression = self.expand(uuid, None, expression);
+            let value = if field.contains('$') {
+                self.expand(uuid, None, field)
+            } else {
+                self.channels.get(uuid)?.profile_field(field).unwrap_or_default().to_owned()
+            };
+            self.patterns.groups(expression, &value)
+        })
     }
 }
 
@@ -383,8 +417,8 @@ mod tests {
         let extensions = |context: &str| dialplan.contexts[context].extensions.len();
         assert_eq!(extensions("fipple"), 2);
         let phones = XmlDialplan::deployed_with_phones();
-        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 6);
-        assert_eq!(phones.contexts["public"].extensions.len(), 1);
+        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 8);
+        assert_eq!(phones.contexts["public"].extensions.len(), 3);
         let phones = &phones.texts["fipple_phones"];
         assert!(!phones.contains("$${fipple"), "emergency numbers are filled in");
         assert!(extensions("default") >= 1 && !dialplan.contexts["default"].complete);

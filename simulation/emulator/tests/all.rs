@@ -27,6 +27,7 @@ mod phones;
 mod races;
 mod recorded_habits;
 mod schedule;
+mod script_errors;
 mod scripts;
 mod served;
 mod serving;

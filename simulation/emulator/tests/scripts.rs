@@ -43,6 +43,58 @@ fn every_script_that_is_deployed_compiles_and_is_on_the_default_switch() {
 }
 
 #[test]
+fn every_deployed_script_tells_its_version() {
+    let mut bench = Bench::logged_in();
+    let mut scripts = Config::default().lua_scripts;
+    scripts.retain(|name, text| text.contains(&format!("lua {name} version")));
+    assert!(scripts.contains_key("fipple_ties.lua"));
+    for name in scripts.keys() {
+        let reply = bench.ask(&format!("api lua {name} version"));
+        assert!(reply.starts_with("+OK"), "{name}: {reply}");
+    }
+}
+
+#[test]
+fn every_library_function_that_the_deployed_scripts_call_exists() {
+    let call = r"\b(?:(?:freeswitch|io|math|os|string|table)\.|session:)\w+\(|\bnext\(";
+    let call = regex_lite::Regex::new(call).unwrap();
+    let all: String = Config::default().lua_scripts.into_values().collect();
+    let mut script = "local missing = ''\n".to_owned();
+    for found in call.find_iter(&all) {
+        let name = found.as_str().trim_end_matches('(').replace(':', ".");
+        script += &format!("if not {name} then missing = missing .. ' {name}' end\n");
+    }
+    script += "session:setVariable('result', 'missing:' .. missing)";
+    let mut bench = with(&[("test.lua", &script)]);
+    bench.park("u");
+    bench.execute("u", "lua", "test.lua", "");
+    assert_eq!(bench.ask("api uuid_getvar u result"), "missing:");
+}
+
+#[test]
+fn callbacks_of_gsub_and_sort_may_call_the_switch() {
+    let script = "local function up(text) return freeswitch.API():execute('toupper', text) end \
+                  local list = { 'c', 'a', 'D', 'B' } \
+                  table.sort(list, function(a, b) return up(a) < up(b) end) \
+                  stream:write((table.concat(list):gsub('%l', up, 1)))";
+    assert_eq!(output(script), "ABcD");
+}
+
+#[test]
+fn a_script_dials_a_leg_and_waits_for_its_applications() {
+    let script = "local busy, leg = freeswitch.Session('user/busy'), freeswitch.Session('user/9') \
+                  local began = os.time() \
+                  leg:execute('playback', 'silence_stream://2000') \
+                  leg:hangup('LOSE_RACE') \
+                  local all = { busy:hangupCause(), os.time() - began, leg:hangupCause() } \
+                  freeswitch.API():execute('global_setvar', 'got=' .. table.concat(all, ','))";
+    let mut bench = with(&[("test.lua", script)]);
+    bench.ask("api luarun test.lua");
+    bench.wait_ms(3_000);
+    assert_eq!(bench.switch.global_variable("got"), "USER_BUSY,2,LOSE_RACE");
+}
+
+#[test]
 fn a_script_uses_another_one_by_dofile() {
     let run = |path: &str| {
         let main = format!(

@@ -46,6 +46,7 @@ impl EmulatedSwitch {
             switch_name: name.clone(),
             wall_clock_at_start_micros: host.clock.unix_ms() * 1000,
             dialplan: dialplan(),
+            panics_on_lua_error: false,
             ..Config::with_phones(vec![Binding { timeout: LOOKUP_TIMEOUT, ..binding }])
         };
         let listen = || Error::io(format!("open a port for the emulated {name}"));

@@ -193,14 +193,14 @@ fn regex(argument: &str) -> String {
     let substitution = parts.next().filter(|text| !text.is_empty());
     match (pattern.captures(data), substitution) {
         (Some(captures), Some(substitution)) => {
-            // FreeSWITCH writes groups as $1, and nothing else that a `$` could begin.
+            // FreeSWITCH writes groups as $1 or %1, and nothing else that a `$` could begin.
             let mut text = String::new();
             let mut characters = substitution.chars().peekable();
             while let Some(character) = characters.next() {
                 let group = characters
                     .peek()
                     .and_then(|next| next.to_digit(10))
-                    .filter(|_| character == '$');
+                    .filter(|_| matches!(character, '$' | '%'));
                 match group {
                     Some(group) => {
                         characters.next();

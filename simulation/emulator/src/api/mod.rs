@@ -162,7 +162,8 @@ impl Switch {
     ) -> String {
         let job = self.new_job_id();
         let event_sequence = self.next_sequence();
-        let result = self.nested(|switch| switch.execute_api(job, by, command, argument)).flatten();
+        let run = |switch: &mut Self| switch.execute_api(job, by, command, argument);
+        let result = self.nested(|switch| switch.inline(run)).flatten();
         let headers = [("API-Command", command), ("API-Command-Argument", argument)];
         self.fire_core("API", Some(event_sequence), &headers, None);
         result.unwrap_or_else(|| "-ERR the emulated switch cannot wait here\n".into())

@@ -31,6 +31,9 @@ const PROFILE_MEDIA: [(&str, &str); 14] = [
 impl Switch {
     pub(super) fn api_sofia(&mut self, argument: &str) -> String {
         let words: Vec<&str> = argument.split_ascii_whitespace().collect();
+        if let Some(reply) = self.api_tie_lines(&words) {
+            return reply;
+        }
         match words.as_slice() {
             ["status"] => self.sofia_status(),
             ["xmlstatus"] => self.sofia_status_xml(),
@@ -48,7 +51,10 @@ impl Switch {
                 self.log_out(whom);
                 "+OK flushing all registrations matching specified call_id\n".into()
             }
-            ["profile", _, "rescan", ..] => "Reload XML [Success]\n+OK scan complete\n".into(),
+            ["profile", name, "rescan", ..] => {
+                self.rescan(name);
+                "Reload XML [Success]\n+OK scan complete\n".into()
+            }
             ["recover"] => match self.recover() {
                 0 => "No sessions to recover.\n".into(),
                 count => format!("Recovered {count} session(s)\n"),

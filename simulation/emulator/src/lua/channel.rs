@@ -19,7 +19,7 @@ impl Switch {
         match self.load_script(argument, Some(uuid), false) {
             Ok(script) => Started::Runs(Doing::Script(Some(Box::new(script))), None),
             Err(message) => {
-                self.log("ERR", &message, uuid);
+                self.script_failed(argument, &message, uuid);
                 Started::Done(None)
             }
         }
@@ -46,7 +46,7 @@ impl Switch {
                         return self.complete_frame(uuid);
                     }
                     Progress::Failed(message) => {
-                        self.log("ERR", &message, uuid);
+                        self.script_failed(&script.arguments.join(" "), &message, uuid);
                         return self.complete_frame(uuid);
                     }
                 },

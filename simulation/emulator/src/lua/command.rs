@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use super::errors::has_position;
 use super::{Answer, Caller, Progress, Question, Script, Surroundings, command_line};
 use crate::switch::{ConnectionId, JobId, Switch, Timer};
 
@@ -41,7 +42,7 @@ impl Switch {
                 self.run_api_script(job, running, None)
             }
             Err(message) => {
-                self.log("ERR", &message, "");
+                self.script_failed(argument, &message, "");
                 Some(CANNOT_EXECUTE.into())
             }
         }
@@ -59,7 +60,7 @@ impl Switch {
                 let running = ApiScript { script, output: String::new(), by };
                 self.run_api_script(job, running, None);
             }
-            Err(message) => self.log("ERR", &message, ""),
+            Err(message) => self.script_failed(argument, &message, ""),
         }
         "+OK\n".into()
     }
@@ -82,7 +83,9 @@ impl Switch {
         let (headers, depth) =
             (&std::mem::take(&mut self.scripts.hook_headers), self.scripts.depth);
         let surroundings = Surroundings { arguments: &arguments, channel, writes, headers, depth };
-        self.scripts.begin(name, source, &surroundings)
+        let script = self.scripts.begin(name, source, &surroundings)?;
+        self.script_ran(name, &arguments);
+        Ok(script)
     }
 
     /// Whether this command is a script that waits.
@@ -140,7 +143,7 @@ impl Switch {
                         return Some(running.output);
                     }
                     Progress::Failed(message) => {
-                        self.log("ERR", &message, "");
+                        self.script_failed(&running.script.arguments.join(" "), &message, "");
                         return Some(running.output + CANNOT_EXECUTE);
                     }
                 },
@@ -187,12 +190,29 @@ impl Switch {
                 self.fire_from_script(&name, &subclass, &headers, &body);
                 Answer::Truth(true)
             }
+            Question::Log { level, text }
+                if level.eq_ignore_ascii_case("ERR") && has_position(&text) =>
+            {
+                self.script_failed(&script.arguments.join(" "), text.trim_end(), "");
+                Answer::Nothing
+            }
             Question::Log { level, text } => {
                 self.log(&level, text.trim_end_matches('\n'), "");
                 Answer::Nothing
             }
             Question::File { act, path, text } => self.disk.serve(&act, &path, text),
-            Question::Script { name } => {
+            Question::Leg { uuid } => {
+                match self.channels.get(&*uuid).filter(|it| it.hangup.is_none()) {
+                    Some(leg) => Answer::Truth(leg.stack.len() > 1 || !leg.queue.is_empty()),
+                    None => {
+                        Answer::Text(self.ledger.call(&uuid).map_or("NONE", |it| it.cause).into())
+                    }
+                }
+            }
+            Question::Script { name, runs } => {
+                if runs {
+                    self.script_ran(&name, &script.arguments);
+                }
                 let text = self.config.lua_scripts.get(&name).cloned();
                 text.map_or(Answer::Nothing, Answer::Text)
             }
@@ -205,6 +225,9 @@ impl Switch {
     pub(super) fn pause_before(&mut self, question: &Question) -> Option<Duration> {
         if let Question::Sleep { milliseconds } = question {
             return Some(Duration::from_millis(*milliseconds));
+        }
+        if self.is_inline {
+            return None;
         }
         let mut pause = match question {
             Question::Api { command, .. } => self.time_for(command).unwrap_or_default(),

@@ -7,10 +7,11 @@
 
 mod channel;
 pub(crate) mod command;
+mod errors;
 mod question;
 pub(crate) mod state;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use mlua::chunk::ChunkMode;
@@ -44,6 +45,8 @@ pub(crate) struct Scripts {
     depth: usize,
     /// What was compiled already, by its name: to compile takes longer than to run.
     compiled: BTreeMap<String, Arc<[u8]>>,
+    /// The names of those that have run.
+    ran: BTreeSet<String>,
     /// States whose scripts have ended.
     idle: Vec<State>,
     /// The variables of the channel whose hook runs: the `env` of a script that begins.

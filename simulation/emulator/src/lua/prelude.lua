@@ -8,8 +8,7 @@
 --
 -- Of io, os and package there is what fipple's scripts use, with files on the emulated switch's own
 -- disk. coroutine, load, next, collectgarbage and random numbers are missing, so that a run only
--- depends on its inputs. Scripts cannot call the switch inside callbacks of Lua's library,
--- such as those of gsub and sort.
+-- depends on its inputs.
 local ask, next, raw_tostring, type, sort = coroutine.yield, next, tostring, type, table.sort
 local setmetatable, unpack = setmetatable, table.unpack
 
@@ -58,7 +57,39 @@ function event_of:fire()
   return ask("fire", self.name, self.subclass, self.body or "", unpack(self, 1, self.count))
 end
 
+-- A leg that a script has dialed. It is parked, and controlled through the API.
+local leg_of = {}
+leg_of.__index = leg_of
+local function on_leg(leg, command, ...)
+  return ask("api", command, table.concat({ leg.uuid, ... }, " "))
+end
+local function cause_of(leg)
+  local state = leg.failure or ask("leg", leg.uuid)
+  return type(state) == "string" and state or nil
+end
+function leg_of:get_uuid() return self.uuid end
+function leg_of:ready() return not cause_of(self) end
+function leg_of:hangupCause() return cause_of(self) or "NONE" end
+function leg_of:hangup(cause) on_leg(self, "uuid_kill", cause) end
+function leg_of:destroy() self:hangup("NORMAL_CLEARING") end
+function leg_of:transfer(...) on_leg(self, "uuid_transfer", ...) end
+function leg_of:setVariable(name, value) on_leg(self, "uuid_setvar", name, value) end
+function leg_of:getVariable(name)
+  if name == "hangup_cause" then return cause_of(self) end
+  local value = on_leg(self, "uuid_getvar", name)
+  return value ~= "_undef_" and not value:find("^%-ERR") and value or nil
+end
+function leg_of:execute(application, argument)
+  on_leg(self, "uuid_broadcast", application .. "::" .. (argument or ""), "aleg")
+  repeat ask("sleep", 20) until ask("leg", self.uuid) ~= true
+end
+
 local freeswitch_ = {
+  Session = function(dial_string)
+    local status, word = ask("api", "originate", dial_string .. " &park()"):match("^(%S+) (%S+)")
+    local leg = status == "+OK" and { uuid = word } or { uuid = "", failure = word }
+    return setmetatable(leg, leg_of)
+  end,
   API = function() return api end,
   Event = function(name, subclass)
     return setmetatable({ name = name, subclass = subclass or "", count = 0 }, event_of)
@@ -143,6 +174,7 @@ function io_.open(path, mode)
   if mode and mode:sub(1, 1) == "w" then text = "" end
   return setmetatable({ text = text or "", position = 0, path = not is_read and path }, file_of)
 end
+function io_.lines(path) return assert(io_.open(path)):lines() end
 function io_.popen(command)
   local folder, text = command:match("'(.-)'"), ""
   if command:find("^ls %-f ") then text = ask("list", folder) end
@@ -162,6 +194,7 @@ function os_.remove(path)
   return missing(path)
 end
 function os_.execute() return true end
+function os_.time() return tonumber(ask("api", "strepoch", "")) end
 function os_.date() return "197001010000" end
 
 local package_ = { config = "/\n;\n?\n!\n-\n" }
@@ -171,7 +204,7 @@ local compile, included = load, {}
 local function dofile_(path)
   local name = path:match("[^/]*$")
   if not included[name] then
-    local text = ask("script", name)
+    local text = ask("dofile", name)
     if not text then error("cannot open " .. path) end
     local code, problem = compile(text, "@" .. name, "t")
     if not code then error(problem) end
@@ -212,6 +245,32 @@ function print(...)
   ask("log", "INFO", concat(words, "\t"))
 end
 
+-- A script may call the switch in a callback of gsub or sort, but cannot yield inside a C function.
+local gsub = string.gsub
+function string.gsub(text, pattern, replace, most)
+  if type(replace) ~= "function" then return gsub(text, pattern, replace, most) end
+  local found, used = {}, 0
+  gsub(text, pattern, function(...) found[#found + 1] = { ... } end, most)
+  for index = 1, #found do found[index] = replace(unpack(found[index])) or false end
+  return gsub(text, pattern, function()
+    used = used + 1
+    return found[used]
+  end, most)
+end
+
+local insert, remove = table.insert, table.remove
+function table.sort(list, precedes)
+  if not precedes then return sort(list) end
+  for index = 2, #list do
+    local low, high = 1, index
+    while low < high do
+      local middle = math.floor((low + high) / 2)
+      if precedes(list[index], list[middle]) then high = middle else low = middle + 1 end
+    end
+    insert(list, low, remove(list, index))
+  end
+end
+
 coroutine, load, loadfile, require, collectgarbage = nil
 dofile = dofile_
 -- Tells the self-test whether a text compiles, without giving it the code.
@@ -229,7 +288,7 @@ for name, value in next, environment do globals[name] = value end
 -- here.
 local given = {
   string, table, math, utf8, getmetatable(""), api, event_of, freeswitch_, session_, stream_,
-  file_of, io_, os_, package_, consumer,
+  file_of, io_, os_, package_, consumer, leg_of,
 }
 local originals, sizes = {}, {}
 for position, table_ in next, given do

@@ -32,8 +32,10 @@ pub(crate) enum Question {
     Sleep { milliseconds: u64 },
     /// `stream:write`
     Write { text: String },
-    /// `dofile`: the text of another script.
-    Script { name: String },
+    /// The text of another script, which `dofile` runs and `io.open` only reads.
+    Script { name: String, runs: bool },
+    /// About a parked `freeswitch.Session`: its hangup cause, or whether it runs an application.
+    Leg { uuid: String },
     /// `io` and `os`: see [`Disk::serve`](crate::disk::Disk::serve).
     File { act: String, path: String, text: String },
 }
@@ -64,7 +66,8 @@ impl Question {
                 Self::Sleep { milliseconds: next().parse::<f64>().unwrap_or(0.0).max(0.0) as u64 }
             }
             "write" => Self::Write { text: next() },
-            "script" => Self::Script { name: next() },
+            "script" | "dofile" => Self::Script { name: next(), runs: kind == "dofile" },
+            "leg" => Self::Leg { uuid: next() },
             "load" | "save" | "rename" | "remove" | "list" => {
                 Self::File { act: kind, path: next(), text: next() }
             }
