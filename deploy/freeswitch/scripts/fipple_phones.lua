@@ -118,7 +118,8 @@ local reply = USAGE
 if command == "version" then
   reply = "+OK " .. VERSION .. "\n"
 elseif command == "digests" then
-  reply = Files.digests(function(file) return file:match("^fipple_phones%.(.+)%.xml$") end)
+  -- The logins of tie lines are in "~ties", which is no account.
+  reply = Files.digests(function(file) return file:match("^fipple_phones%.([^~].*)%.xml$") end)
 elseif command == "addresses" then
   reply = addresses()
 elseif command == "registered" and account then
