@@ -94,6 +94,10 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::LostPosition
         | PlantedBug::OwnHomes
         | PlantedBug::AnyPin
+        | PlantedBug::CrashedScript
+        | PlantedBug::RefusedCallback
+        | PlantedBug::MisroutedCallback
+        | PlantedBug::NoRelay
         | PlantedBug::EjectedWaiters
         | PlantedBug::ForgottenPosition => {}
     }
@@ -238,6 +242,14 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::EjectedWaiters => {
             ("fipple_fence.lua", "elseif is_busy(uuid)", "elseif variable(uuid, 'bridge_to') ~= ''")
         }
+        PlantedBug::CrashedScript => {
+            ("fipple_emergency.lua", "session:get_uuid()", "session:uuid()")
+        }
+        PlantedBug::RefusedCallback => ("fipple_callback.lua", "key and expect(key)", "key"),
+        PlantedBug::MisroutedCallback => {
+            ("fipple_alert.lua", r#"variable("fipple_device", "fipple_actor")"#, "'-'")
+        }
+        PlantedBug::NoRelay => ("fipple_ties.lua", "may_relay and peer.relays", "false"),
         _ => return None,
     })
 }
@@ -428,6 +440,10 @@ mod tests {
             PlantedBug::LostPosition,
             PlantedBug::OwnHomes,
             PlantedBug::AnyPin,
+            PlantedBug::CrashedScript,
+            PlantedBug::RefusedCallback,
+            PlantedBug::MisroutedCallback,
+            PlantedBug::NoRelay,
             PlantedBug::EjectedWaiters,
         ] {
             let deployed = fipple_emulator::Config::default().lua_scripts;

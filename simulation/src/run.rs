@@ -28,7 +28,7 @@ use crate::log;
 use crate::long_history::LongHistory;
 use crate::neighbours::Neighbours;
 use crate::office::texts::{self, Texts};
-use crate::office::{self, OFFICE_DATABASE, People};
+use crate::office::{self, OFFICE_DATABASE, People, ties};
 use crate::outsiders::Outsiders;
 use crate::panics;
 use crate::planted;
@@ -59,6 +59,9 @@ pub struct Report {
     /// The [`situations`](crate::situations()) that the run has reached.
     #[serde(default)]
     pub situations: Vec<String>,
+    /// The Lua scripts that have run on a switch.
+    #[serde(default)]
+    pub scripts: Vec<String>,
     /// How many cases each rule has judged and excused.
     #[serde(default)]
     pub rules: Cases,
@@ -127,7 +130,7 @@ fn play(
     scenario.check()?;
     let mut rules = Rules::new(&scenario.rules)?;
     log::subscribe(None);
-    let rules_of_actors = [texts::RULE, replacements::RULE, streams::RULE];
+    let rules_of_actors = [texts::RULE, replacements::RULE, streams::RULE, ties::RULE];
     rules_of_actors
         .into_iter()
         .chain(prepaid::RULES)
@@ -173,6 +176,9 @@ fn play(
         }
         if let Some(Err((rule, what))) = people.features.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
+        }
+        if let Some(Err(what)) = people.ties.as_mut().map(|it| it.act(&mut world)) {
+            checks.violated(ties::RULE, world.now(), what);
         }
         outsiders.act(&mut world);
         filing.act(&mut world);
@@ -263,7 +269,7 @@ fn play(
     }
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
-    report.calls += feature_calls;
+    report.calls += feature_calls + people.ties.take().map_or(0, ties::Ties::finish);
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     report.rules = cases::take();
@@ -324,6 +330,8 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
+            // A checker reports it, with the story of the run.
+            panics_on_lua_error: false,
             ..Config::with_phones(bindings(scenario, number))
         };
         if scenario.old_scripts.contains(&(number + 1)) {
@@ -345,7 +353,11 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             fallback: Fallback::default(),
         });
     }
-    let config = NodeConfig { flows: flows::configured(), ..NodeConfig::default() };
+    let mut config = NodeConfig { flows: flows::configured(), ..NodeConfig::default() };
+    if scenario.workload.tie_calls_per_100_s > 0 {
+        let address = |it| (Place::Switch(it).to_string(), ties::address_of(it));
+        config.sip_addresses = (0..scenario.switches).map(address).collect();
+    }
     for number in 1..=scenario.nodes {
         let is_own = |switch: &usize| *switch == number || !scenario.managed.contains(switch);
         let own = (1..=scenario.switches).filter(is_own).map(|it| switches[it - 1].clone());
@@ -565,6 +577,7 @@ fn report(
         violation: checks.violation().cloned(),
         story: Vec::new(),
         situations: checks.reached.names(),
+        scripts: checks.reached.scripts.iter().cloned().collect(),
         rules: Cases::default(),
         faults,
         calls: workload.calls(),

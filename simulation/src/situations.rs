@@ -95,6 +95,8 @@ impl Moment<'_> {
 #[derive(Default)]
 pub(crate) struct Reached {
     names: BTreeSet<&'static str>,
+    /// The scripts that have run on any switch.
+    pub(crate) scripts: BTreeSet<String>,
     /// The epoch of each living leg, and its number of takeovers.
     epochs: BTreeMap<String, (u64, u64)>,
     are_all_down: bool,
@@ -126,6 +128,10 @@ impl Reached {
             | Entry::StepRan { uuid, .. }
             | Entry::StepTold { uuid, .. }
             | Entry::HungUp { uuid, .. } => uuid,
+            Entry::ScriptRan { name } => {
+                self.scripts.insert(name.clone());
+                return;
+            }
             _ => return,
         };
         let are_all_down = self.are_all_down;

@@ -246,6 +246,9 @@ fn the_rule_in_the_manual_holds_and_can_fail() {
         assert_eq!(output.status.code(), Some(status), "{}", text(&output.stderr));
         let never = "a call goes to the fallback: in 0 of 2 seeds";
         assert!(text(&output.stdout).contains(never));
+        let printed = text(&output.stdout);
+        let (_, unused) = printed.split_once("scripts that never ran:").unwrap();
+        assert!(unused.contains("fipple_fax.lua") && !unused.contains("fipple_common.lua"));
         assert!(!text(&output.stdout).contains("a takeover: in 0") || status == 1);
     }
 }

@@ -73,7 +73,7 @@ fn some_nodes_speak_a_later_version() {
     holds("versions", "disturbed_s = 20\nupgraded = [2]\n", &faults);
 }
 
-/// What the checkers would miss if they looked away. `.ci/planted-bugs` has the rarer ones.
+/// What the checkers would miss if they looked away. `.ci/planted-bugs.txt` has the rarer ones.
 #[test]
 fn a_bug_that_loses_documents_is_found() {
     let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/documents.toml");

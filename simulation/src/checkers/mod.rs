@@ -19,6 +19,7 @@ mod members_are_genuine;
 mod messages_are_stored_once;
 mod no_call_is_trapped;
 mod no_ghost_calls;
+mod no_lua_errors;
 mod no_step_twice;
 mod nobody_is_left;
 mod nodes_stay_up;
@@ -94,6 +95,7 @@ pub(crate) trait Checker {
 /// All checkers.
 fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
     vec![
+        Box::new(no_lua_errors::NoLuaErrors),
         Box::new(one_controller::OneController::default()),
         Box::new(no_step_twice::NoStepTwice::new(control.clone())),
         Box::new(epochs_rise::EpochsRise::default()),

@@ -1,6 +1,6 @@
 //! Once nothing is broken, all switches carry an account's conferences and queues to the same one.
 //!
-//! Emulated switches cannot call each other, so this judges the files that decide it.
+//! Emulated switches do not carry these calls, so this judges the files that decide it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

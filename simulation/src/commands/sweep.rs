@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Args;
+use fipple_emulator::Config;
 use fipple_simulation::{Cases, Error, Report, Tally, situations};
 
 use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
@@ -13,8 +14,8 @@ use super::{UNUSABLE, VIOLATED, print, unusable};
 
 /// Play many seeds in parallel, and report the ones that fail.
 ///
-/// Also lists how many cases each rule has judged and excused, and the situations that no seed has
-/// reached, such as a takeover during a transfer.
+/// Also lists how many cases each rule has judged and excused, the situations that no seed has
+/// reached, such as a takeover during a transfer, and the switch scripts that never ran.
 ///
 /// Exit status: 0 if no rule was broken, 1 if one was, 2 if a seed could not be played.
 #[derive(Args)]
@@ -57,6 +58,8 @@ struct Summary {
     faults: usize,
     /// How many seeds have reached each situation.
     situations: BTreeMap<String, u64>,
+    /// How many seeds have run each script.
+    scripts: BTreeMap<String, u64>,
     rules: Cases,
     #[serde(skip_serializing_if = "Option::is_none")]
     archive: Option<Tally>,
@@ -69,7 +72,8 @@ pub(crate) fn run(arguments: &SweepArguments) -> ExitCode {
         return unusable("sweep", &error);
     }
     let situations = situations().map(|name| (name.to_owned(), 0)).collect();
-    let mut summary = Summary { situations, ..Summary::default() };
+    let scripts = Config::default().lua_scripts.into_keys().map(|name| (name, 0)).collect();
+    let mut summary = Summary { situations, scripts, ..Summary::default() };
     let total = arguments.seeds.0.end - arguments.seeds.0.start;
     let jobs = arguments.jobs.unwrap_or_else(default_jobs);
     for_each(
@@ -128,6 +132,9 @@ impl Summary {
         for name in &report.situations {
             *self.situations.entry(name.clone()).or_default() += 1;
         }
+        for name in &report.scripts {
+            *self.scripts.entry(name.clone()).or_default() += 1;
+        }
         if report.violation.is_none() {
             self.passed += 1;
             return;
@@ -138,6 +145,12 @@ impl Summary {
             self.failures.push(report);
         }
     }
+}
+
+/// A heading with its items; empty without any.
+fn section(heading: &str, items: impl Iterator<Item = String>) -> String {
+    let lines: String = items.map(|item| format!("  {item}\n")).collect();
+    if lines.is_empty() { lines } else { format!("{heading}:\n{lines}") }
 }
 
 fn describe(summary: &Summary, json: bool) -> String {
@@ -153,11 +166,10 @@ fn describe(summary: &Summary, json: bool) -> String {
     let archive = summary.archive.as_ref().map(ToString::to_string).unwrap_or_default();
     let played = passed + failed;
     let unreached = situations().filter(|name| played > 0 && summary.situations[*name] == 0);
-    let mut never: String =
-        unreached.map(|name| format!("  {name}: in 0 of {played} seeds\n")).collect();
-    if !never.is_empty() {
-        never.insert_str(0, "never happened:\n");
-    }
+    let unreached = unreached.map(|name| format!("{name}: in 0 of {played} seeds"));
+    let unused = summary.scripts.iter().filter(|(_, seeds)| played > 0 && **seeds == 0);
+    let never = section("never happened", unreached)
+        + &section("scripts that never ran", unused.map(|(name, _)| name.clone()));
     format!(
         "{rules}{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
          {archive}{unplayed}{passed} passed, {} failed\n",

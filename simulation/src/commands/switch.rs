@@ -111,6 +111,7 @@ async fn serve_switch(arguments: &SwitchArguments) -> io::Result<()> {
         password: arguments.password.clone(),
         switch_name: arguments.name.clone(),
         wall_clock_at_start_micros: wall_clock.as_micros() as u64,
+        panics_on_lua_error: false,
         ..Config::with_phones(arguments.node.iter().map(binding).collect())
     };
     let (switch, task) = serve_with(config, seed, connect);

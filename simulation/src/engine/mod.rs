@@ -466,6 +466,12 @@ impl World {
         }
     }
 
+    /// Whether two switches run and reach each other.
+    pub(crate) fn are_switches_linked(&self, one: usize, other: usize) -> bool {
+        self.switch(one).and(self.switch(other)).is_some()
+            && !self.fabric.is_cut(self.switches[one].id, self.switches[other].id)
+    }
+
     /// Restarts an edge's router: its NAT mappings are lost, and the edge gets new external ports.
     pub fn restart_router(&mut self, node: usize) {
         if let Some(id) = self.host_id(Place::Node(node)) {

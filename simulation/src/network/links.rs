@@ -109,6 +109,10 @@ impl Links {
         }
     }
 
+    pub(super) fn is_cut(&self, from: HostId, to: HostId) -> bool {
+        self.cut.contains_key(&(from, to))
+    }
+
     pub(super) fn set_off(&mut self, host: HostId, off: bool) {
         if off {
             self.off.insert(host);
@@ -130,9 +134,7 @@ impl Links {
     /// Decides whether and when a packet that is sent now arrives.
     pub(super) fn pass(&mut self, from: HostId, to: HostId) -> Passage {
         let quality = self.quality(from, to);
-        let closed = self.cut.contains_key(&(from, to))
-            || self.off.contains(&from)
-            || self.off.contains(&to);
+        let closed = self.is_cut(from, to) || self.off.contains(&from) || self.off.contains(&to);
         let seed = self.seed;
         let chance = self.chances.entry((from, to));
         let chance =

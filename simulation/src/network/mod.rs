@@ -157,6 +157,12 @@ impl Fabric {
         self.lock().links.set_cut(from, to, cut);
     }
 
+    /// Whether the link between two hosts is cut in either direction.
+    pub(crate) fn is_cut(&self, one: HostId, other: HostId) -> bool {
+        let state = self.lock();
+        state.links.is_cut(one, other) || state.links.is_cut(other, one)
+    }
+
     /// Puts a machine behind a NAT router with this address: only nodes that it has sent something
     /// to can reach it.
     pub(crate) fn add_router(&self, host: HostId, address: IpAddr) {

@@ -4,6 +4,7 @@ mod customers;
 mod features;
 mod people;
 pub(crate) mod texts;
+pub(crate) mod ties;
 
 use fipple_emulator::Cause;
 use fipple_emulator::config::{Answer, CalleeScript, Destination};
@@ -190,7 +191,7 @@ fn phone(user: &str) -> Phone {
 
 /// What the phones of customers' calls and of the features do when they are called.
 pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
-    [customers::habits(), features::habits()].concat()
+    [customers::habits(), features::habits(), ties::habits()].concat()
 }
 
 /// What the phones do that are called.

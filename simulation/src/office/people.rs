@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::customers::{self, Customers};
 use super::features::{self, Features};
+use super::ties::{self, Ties};
 use super::{
     CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE,
     cluster_documents, documents, phone,
@@ -70,9 +71,11 @@ pub(crate) struct People {
     refused: Vec<RefusedCall>,
     customers: Customers,
     /// The phones that register at each switch.
-    phones: Vec<&'static str>,
+    phones: Vec<Vec<&'static str>>,
     /// None if the scenario has no parking, pickup, queues and conferences.
     pub(crate) features: Option<Features>,
+    /// None if the scenario has no calls between switches.
+    pub(crate) ties: Option<Ties>,
 }
 
 /// The phones at one run of a switch.
@@ -96,11 +99,17 @@ impl People {
         let workload = &scenario.workload;
         let cluster_documents = cluster_documents(scenario.edges_keep_office);
         let mut documents = documents();
-        let mut phones = [&CALLED[..], &CALLERS, &customers::PHONES].concat();
+        let mut phones =
+            vec![[&CALLED[..], &CALLERS, &customers::PHONES].concat(); scenario.switches];
         let features = Features::of(scenario, seed);
         if features.is_some() {
-            documents.extend(features::documents());
-            phones.extend(features::phones());
+            documents.extend(features::documents(scenario.switches));
+            phones.iter_mut().zip(0..).for_each(|(here, at)| here.extend(features::phones_at(at)));
+        }
+        let ties = Ties::of(scenario, seed);
+        if ties.is_some() {
+            documents.extend(ties::documents(scenario.switches));
+            phones.iter_mut().zip(ties::PHONES).for_each(|(here, phone)| here.push(phone));
         }
         let count = documents.len() + cluster_documents.len();
         Self {
@@ -119,6 +128,7 @@ impl People {
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
             phones,
             features,
+            ties,
         }
     }
 
@@ -145,6 +155,7 @@ impl People {
             let ready: Vec<usize> = ready.collect();
             self.customers.act(world, &ready);
             self.features.iter_mut().for_each(|features| features.begin(world, &ready));
+            self.ties.iter_mut().for_each(|ties| ties.begin(world, &ready));
         }
         self.hear(world)
     }
@@ -207,7 +218,7 @@ impl People {
             self.asked.retain(|(of, _), _| *of != switch);
         }
         let now = world.now();
-        for name in self.phones.iter().copied() {
+        for name in self.phones[switch].iter().copied() {
             let here = self.switches.entry(switch).or_default();
             let is_asking = self.asked.iter().any(|((of, _), asked)| {
                 (*of, asked.phone, asked.number) == (switch, name, None)
@@ -258,7 +269,7 @@ impl People {
         let core_uuid = world.switch(switch).map(|switch| switch.core_uuid().to_owned());
         let here =
             self.switches.get(&switch).filter(|here| Some(&here.core_uuid) == core_uuid.as_ref());
-        here.is_some_and(|here| here.phones.len() >= self.phones.len())
+        here.is_some_and(|here| here.phones.len() >= self.phones[switch].len())
     }
 
     /// Somebody calls from a phone at this switch. `false` if the phones there are not ready yet.

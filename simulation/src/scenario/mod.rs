@@ -18,6 +18,7 @@ use crate::engine::{NODES_MAX, SWITCHES_MAX};
 use crate::error::Error;
 use crate::network::LinkQuality;
 use crate::network::links::LATENCY_MAX_MS;
+use crate::office::ties;
 use crate::rules::{Rule, Rules};
 
 pub use archive::Archive;
@@ -133,9 +134,12 @@ pub struct Workload {
     pub interruptions_per_100_s: u64,
     /// Text messages that phones and programs send to a phone of the office, in 100 seconds.
     pub texts_per_100_s: u64,
-    /// Episodes of parking, pickup, queues and conferences in 100 seconds. Each has several calls,
-    /// and a switch plays one episode of each feature at a time.
+    /// Episodes of parking, pickup, queues, conferences and emergency callbacks in 100 seconds.
+    /// Each has several calls, and a switch plays one episode of each feature at a time.
     pub features_per_100_s: u64,
+    /// Calls to a phone at another switch, in 100 seconds. They need 2 to 4 switches, all managed,
+    /// and no other traffic to the office's phones, whose rules follow a call on one switch only.
+    pub tie_calls_per_100_s: u64,
 }
 
 /// What other tenants do. By default there are none.
@@ -320,6 +324,14 @@ pub enum PlantedBug {
     UnconfirmedClock,
     /// A node with a full disk keeps its duties
     KeptDuties,
+    /// The script for emergency calls crashes, so the dialplan's fallback connects them
+    CrashedScript,
+    /// A full switch refuses a PSAP's callback
+    RefusedCallback,
+    /// A switch does not tell nodes which phone has made an emergency call
+    MisroutedCallback,
+    /// A switch never sends a call through a third one
+    NoRelay,
 }
 
 impl Default for Scenario {
@@ -368,6 +380,7 @@ impl Default for Workload {
             interruptions_per_100_s: 0,
             texts_per_100_s: 0,
             features_per_100_s: 0,
+            tie_calls_per_100_s: 0,
         }
     }
 }
@@ -479,6 +492,7 @@ impl Scenario {
             interruptions_per_100_s,
             texts_per_100_s,
             features_per_100_s,
+            tie_calls_per_100_s,
         } = self.workload;
         within("calls_per_100_s", calls_per_100_s, 0..=PER_100_S_MAX)?;
         within("phone_calls_percent", phone_calls_percent, 0..=100)?;
@@ -491,6 +505,10 @@ impl Scenario {
         within("interruptions_per_100_s", interruptions_per_100_s, 0..=PER_100_S_MAX)?;
         within("texts_per_100_s", texts_per_100_s, 0..=PER_100_S_MAX)?;
         within("features_per_100_s", features_per_100_s, 0..=PER_100_S_MAX)?;
+        within("tie_calls_per_100_s", tie_calls_per_100_s, 0..=PER_100_S_MAX)?;
+        if tie_calls_per_100_s > 0 {
+            self.check_ties()?;
+        }
         for clock in &self.clocks {
             within("node in clocks", clock.node as u64, 1..=self.nodes as u64)?;
             within(
@@ -505,6 +523,23 @@ impl Scenario {
             )?;
         }
         Ok(())
+    }
+
+    fn check_ties(&self) -> Result<(), String> {
+        within("switches with tie calls", self.switches as u64, 2..=ties::PHONES.len() as u64)?;
+        if (1..=self.switches).any(|it| !self.managed.contains(&it)) || !self.old_scripts.is_empty()
+        {
+            return Err("tie calls need all switches in `managed`, and no `old_scripts`".into());
+        }
+        let load = &self.workload;
+        let others = [
+            ("phone_calls_percent", load.phone_calls_percent.min(load.calls_per_100_s)),
+            ("customers_per_100_s", load.customers_per_100_s),
+            ("texts_per_100_s", load.texts_per_100_s),
+            ("features_per_100_s", load.features_per_100_s),
+        ];
+        let other = others.iter().find(|(_, rate)| *rate > 0);
+        other.map_or(Ok(()), |(name, _)| Err(format!("tie calls need {name} = 0")))
     }
 
     fn check_faults(&self) -> Result<(), String> {
@@ -583,6 +618,7 @@ mod tests {
                 text.replace("node3", "node1").replace("at_ms = 1", "at_ms = 18446744073709551615"),
                 "at_ms",
             ),
+            ("[workload]\ntie_calls_per_100_s = 1".into(), "managed"),
             ("edges = [1]".into(), "in edges"),
             (text.replace("node3", "node1").replace("kill", "restart_router"), "no router"),
             ("disturbed_s = 0\nquiet_s = 0".into(), "quiet_s"),

@@ -11,7 +11,7 @@ use super::plot::{Plot, caller_id};
 use super::{Feature, extension};
 
 pub(super) const FEATURE: Feature =
-    Feature { rule: "conferences admit by PIN", phones: &[MODERATOR], documents, plot };
+    Feature { rule: "conferences admit by PIN", phones: &[MODERATOR], team: None, documents, plot };
 
 const MODERATOR: &str = "631";
 const CONFERENCE: &str = "630";

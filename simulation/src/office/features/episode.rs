@@ -23,10 +23,21 @@ const DEADLINE: Duration = Duration::from_secs(15);
 /// nodes have expired too, which must not affect them.
 const OUTAGE_STAY: Duration = Duration::from_secs(35);
 
+/// Sets the limit above which the dialplan refuses ordinary calls, and returns the previous one.
+fn replace_session_limit(switch: &mut Switch, now: Time, limit: &str) -> String {
+    // Whatever is overdue must still run under the previous limit.
+    switch.on_timeout(now);
+    let previous = switch.global_variable("fipple_max_sessions").to_owned();
+    switch.run_console(now, &format!("global_setvar fipple_max_sessions={limit}"));
+    previous
+}
+
 pub(super) enum Outcome {
     Passed,
     Excused(&'static str),
     Failed(String),
+    /// All went well, but at another phone than [`Plot::rerouted`] names.
+    Misrouted(String),
 }
 
 pub(super) struct Episode {
@@ -38,6 +49,7 @@ pub(super) struct Episode {
     core_uuid: String,
     /// The switch's clock at the start, if the plot depends on it.
     clock_origin: Option<u64>,
+    rerouted: Option<(Role, &'static str)>,
     /// Why the rest of the plot was dropped.
     excuse: Option<&'static str>,
     pub(super) calls: u64,
@@ -52,6 +64,7 @@ impl Episode {
             began: switch.now(),
             core_uuid: switch.core_uuid().to_owned(),
             clock_origin: plot.needs_scheduler.then(|| switch.clock_origin()),
+            rerouted: plot.rerouted,
             excuse: None,
             calls: 0,
         }
@@ -92,6 +105,13 @@ impl Episode {
             return None;
         }
         self.legs().for_each(|leg| party::hang_up(switch, now, leg));
+        if let Some((role, phone)) = self.rerouted.filter(|_| self.excuse.is_none())
+            && let Some(leg) = switch.ledger().call(self.cast[role].uuid())
+            && leg.destination != phone
+        {
+            let (party, other) = (self.cast[role].label(), &leg.destination);
+            return Some(Outcome::Misrouted(format!("{party} is {other} instead of {phone}")));
+        }
         Some(self.excuse.map_or(Outcome::Passed, Outcome::Excused))
     }
 
@@ -185,8 +205,12 @@ impl Episode {
     /// Returns whether the cue is done.
     fn perform(&mut self, cue: Cue, switch: &mut Switch, now: Time) -> Result<bool, String> {
         match cue {
-            Cue::Calls { role, caller, extension } => {
+            Cue::Calls { role, caller, extension, is_full } => {
+                let usual = is_full.then(|| replace_session_limit(switch, now, "0"));
                 let leg = switch.inbound_call(now, &carrier_call(&caller, extension));
+                if let Some(limit) = usual {
+                    replace_session_limit(switch, now, &limit);
+                }
                 self.cast[role].leg = Some(leg.map_err(|error| error.to_string())?);
                 self.calls += 1;
             }

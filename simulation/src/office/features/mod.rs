@@ -1,8 +1,9 @@
-//! Parking, pickup, queues and conferences in the office, and the rules about them.
+//! Parking, pickup, queues, conferences and emergency callbacks in the office, and their rules.
 //!
 //! Each feature draws a [`Plot`]: what several people do, and where each of them must be
 //! afterwards. An [`Episode`] plays it on one switch, and judges it.
 
+mod callback;
 mod conference;
 mod episode;
 mod parking;
@@ -12,6 +13,7 @@ mod plot;
 mod queue;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use fipple_determinism::Stream;
@@ -31,12 +33,28 @@ use plot::Plot;
 struct Feature {
     rule: &'static str,
     phones: &'static [&'static str],
+    /// Its index in [`queue::TEAMS`], if only one switch at a time can play it.
+    team: Option<usize>,
+    /// These replace the default devices of the same ID.
     documents: fn() -> Vec<(String, Value)>,
     plot: fn(&mut Plot, &mut Stream),
 }
 
-const FEATURES: [Feature; 4] =
-    [parking::FEATURE, pickup::FEATURE, queue::FEATURE, conference::FEATURE];
+impl Feature {
+    fn is_at(&self, switch: usize) -> bool {
+        self.team.is_none_or(|team| team == switch % queue::TEAMS.len())
+    }
+}
+
+const FEATURES: [Feature; 7] = [
+    parking::FEATURE,
+    pickup::FEATURE,
+    queue::feature::<0>(),
+    queue::feature::<1>(),
+    queue::feature::<2>(),
+    conference::FEATURE,
+    callback::FEATURE,
+];
 
 /// How often people react, and the rules are checked.
 const TICK: Duration = Duration::from_millis(100);
@@ -50,13 +68,21 @@ const RECOVERED_STAY: Duration = Duration::from_secs(10);
 /// How long phones ring, in seconds: longer than any episode, whatever it has to wait for.
 const RING_S: u64 = 600;
 
-pub(super) fn phones() -> impl Iterator<Item = &'static str> {
+/// How long after a fault nodes may still lack each other's writes: they meet again within 30 s.
+const CATCH_UP_MS: u64 = 30_000;
+
+pub(super) fn phones_at(switch: usize) -> impl Iterator<Item = &'static str> {
+    FEATURES.iter().filter(move |it| it.is_at(switch)).flat_map(|it| it.phones).copied()
+}
+
+fn phones() -> impl Iterator<Item = &'static str> {
     FEATURES.iter().flat_map(|feature| feature.phones).copied()
 }
 
 /// What the features add to the office's account, each with its ID.
-pub(super) fn documents() -> impl Iterator<Item = (String, Value)> {
-    phones().map(device).chain(FEATURES.iter().flat_map(|feature| (feature.documents)()))
+pub(super) fn documents(switches: usize) -> BTreeMap<String, Value> {
+    let played = FEATURES.iter().filter(|it| (0..switches).any(|switch| it.is_at(switch)));
+    played.flat_map(|it| it.phones.iter().copied().map(device).chain((it.documents)())).collect()
 }
 
 /// The phones ring until a plot answers them.
@@ -72,7 +98,7 @@ fn extension(number: &str, module: &str, data: &Value) -> (String, Value) {
 }
 
 /// The extension that rings a phone.
-fn extension_of(phone: &str) -> (String, Value) {
+pub(super) fn extension_of(phone: &str) -> (String, Value) {
     extension(phone, "device", &json!({ "id": device_of(phone), "timeout": RING_S }))
 }
 
@@ -88,6 +114,8 @@ fn feature_code(code: &str, module: &str, data: &Value) -> (String, Value) {
 #[derive(Default)]
 struct Stage {
     episode: Option<Episode>,
+    /// When the episode began, by the world's clock.
+    began: Time,
     /// The legs that died with the switch, and since when each has been back.
     crashed: BTreeMap<Uuid, Option<Time>>,
 }
@@ -129,6 +157,9 @@ pub(crate) struct Features {
     next_tick: Time,
     /// By switch and index in [`FEATURES`].
     stages: BTreeMap<(usize, usize), Stage>,
+    /// When a fault may keep a node from knowing of an emergency call, in milliseconds.
+    disturbed_ms: Vec<Range<u64>>,
+    has_edge_without_office: bool,
     calls: u64,
 }
 
@@ -144,6 +175,12 @@ impl Features {
             last_episode: Time(0) + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S),
             next_tick: Time(0),
             stages: BTreeMap::new(),
+            disturbed_ms: scenario
+                .faults
+                .iter()
+                .map(|it| it.at_ms..it.at_ms + it.for_ms + CATCH_UP_MS)
+                .collect(),
+            has_edge_without_office: !scenario.edges.is_empty() && !scenario.edges_keep_office,
             calls: 0,
         })
     }
@@ -154,25 +191,26 @@ impl Features {
             return;
         }
         // With copies, phones must be able to call and ring whichever nodes fail.
-        let has_copies = |switch: &Switch| phones().all(|phone| switch.has_copy_of(phone));
-        let ready = ready.iter().filter(|number| world.switch(**number).is_some_and(has_copies));
+        let ready = ready.iter().filter(|at| {
+            world.switch(**at).is_some_and(|it| phones_at(**at).all(|phone| it.has_copy_of(phone)))
+        });
         let all = ready.flat_map(|switch| (0..FEATURES.len()).map(|it| (*switch, it)));
         let free: Vec<_> = all.filter(|it| self.is_free(*it)).collect();
         let Some(&(number, feature)) = self.draw.choose(&free) else { return };
         let Some(switch) = world.switch(number) else { return };
         let mut plot = Plot::default();
         (FEATURES[feature].plot)(&mut plot, &mut self.draw);
-        self.stages.entry((number, feature)).or_default().episode =
-            Some(Episode::new(plot, switch));
+        let stage = self.stages.entry((number, feature)).or_default();
+        (stage.episode, stage.began) = (Some(Episode::new(plot, switch)), world.now());
         let pause = Duration::from_micros(self.draw.in_range(0..=2 * self.mean_interval_us));
         self.next_episode = world.now() + pause;
     }
 
     fn is_free(&self, (switch, feature): (usize, usize)) -> bool {
-        // Agents log out of all switches at once, so one episode would take another's agents.
-        let is_shared = FEATURES[feature].rule == queue::FEATURE.rule;
+        let is_shared = FEATURES[feature].team.is_some();
         let mut rivals = self.stages.iter().filter(|((_, it), _)| *it == feature);
-        rivals.all(|((at, _), stage)| stage.is_free() || *at != switch && !is_shared)
+        FEATURES[feature].is_at(switch)
+            && rivals.all(|((at, _), stage)| stage.is_free() || *at != switch && !is_shared)
     }
 
     /// Takes note of what a switch has told a phone.
@@ -193,10 +231,17 @@ impl Features {
             let Some(outcome) = outcome.flatten() else { continue };
             self.calls += stage.episode.take().map_or(0, |episode| episode.calls);
             let rule = FEATURES[feature].rule;
+            let (from_ms, to_ms) = (stage.began.0 / 1_000, world.now().0 / 1_000);
+            let was_disturbed =
+                self.disturbed_ms.iter().any(|it| it.start <= to_ms && from_ms < it.end);
             match outcome {
                 Outcome::Passed => cases::judged(rule),
                 Outcome::Excused(reason) => cases::excused(rule, reason),
-                Outcome::Failed(what) => {
+                Outcome::Misrouted(_) if was_disturbed => cases::excused(rule, "alert delayed"),
+                Outcome::Misrouted(_) if self.has_edge_without_office => {
+                    cases::excused(rule, "edge lacks the account")
+                }
+                Outcome::Misrouted(what) | Outcome::Failed(what) => {
                     cases::judged(rule);
                     return Err((rule, format!("on {}, {what}", Place::Switch(number))));
                 }

@@ -13,6 +13,7 @@ use super::{Feature, extension_of, feature_code};
 pub(super) const FEATURE: Feature = Feature {
     rule: "parked calls are retrieved",
     phones: &[RECEPTION, COLLEAGUES[0], COLLEAGUES[1]],
+    team: None,
     documents,
     plot,
 };

@@ -13,6 +13,8 @@ pub(super) type Role = usize;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     Ringing,
+    /// Hears somebody who has no role.
+    Connected,
     /// Each hears the other.
     TalkingTo(Role),
     In(Venue<'static>),
@@ -36,6 +38,7 @@ impl State {
             Self::Ringing => "ringing".into(),
             Self::TalkingTo(other) => format!("talking to {}", cast[other].label()),
             Self::In(venue) => in_words(venue),
+            Self::Connected => "connected".into(),
             Self::Parked => "parked".into(),
             Self::AskedForPin(time) => format!("at PIN prompt {time}"),
             Self::Delayed => "delayed for guessing".into(),
@@ -109,6 +112,7 @@ impl Party {
             State::TalkingTo(other) => {
                 self.hears(&cast[other], switch) && cast[other].hears(self, switch)
             }
+            State::Connected => matches!(switch.hears(leg), Heard::Leg(_)),
             State::In(venue) => switch.venue(leg) == Some(venue),
             State::Parked => matches!(switch.venue(leg), Some(Venue::Slot(_))),
             State::AskedForPin(time) => {

@@ -12,6 +12,7 @@ use crate::office::device_of;
 pub(super) const FEATURE: Feature = Feature {
     rule: "pickups reach the picker",
     phones: &[TARGET, BYSTANDER, PICKERS[0], PICKERS[1]],
+    team: None,
     documents,
     plot,
 };

@@ -17,6 +17,8 @@ pub(super) enum Cue {
         role: Role,
         caller: String,
         extension: &'static str,
+        /// Whether the switch is at its limit for ordinary calls at that moment.
+        is_full: bool,
     },
     /// A phone dials a number.
     Dials {
@@ -47,6 +49,8 @@ pub(super) struct Plot {
     pub(super) names: Vec<&'static str>,
     /// Whether it depends on the switch's scheduler, which follows the wall clock.
     pub(super) needs_scheduler: bool,
+    /// A role, and the phone that has it if the call's owner knows of an earlier call in the plot.
+    pub(super) rerouted: Option<(Role, &'static str)>,
 }
 
 /// A caller ID that nobody else has, because wrong PINs count for each.
@@ -68,7 +72,26 @@ impl Plot {
         from: &str,
         extension: &'static str,
     ) -> Role {
-        self.cast(name, |role| Cue::Calls { role, caller: from.to_owned(), extension })
+        self.cast(name, |role| Cue::Calls {
+            role,
+            caller: from.to_owned(),
+            extension,
+            is_full: false,
+        })
+    }
+
+    pub(super) fn calls_full_switch(
+        &mut self,
+        name: &'static str,
+        from: &str,
+        extension: &'static str,
+    ) -> Role {
+        self.cast(name, |role| Cue::Calls {
+            role,
+            caller: from.to_owned(),
+            extension,
+            is_full: true,
+        })
     }
 
     pub(super) fn dials(&mut self, name: &'static str, phone: &'static str, number: &str) -> Role {
