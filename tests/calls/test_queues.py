@@ -5,16 +5,18 @@ import io
 import random
 import threading
 import time
+from itertools import dropwhile
 
 import pytest
 
 from calls.test_histories import Killer
 from rig.hearing import hears
-from rig.media import SOUNDS
+from rig.media import SILENCE, SOUNDS
 from rig.office import Office, transfer
 from rig.peer import Answer, answers
 from rig.ports import address
 from rig.tenant import step
+from rig.tones import PIECE_S
 from rig.waiting import wait_for
 
 SWITCHES = 2
@@ -399,12 +401,13 @@ class Shift:
             leg = phone.received.pop(0)
             wait_for("it is answered", lambda leg=leg: leg.status)
             number = leg.request.header("From").split("sip:")[1].split("@")[0]
+            assert leg.status == 200, f"{name} was rung for {number}, whom another agent has"
             time.sleep(self.dice.uniform(1, 2))
             hears(leg, self.callers[number].sound.plays, 0.2)
             with self.turn:
                 self.wait_for_offers()
                 leg.hang_up()
-                self.talks.append((leg.began, number, name, leg.sound.ended - leg.answered))
+                self.talks.append((leg.began, number, name, leg))
 
 
 def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
@@ -447,9 +450,13 @@ def test_many_calls_with_nodes_killed_are_served_once_in_order_and_reported(
     report = office.report(count)
     assert (report["total"]["offered"], report["total"]["answered"]) == (count, count)
     for row in report["agents"]:
-        own = [seconds for _, _, name, seconds in shift.talks if row["name"].endswith(name)]
+        own = [leg for _, _, name, leg in shift.talks if row["name"].endswith(name)]
         assert row["answered"] == len(own)
-        assert abs(row["talk_seconds"] - sum(own)) <= 1 + 0.2 * len(own)
+        # The switch connects a call after the agent's answer, and before the first audio.
+        most = sum(leg.sound.ended - leg.answered for leg in own)
+        audible = [list(dropwhile(lambda it: it == SILENCE, leg.sound.heard())) for leg in own]
+        least, slack = PIECE_S * sum(map(len, audible)), 1 + 0.2 * len(own)
+        assert least - slack <= row["talk_seconds"] <= most + slack
     text = provider.ask("GET", f"accounts/{office.id}/queues/report?accept=csv&by=hour")
     rows = csv.DictReader(io.StringIO(text.decode("utf-8-sig")), delimiter=";")
     assert sum(int(row["Answered"]) for row in rows) == count
