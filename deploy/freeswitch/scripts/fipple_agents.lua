@@ -29,6 +29,9 @@ local DECLINED_MS = 10000
 local GRACE_MS = 30000
 local POLL_MS = 200
 
+-- How long a busy switch may need to connect a phone that has answered.
+local TAKE_MS = 3000
+
 -- The time to press 1 on a forwarded call. Keep in line with node/callflow/src/dial.rs.
 local CONFIRM_SECONDS = 15
 
@@ -271,6 +274,13 @@ local function offer(account, agent, queue, caller, rings, rests, most)
     end
     -- A leg to another switch outlasts a transfer there, but fipple_presence.lua takes its lamp.
     local lamp = get(leg, "presence_id")
+    -- Until `take` has the caller, the dispatcher would offer them to the next agent.
+    for _ = 1, TAKE_MS / POLL_MS do
+      if get(caller, "fifo_status") ~= "WAITING" or not Common.exists(leg) then
+        break
+      end
+      freeswitch.msleep(POLL_MS)
+    end
     repeat
       keep(agent, state, "talking", GRACE_MS)
       freeswitch.msleep(POLL_MS)

@@ -166,7 +166,9 @@ end
 
 local function serve(caller, round, now)
   local queue, free = caller.queue, {}
-  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller) then
+  -- An agent may have taken the caller since this round read the queue.
+  if queue.is_served or queue.strategy ~= "ring_all" and is_rung(caller)
+    or get(caller.uuid, "fifo_status") == "TALKING" then
     return
   end
   queue.is_served = true
