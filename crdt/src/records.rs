@@ -303,7 +303,9 @@ macro_rules! tables {
 
         impl Tables<ReadTable> {
             pub(crate) fn read(transaction: &ReadTransaction) -> Result<Self, Error> {
-                Ok(Self { $($table: Records::read(transaction, stringify!($table))?,)* })
+                // The trial read before a write has to reach every table, even after an error.
+                $(let $table = Records::read(transaction, stringify!($table));)*
+                Ok(Self { $($table: $table?,)* })
             }
         }
 

@@ -378,6 +378,9 @@ fn write_format(database: &Database) -> Result<(), Error> {
 }
 
 fn begin_write(database: &Database) -> Result<WriteTransaction, Error> {
+    // redb panics if the description of a table is damaged. On routers, where no destructor may
+    // panic, that has to happen before any table is open for writing. Errors come again below.
+    let _error = Tables::read(&database.begin_read()?);
     let mut transaction = database.begin_write()?;
     transaction.set_durability(Durability::Immediate)?;
     Ok(transaction)
