@@ -84,7 +84,7 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
 
   await step("it presses keys, and is put on hold", async () => {
     await dial("500");
-    await phone.getByText("0:01").waitFor();
+    await phone.getByText(/\b0:(?!00)\d\d/).waitFor();
     await press(phone, "Keypad");
     await press(phone, "4");
     const call = await peers("gets_call", "102");

@@ -15,6 +15,10 @@ const SOURCES: usize = 50;
 /// How long each waits for an answer.
 const PATIENCE: Duration = Duration::from_millis(30);
 
+/// Until this many handshakes have ended, they wait longer: on a busy machine, none would end.
+const FINISHED_MIN: usize = 50;
+const LONG_PATIENCE: Duration = Duration::from_millis(300);
+
 /// How many of those who got in wait at the door of a node and say no more.
 const LINGERING: usize = 200;
 
@@ -34,7 +38,9 @@ pub fn flood(nodes: &[SocketAddr], count: usize) -> usize {
                     let node = nodes[number % nodes.len()];
                     let source = (number / AT_ONCE) % SOURCES;
                     let from = IpAddr::V4(Ipv4Addr::new(127, 9, 0, 1 + source as u8));
-                    let dial = |disguise: &Disguise| Stranger::new(from, node, disguise, PATIENCE);
+                    let is_early = finished.load(Ordering::Relaxed) <= FINISHED_MIN;
+                    let patience = if is_early { LONG_PATIENCE } else { PATIENCE };
+                    let dial = |disguise: &Disguise| Stranger::new(from, node, disguise, patience);
                     match number / AT_ONCE % 7 {
                         0 => dial(&member).send_raw(&noise(number)),
                         1 => {

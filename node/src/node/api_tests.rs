@@ -1,8 +1,10 @@
 //! A running node serves every route, protects it, and shares its capacity.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::select_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
@@ -12,14 +14,36 @@ use crate::api::tests::in_table;
 use crate::api::{TOKEN_HEADER, read_admin_key};
 use crate::base::testing::TestDirectory;
 use crate::config::Config;
-use crate::net::BoxStream;
+use crate::net::{BoxStream, Host, StoreJob, StoreThread};
+
+/// Serves REST on the test's runtime, whose clock the test controls.
+struct OneRuntime(Arc<dyn StoreThread>);
+
+impl StoreThread for OneRuntime {
+    fn run(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.0.run(job)
+    }
+}
+
+/// Stops the clock, so that no timeout expires, however slow the machine is.
+#[expect(clippy::disallowed_methods, reason = "a blocking task keeps a paused clock from jumping")]
+async fn in_no_time<T>(work: impl Future<Output = T>) -> T {
+    tokio::time::pause();
+    let (_working, done) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || done.recv_timeout(Duration::from_secs(120)));
+    let result = timeout(Duration::from_secs(1), work).await;
+    tokio::time::resume();
+    result.expect("it waits for no timeout")
+}
 
 async fn start(name: &str) -> (TestDirectory, Node) {
     let directory = TestDirectory::new(name);
     crate::cluster::found(&directory.host(), name, "one").unwrap();
     let local = "127.0.0.1:0".parse().unwrap();
     let config = Config { listen: local, api: local, ..Config::default() };
-    let node = Node::start(directory.host(), config).await.unwrap();
+    let host = directory.host();
+    let store_thread = Arc::new(OneRuntime(host.store_thread.clone()));
+    let node = Node::start(Host { store_thread, ..host }, config).await.unwrap();
     (directory, node)
 }
 
@@ -29,7 +53,10 @@ async fn status(node: &Node, directory: &TestDirectory, method: &str, path: &str
 }
 
 async fn status_of(node: &Node, directory: &TestDirectory, head: &str) -> u16 {
-    let mut stream = send(node, directory, head).await;
+    read_status(&mut send(node, directory, head).await).await
+}
+
+async fn read_status(stream: &mut BoxStream) -> u16 {
     let mut response = Vec::new();
     stream.read_to_end(&mut response).await.unwrap();
     let response = String::from_utf8_lossy(&response).into_owned();
@@ -52,17 +79,16 @@ async fn requests_that_wait_leave_room_for_others() {
     let request = |path: &str| format!("GET {path} HTTP/1.1\r\n{TOKEN_HEADER}: {key}\r\n");
     let change = request("/v2/databases/nothing/changes?wait_seconds=50");
     let mut waiting = Vec::new();
-    for _ in 0..API_WAITING_MAX {
-        waiting.push(send(&node, &directory, &change).await);
-    }
-    let mut refused = 0;
-    while status(&node, &directory, "GET", "/health").await == 200 && refused != 429 {
-        // The last of them may not have been read yet: then this one waits in its place.
-        let answer = status_of(&node, &directory, &change);
-        refused = timeout(Duration::from_secs(1), answer).await.unwrap_or_default();
-    }
-    assert_eq!(refused, 429);
-    assert_eq!(status_of(&node, &directory, &request("/v2/channels")).await, 200);
+    in_no_time(async {
+        for _ in 0..=API_WAITING_MAX {
+            waiting.push(send(&node, &directory, &change).await);
+        }
+        let answers = waiting.iter_mut().map(|stream| Box::pin(read_status(stream)));
+        assert_eq!(select_all(answers).await.0, 429);
+        assert_eq!(status(&node, &directory, "GET", "/health").await, 200);
+        assert_eq!(status_of(&node, &directory, &request("/v2/channels")).await, 200);
+    })
+    .await;
     drop(waiting);
     node.shutdown().await;
 }
@@ -72,17 +98,18 @@ async fn a_client_with_idle_connections_and_unfinished_requests_leaves_room_for_
     let (directory, node) = start("crowded").await;
     let key = read_admin_key(&directory.host()).unwrap().unwrap();
     let mut held = Vec::new();
-    for _ in 0..API_REQUESTS_MAX + 44 {
-        let unfinished = "PUT /v2/user_auth HTTP/1.1\r\ncontent-length: 9\r\n";
-        held.push(send(&node, &directory, unfinished).await);
-    }
-    for _ in 0..100 {
-        held.push(directory.host().network.connect_tcp(node.api_address()).await.unwrap());
-    }
-    let list = format!("GET /v2/channels HTTP/1.1\r\n{TOKEN_HEADER}: {key}\r\n");
-    // Well before the unfinished requests time out.
-    let answer = timeout(Duration::from_secs(5), status_of(&node, &directory, &list)).await;
-    assert_eq!(answer, Ok(200));
+    in_no_time(async {
+        for _ in 0..API_REQUESTS_MAX + 44 {
+            let unfinished = "PUT /v2/user_auth HTTP/1.1\r\ncontent-length: 9\r\n";
+            held.push(send(&node, &directory, unfinished).await);
+        }
+        for _ in 0..100 {
+            held.push(directory.host().network.connect_tcp(node.api_address()).await.unwrap());
+        }
+        let list = format!("GET /v2/channels HTTP/1.1\r\n{TOKEN_HEADER}: {key}\r\n");
+        assert_eq!(status_of(&node, &directory, &list).await, 200);
+    })
+    .await;
     drop(held);
     node.shutdown().await;
 }

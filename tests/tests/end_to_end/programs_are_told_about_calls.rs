@@ -2,7 +2,7 @@
 //! reaches no private address.
 
 use std::io::{ErrorKind, Read};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
 use fipple_emulator::Config;
@@ -73,7 +73,7 @@ fn programs_are_told_about_calls() {
 
 #[test]
 fn a_server_that_does_not_answer_delays_no_other_account() {
-    let [slow, fast] = [0; 2].map(|_| TcpListener::bind("127.0.0.1:0").unwrap());
+    let servers = [0; 2].map(|_| TcpListener::bind("127.0.0.1:0").unwrap());
     let playback = Duration::from_millis(100);
     let config = Config { default_playback: playback, ..TestSwitch::with_phones("fs1") };
     let switch = TestSwitch::start_with(config, 18);
@@ -85,8 +85,8 @@ fn a_server_that_does_not_answer_delays_no_other_account() {
         assert!(answer.status < 300, "{path}: {answer:?}");
     };
     put("/v2/databases/cluster/documents/webhooks", json!({ "allow": ["127.0.0.0/8"] }));
-    let [delayed, other] =
-        [("slow", &slow, 7_097), ("fast", &fast, 7_099)].map(|(name, server, port)| {
+    let callers =
+        [("east", &servers[0], 7_097), ("west", &servers[1], 7_099)].map(|(name, server, port)| {
             let Office { account, phones: [caller, _] } = Office::found(node, name, port);
             let uri = format!("http://{}/", server.local_addr().unwrap());
             let hook = json!({ "name": name, "uri": uri, "hook": "all", "format": "json" });
@@ -97,16 +97,22 @@ fn a_server_that_does_not_answer_delays_no_other_account() {
             });
             caller
         });
-    let call = |caller| {
-        let call = dial(&switch, caller, "199");
-        wait_for(&switch, &call, "record");
-        switch.act(&call, Act::HangsUp).unwrap();
-    };
-    call(&delayed);
-    let (mut held, _) = slow.accept().unwrap();
-    call(&other);
-    take(&fast, "200 OK");
-    held.set_nonblocking(true).unwrap();
-    let still_open = held.read_to_end(&mut Vec::new()).unwrap_err();
-    assert_eq!(still_open.kind(), ErrorKind::WouldBlock, "the node still waits for the first one");
+    for caller in &callers {
+        dial(&switch, caller, "199");
+    }
+    // Neither server answers. If the first requests miss each other, their retries overlap.
+    let mut requests = [Vec::new(), Vec::new()];
+    eventually("the node waits for both servers at once", || {
+        for (server, open) in servers.iter().zip(&mut requests) {
+            server.set_nonblocking(true).unwrap();
+            open.extend(server.incoming().map_while(Result::ok));
+        }
+        requests.iter_mut().for_each(|open| open.retain_mut(is_open));
+        if requests.iter().any(Vec::is_empty) { Err(format!("{requests:?}")) } else { Ok(()) }
+    });
+}
+
+fn is_open(stream: &mut TcpStream) -> bool {
+    stream.set_nonblocking(true).unwrap();
+    stream.read_to_end(&mut Vec::new()).is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
 }

@@ -1,7 +1,7 @@
 //! A program that stops reading, or listens at a node that is frozen, learns that events are
 //! missing. Calls and other programs do not notice.
 
-use fipple_tests::{NodeProcess, TestCluster, TestSwitch};
+use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::Value;
 
 use crate::http::listen;
@@ -54,29 +54,36 @@ fn a_program_at_a_frozen_node_hears_everything_or_of_a_gap() {
     let switches = cluster.nodes[0].data("/v2/cluster/switches").unwrap();
     let attached = cluster.index_of(switches[0]["attached_to"].as_str().unwrap());
     let frozen = &cluster.nodes[(attached + 1) % 3];
-    let mut here = keys_heard(&cluster.nodes[attached], "");
-    let mut there = keys_heard(frozen, "");
+    let here = keys_heard(&cluster.nodes[attached], "");
+    let (mut events, (sender, there)) = (keys_heard(frozen, ""), std::sync::mpsc::channel());
+    std::thread::spawn(move || events.try_for_each(|event| sender.send(event)));
     let call = switch.inbound_call("park");
-    // Until the attached node knows who listens.
-    std::thread::sleep(std::time::Duration::from_secs(1));
-    switch.press(&call, "1");
-    assert_eq!(there.next().unwrap()["digit"], "1");
+    let heard_until = |digit: &str| {
+        let mut heard = Vec::new();
+        eventually("the attached node knows who listens", || {
+            switch.press(&call, digit);
+            heard.extend(there.try_iter());
+            let is_heard = heard.iter().any(|event| event["digit"] == digit);
+            if is_heard { Ok(()) } else { Err(format!("{digit} has not arrived")) }
+        });
+        heard
+    };
+    heard_until("1");
 
     frozen.freeze();
     switch.press(&call, &"2".repeat(KEYS));
-    let heard = here.by_ref().take(1 + KEYS).filter(|event| event["digit"] == "2");
-    assert_eq!(heard.count(), KEYS);
+    let heard = here.skip_while(|event| event["digit"] != "2").take(KEYS);
+    assert_eq!(heard.filter(|event| event["digit"] == "2").count(), KEYS);
     // By then the others count it as dead.
     std::thread::sleep(std::time::Duration::from_secs(3));
     switch.press(&call, &"3".repeat(KEYS));
     frozen.thaw();
     cluster.wait_until_whole();
-    std::thread::sleep(std::time::Duration::from_secs(1));
-    switch.press(&call, "4");
     let (mut keys, mut has_gap) = (0, false);
-    for event in there {
+    for event in heard_until("4") {
         match event["digit"].as_str() {
             Some("4") => break,
+            Some("1") => {}
             Some(_) => keys += 1,
             None => has_gap = true,
         }
