@@ -88,6 +88,8 @@ local freeswitch_ = {
   Session = function(dial_string)
     local status, word = ask("api", "originate", dial_string .. " &park()"):match("^(%S+) (%S+)")
     local leg = status == "+OK" and { uuid = word } or { uuid = "", failure = word }
+    -- The reply comes before the leg has parked.
+    ask("sleep", 1)
     return setmetatable(leg, leg_of)
   end,
   API = function() return api end,
