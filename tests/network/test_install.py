@@ -5,6 +5,7 @@ import pytest
 from network.lab import freeswitch
 from network.lab.internet import Router
 from network.lab.pbx import Stock
+from rig.script_errors import DELIBERATE
 from rig.stock_switch import stock_configuration
 
 
@@ -54,7 +55,8 @@ def test_the_check_names_a_missing_or_outdated_public_address(pbx, router):
 
 
 def test_the_check_names_scripts_that_fail_only_in_a_call(pbx):
-    edit(pbx.host.folder / "scripts/fipple_step.lua", "table.unpack or unpack", "nil")
+    broken = f"function() error('{DELIBERATE}') end"
+    edit(pbx.host.folder / "scripts/fipple_step.lua", "table.unpack or unpack", broken)
     findings = pbx.findings()
     assert (findings["fence"]["verdict"], findings["steps"]["verdict"]) == ("ok", "missing")
     follow_advice(pbx, "steps")
