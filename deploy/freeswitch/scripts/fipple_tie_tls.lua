@@ -11,8 +11,8 @@ local PROFILE = "fipple_ties"
 -- Above the trunk port and its TLS port. Keep in line with node/src/pbx/tie_lines/certificate.rs.
 local PORT_OFFSET = 2
 
--- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine. That must
--- take longer than the 45 s between session refreshes, or calls would drop that outlast the cut.
+-- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine. If that
+-- were sooner than the 45 s between session refreshes, calls would drop that can outlast the cut.
 local KEEPALIVE_SECONDS = 5
 
 -- Unanswered keepalives and retransmissions in a row. The last may still be on its way, and one
