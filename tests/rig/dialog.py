@@ -96,7 +96,8 @@ class Dialog:
         """Sends the tone where the other side wants it."""
         port, host = re.search(r"m=audio (\d+)", sdp), re.search(r"c=IN IP4 ([\d.]+)", sdp)
         if port and host:
-            self.sound.there = (host[1], int(port[1]))
+            # Port 0 rejects the stream.
+            self.sound.there = (host[1], int(port[1])) if int(port[1]) else None
 
     def send(self, method, headers=(), body="", count=None, branch=None):
         """Sends a request."""

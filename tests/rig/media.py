@@ -115,8 +115,8 @@ class Sound:
         head = bytes([0x80, kind]) + (self.sent & 0xFFFF).to_bytes(2, "big")
         head += (moment & 0xFFFFFFFF).to_bytes(4, "big") + b"fipl"
         self.sent += 1
-        if not self.loses_every or self.sent % self.loses_every:
-            self.socket.sendto(head + data, self.there)
+        if (there := self.there) and (not self.loses_every or self.sent % self.loses_every):
+            self.socket.sendto(head + data, there)
 
     def press(self, digits):
         """Presses keys, as RFC 4733 describes."""
