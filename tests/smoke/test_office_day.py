@@ -8,6 +8,7 @@ from rig.audit import audit, recorded
 from rig.dialog import Dialog
 from rig.hearing import hang_up, hears, talk
 from rig.office import RECORD_ALL, Office, transfer
+from rig.peer import Peer
 from rig.tenant import step
 from rig.waiting import wait_for
 
@@ -30,9 +31,15 @@ def office(shared_office):
     wait_for("the calls end", lambda: not shared_office.rest("GET", "channels"))
 
 
-@pytest.mark.parametrize("suffix", [";npdi;rn=+49301", ";phone-context=telco.example"])
-def test_a_did_may_have_parameters(office, suffix):
-    office.connect("customer", f"102{suffix}", "102")
+def test_a_did_may_have_parameters(office, provider):
+    # An account's trunk and the operator's own carrier pass different extensions of the dialplan.
+    own = Peer("customer", "wholesale", "127.0.63.2", provider.trunk.switch)
+    provider.switch.ask(f"global_setvar fipple_carriers={own.host}/32")
+    for carrier in provider.trunk, own:
+        number = f"{office.did}102;npdi;rn=+49301;phone-context=telco.example"
+        caller = carrier.call(number, caller=office.customer, plays=next(office.tones))
+        talk(caller, called := office.answer(office.rung("102")))
+        hang_up(caller, called)
 
 
 def test_a_phone_with_optional_srtp_gets_plain_rtp(office, monkeypatch):
