@@ -1,4 +1,4 @@
-"""Runs the units that have not passed yet. Once all have, it repeats those of other commits.
+"""Runs the units that have not passed yet. Once all have, the next run starts over.
 
 Exit status: 0 if all have passed, 1 if one has failed, 3 if some are left.
 """
@@ -12,7 +12,7 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from results import Results, current_commit
+from results import Results
 from runner import Runner
 from units import ALIASES, TASKS, Load, Unit, all_units
 
@@ -83,13 +83,11 @@ def prepare(units: list[Unit], options: argparse.Namespace, target: Path) -> lis
 
 
 def due(units: list[Unit], results: Results, again: bool) -> list[Unit]:
-    """A finished proof is about the code of its time, so other code starts a new one."""
-    lasts = {it.name: last for it in units if (last := results.get(it.name))}
-    commit = current_commit()
-    is_finished = all(results.state(it.name) == "passed" for it in units)
-    for name, last in lasts.items():
-        if again or (is_finished and (last.commit != commit or commit.endswith("+"))):
-            results.put(name, replace(last, is_outdated=True))
+    """A finished proof says nothing about later code or binaries, so it is never resumed."""
+    if again or all(results.state(it.name) == "passed" for it in units):
+        for unit in units:
+            if last := results.get(unit.name):
+                results.put(unit.name, replace(last, is_outdated=True))
     return [it for it in units if results.state(it.name) != "passed"]
 
 
@@ -115,6 +113,8 @@ def main() -> int:
             if runner.seconds_left() > 0 and runner.execute(["bash", "-c", command]) is False:
                 sys.exit(f"FAILED: {command}")
         runner.run_all(left, options.jobs)
+        if runner.seconds_left() <= 0:
+            print("Stopped early. Unfinished units keep their last result: run again to resume.")
     states = Counter(results.state(it.name) for it in units)
     print(", ".join(f"{number} {state}" for state, number in states.most_common()))
     return 1 if states["FAILED"] else 0 if states["passed"] == len(units) else 3

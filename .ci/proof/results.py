@@ -50,5 +50,5 @@ class Results:
 
 def current_commit() -> str:
     """A plus stands for uncommitted changes."""
-    command = ["git", "describe", "--always", "--abbrev=8", "--exclude=*", "--dirty=+"]
-    return subprocess.check_output(command, text=True).strip()
+    commit = subprocess.check_output(["git", "rev-parse", "HEAD"], text=True)[:8]
+    return commit + "+" * bool(subprocess.check_output(["git", "status", "--porcelain"]))

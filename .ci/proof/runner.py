@@ -78,7 +78,8 @@ class Runner:
         commit, began = current_commit(), time.monotonic()
         if last is None or last.has_passed:
             log.truncate(0)
-        print(f"=== {commit}: {script}", file=log, flush=True)
+        print(f"=== {time.ctime()}, {commit}: {os.path.expandvars(script)}", file=log, flush=True)
+        print(f"started  {unit.name}", flush=True)
         nice = ["nice", "-n", "19"] if unit.load == Load.COMPUTES else []
         command = [*nice, "python3", ".ci/check-skips", "thorough", "bash", "-c", script]
         has_passed = self.execute(command, log)

@@ -17,6 +17,7 @@ class Repository:
         self.script(".ci/proof/tasks", "true")
         self.script("tests/run", 'echo "$2" >>ran; exec sh "$2"')
         self.script("binary", 'echo "$5" >>ran; [ ! -e broken ]')
+        self.script(".gitignore", "ran\ntarget")
         self.git("init")
         self.commit()
 
@@ -35,6 +36,7 @@ class Repository:
         return subprocess.check_output(command, cwd=self.folder, text=True)
 
     def commit(self):
+        self.git("add", ".")
         self.git("commit", "--allow-empty", "--message=Change")
         return self.git("rev-parse", "HEAD")[:8]
 
@@ -70,10 +72,10 @@ def test_a_proof_resumes_across_commits(repository):
 def test_a_finished_proof_does_not_cover_new_code(repository):
     repository.tests(a="true", b="true")
     assert repository.run("calls") == (0, ["a", "b"])
-    assert repository.run("calls") == (0, [])
-    assert repository.run("--again", "calls/b") == (0, ["b"])
-    repository.commit()
-    assert repository.run("calls") == (0, ["a", "b"])
+    repository.tests(b="false")
+    assert repository.run("calls") == (1, ["a", "b"])
+    assert repository.run("calls") == (1, ["b"])
+    assert repository.run("calls", "--again") == (1, ["a", "b"])
 
 
 def test_a_unit_that_is_stopped_has_no_result(repository):
