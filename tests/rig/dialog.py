@@ -107,6 +107,7 @@ class Dialog:
         branch = branch or secrets.token_hex(6)
         if method == "INVITE":
             self.invite = (count, branch)
+            self.answers.pop(method, None)
         kind = "text/plain" if self.text else "application/sdp"
         lines = [
             f"{method} {self.target} SIP/2.0",

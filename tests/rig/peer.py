@@ -213,7 +213,7 @@ class Peer:
             one.remote = answer.header("To")
             one.target = answer.contact if answer.header("Contact") else one.target
         if answer.status >= 200:
-            one.status = one.status or answer.status
+            one.status, one.answers["INVITE"] = one.status or answer.status, answer.status
         if answer.status >= 300 and one.status != 200:
             one.sound.end()
 

@@ -30,6 +30,7 @@ def test_an_inbound_call_rings_shows_its_caller_and_can_be_held(tenant):
     assert not other.phones["101"].received + office.phones["102"].received
     wait_for("the BLF is on", lambda: watched.lamp == "confirmed")
     desk.hold(True)
+    assert desk.answer_to("INVITE") == 200
     hears(customer, "music")
     desk.hold(False)
     talk(customer, desk)
