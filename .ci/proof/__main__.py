@@ -8,7 +8,6 @@ import math
 import os
 import sys
 from collections import Counter
-from dataclasses import replace
 from fnmatch import fnmatchcase
 from pathlib import Path
 
@@ -86,8 +85,7 @@ def due(units: list[Unit], results: Results, again: bool) -> list[Unit]:
     """A finished proof says nothing about later code or binaries, so it is never resumed."""
     if again or all(results.state(it.name) == "passed" for it in units):
         for unit in units:
-            if last := results.get(unit.name):
-                results.put(unit.name, replace(last, is_outdated=True))
+            results.outdate(unit.name)
     return [it for it in units if results.state(it.name) != "passed"]
 
 
@@ -103,6 +101,9 @@ def main() -> int:
             parser.error(f"no unit is called {name}: `--status all` lists them")
     units = [it for it in known if any(is_named(it, name) for name in options.names)]
     units = units or [it for it in known if it.load != Load.MEASURES]
+    for unit in units:
+        if (last := results.get(unit.name)) and last.checksum != unit.checksum():
+            results.outdate(unit.name)
 
     if options.status:
         print(*(results.line(it.name) for it in units), sep="\n")

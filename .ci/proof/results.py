@@ -2,7 +2,7 @@
 
 import json
 import subprocess
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 
@@ -12,7 +12,7 @@ class Result:
     commit: str
     seconds: int
     first_seed: int
-    # Somebody has asked for it to be run again.
+    checksum: int = 0
     is_outdated: bool = False
 
 
@@ -33,6 +33,10 @@ class Results:
 
     def put(self, name: str, result: Result) -> None:
         self.log(name).with_suffix(".json").write_text(json.dumps(asdict(result)))
+
+    def outdate(self, name: str) -> None:
+        if last := self.get(name):
+            self.put(name, replace(last, is_outdated=True))
 
     def state(self, name: str) -> str:
         last = self.get(name)

@@ -75,7 +75,7 @@ class Runner:
         # A failure must not go away by drawing other seeds.
         seed = last.first_seed if last and not last.has_passed else secrets.randbelow(10**9)
         script = unit.command.replace("$SEEDS", f"{seed}..{seed + unit.seeds}")
-        commit, began = current_commit(), time.monotonic()
+        commit, checksum, began = current_commit(), unit.checksum(), time.monotonic()
         if last is None or last.has_passed:
             log.truncate(0)
         print(f"=== {time.ctime()}, {commit}: {os.path.expandvars(script)}", file=log, flush=True)
@@ -85,7 +85,7 @@ class Runner:
         has_passed = self.execute(command, log)
         if has_passed is not None:
             seconds = round(time.monotonic() - began)
-            self.results.put(unit.name, Result(has_passed, commit, seconds, seed))
+            self.results.put(unit.name, Result(has_passed, commit, seconds, seed, checksum))
             print(self.results.line(unit.name), flush=True)
 
     def run_all(self, units: list[Unit], jobs: int) -> None:

@@ -1,6 +1,7 @@
 """What `.ci/thorough` runs. A unit passes or fails as a whole, and should take minutes."""
 
 import math
+import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import Enum, auto
@@ -60,17 +61,22 @@ class Unit:
     command: str
     # How many fresh seeds it gets in $SEEDS.
     seeds: int = 0
+    # Its test file. An edit outdates the result.
+    file: Path | None = None
+
+    def checksum(self) -> int:
+        return zlib.crc32(self.file.read_bytes()) if self.file else 0
 
 
 def test_files() -> Iterator[Unit]:
     for file in sorted(Path("tests").glob("*/test_*.py")):
         name = f"{file.parent.name}/{file.stem.removeprefix('test_')}"
         previous = 'FIPPLE_PREVIOUS="$PREVIOUS" ' if "previous" in file.read_text().lower() else ""
-        yield Unit(name, Load.WAITS, f'{previous}tests/run "$BINARY" {file}')
+        yield Unit(name, Load.WAITS, f'{previous}tests/run "$BINARY" {file}', file=file)
     for file in sorted(Path("tests/console").glob("*.test.mjs")):
         name = file.name.removesuffix(".test.mjs")
         command = f'bash tests/console/run "$BINARY" "$BINARY-sim" {name}'
-        yield Unit(f"console/{name}", Load.WAITS, command)
+        yield Unit(f"console/{name}", Load.WAITS, command, file=file)
 
 
 def other_tests() -> Iterator[Unit]:

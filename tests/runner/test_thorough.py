@@ -72,9 +72,14 @@ def test_a_proof_resumes_across_commits(repository):
 def test_a_finished_proof_does_not_cover_new_code(repository):
     repository.tests(a="true", b="true")
     assert repository.run("calls") == (0, ["a", "b"])
-    repository.tests(b="false")
+    assert repository.run("calls") == (0, ["a", "b"])
+
+
+def test_an_edited_test_loses_its_pass(repository):
+    repository.tests(a="true", b="false")
     assert repository.run("calls") == (1, ["a", "b"])
-    assert repository.run("calls") == (1, ["b"])
+    repository.tests(a="false", b="true")
+    assert repository.run("calls") == (1, ["a", "b"])
     assert repository.run("calls", "--again") == (1, ["a", "b"])
 
 
