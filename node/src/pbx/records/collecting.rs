@@ -241,10 +241,15 @@ where
         self.records.replace_guesses(&records, &recovered).await?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
         // node dies. A webhook must not delay the records.
-        self.records.keep(records.clone()).await?;
-        self.records.inner.log.append(&stories).await?;
-        let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
-        self.records.announce(&ended, calls).await?;
+        // The switch can die with them too, which cancels this collector, but not the task.
+        let store = self.records.clone();
+        let storing = crate::spawn(async move {
+            store.keep(records).await?;
+            store.inner.log.append(&stories).await?;
+            let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
+            store.announce(&ended, calls).await
+        });
+        storing.await.map_err(|error| error.to_string())??;
         if !stored.is_empty() {
             let answer = self.command(script::delete(&stored)).await?;
             if let Some(problem) = script::lines(&answer)?.next() {
