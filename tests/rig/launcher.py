@@ -145,7 +145,15 @@ class ManagedSwitch(Switch):
 
     def trust_proxy(self, _cluster, address):
         """Names the SIP proxy in front of it, or none."""
-        self.desired["settings"]["proxies"] = [f"{address}/32"] if address else []
+        self.configure(proxies=[f"{address}/32"] if address else [])
+
+    def trust_carrier(self, address):
+        """Names the operator's carrier."""
+        self.configure(carrier_networks=[f"{address}/32"])
+
+    def configure(self, **settings):
+        """Changes settings, and waits until they apply."""
+        self.desired["settings"] |= settings
         self.write("desired.json", self.desired)
         self.settle()
 

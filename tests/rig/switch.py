@@ -109,6 +109,12 @@ class Switch:
         cluster.run("switch", "install", *folders, "--proxy", address or "none")
         self.ask("sofia profile internal rescan")
 
+    def trust_carrier(self, address):
+        """Names the operator's carrier. A `global_setvar` would not survive the next reload."""
+        file = Path(self.ask("global_getvar conf_dir"), "dialplan/fipple/site.xml")
+        file.write_text(re.sub(r'(?<="fipple_carriers=)[^"]*', f"{address}/32", file.read_text()))
+        self.ask("reloadxml")
+
     def asked(self):
         """The addresses at which the switch asks for phones."""
         if self.ask("global_getvar fipple_managed") == "true":

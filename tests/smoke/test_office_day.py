@@ -34,7 +34,7 @@ def office(shared_office):
 def test_a_did_may_have_parameters(office, provider):
     # An account's trunk and the operator's own carrier pass different extensions of the dialplan.
     own = Peer("customer", "wholesale", "127.0.63.2", provider.trunk.switch)
-    provider.switch.ask(f"global_setvar fipple_carriers={own.host}/32")
+    provider.switch.trust_carrier(own.host)
     for carrier in provider.trunk, own:
         number = f"{office.did}102;npdi;rn=+49301;phone-context=telco.example"
         caller = carrier.call(number, caller=office.customer, plays=next(office.tones))
