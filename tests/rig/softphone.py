@@ -28,7 +28,6 @@ ctrl_tcp_listen 127.0.0.1:{control}
 module_path /usr/lib/baresip/modules
 module g711.so
 module srtp.so
-module dtls_srtp.so
 module ice.so
 module sndfile.so
 module aufile.so
@@ -79,6 +78,9 @@ class Softphone:
         mux = "yes" if account.get("medianat") == "ice" else "no"
         places = {"address": self.sip_address(family), "control": self.control}
         config = self.config.format(folder=self.folder, mux=mux, **places)
+        # It takes a second of CPU time to generate a key, so only those load it that need it.
+        if account.get("mediaenc") == "dtls_srtp":
+            config += "module dtls_srtp.so\n"
         if (certificate := self.folder / "tls.pem").exists():
             config += f"sip_certificate {certificate}\n"
         (self.folder / "config").write_text(config)
