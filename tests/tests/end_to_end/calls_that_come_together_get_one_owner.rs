@@ -267,7 +267,7 @@ fn a_leg_that_an_attended_transfer_connects_with_another_call_belongs_to_that() 
 }
 
 #[test]
-#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+#[ignore = "needs FreeSWITCH: use tests/rig/with-switch"]
 fn real_freeswitch_gives_joined_calls_one_owner() {
     let real = RealSwitch::from_environment();
     for test in [intercept, bridge, attended_transfer] {

@@ -1,6 +1,6 @@
 //! Phones and carriers act while a call is under way: they forward, transfer, refuse, vanish, and
-//! send sound and ringing in any order. Each case says who hears whom then. `tests/phones/habits`
-//! plays the same cases on a real FreeSWITCH.
+//! send sound and ringing in any order. Each case says who hears whom then.
+//! `tests/phones/test_habits.py` plays the same cases on a real FreeSWITCH.
 
 use std::time::Duration;
 

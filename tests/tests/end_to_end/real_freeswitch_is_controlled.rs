@@ -89,7 +89,7 @@ impl Bench {
 }
 
 #[test]
-#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+#[ignore = "needs FreeSWITCH: use tests/rig/with-switch"]
 fn real_freeswitch_is_controlled() {
     let real = RealSwitch::from_environment();
     let bench = Bench::new(&real.address, &real.password);

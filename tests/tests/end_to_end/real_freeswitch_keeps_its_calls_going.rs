@@ -240,7 +240,7 @@ impl Drop for Stop<'_> {
 }
 
 #[test]
-#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+#[ignore = "needs FreeSWITCH: use tests/rig/with-switch"]
 fn real_freeswitch_keeps_its_calls_going() {
     let real = RealSwitch::from_environment();
     let password = real.password.clone();

@@ -331,7 +331,7 @@ async fn a_carrier_delivers_calls_to_its_own_account() {
 /// Set `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD` to a switch on which `fipple switch install` has
 /// run.
 #[tokio::test]
-#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+#[ignore = "needs FreeSWITCH: use tests/rig/with-switch"]
 async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
     let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let lab = Lab::new("carriers-real").await;

@@ -7,7 +7,7 @@ use crate::base::testing::api;
 const CALLS: usize = 100;
 
 #[tokio::test]
-#[ignore = "needs FreeSWITCH: use tests/phones/with-switch"]
+#[ignore = "needs FreeSWITCH: use tests/rig/with-switch"]
 async fn a_real_switch_gives_one_record_for_each_leg() {
     let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let directory = TestDirectory::new("records-real");
