@@ -14,6 +14,15 @@ pub(super) enum Priority {
     Computing = 19,
 }
 
+#[cfg(target_os = "linux")]
+impl Priority {
+    /// The niceness beside a main thread that has this one. If the operator has raised the node's
+    /// priority, a fixed value would leave the thread only a fraction of its share.
+    fn beside(self, main: i32) -> i32 {
+        main.max(main.min(0) + self as i32)
+    }
+}
+
 /// How long such a thread runs at a time while others want to, in nanoseconds. Since 6.12, Linux
 /// lets a thread that wakes interrupt only those with longer turns than its own, which are 1 to 3
 /// ms by default.
@@ -24,8 +33,7 @@ const TURN_NS: u64 = 20_000_000;
 #[cfg(target_os = "linux")]
 #[expect(unsafe_code, reason = "std cannot set the priority of a thread")]
 pub(super) fn give_way(priority: Priority) {
-    // Somebody may have told the whole node to give way more.
-    let niceness = own_niceness().max(priority as i32);
+    let niceness = priority.beside(niceness_of(std::process::id()));
     // SAFETY: all fields are numbers, for which zero is valid.
     let mut attributes: libc::sched_attr = unsafe { std::mem::zeroed() };
     attributes.size = size_of::<libc::sched_attr>() as u32;
@@ -41,9 +49,9 @@ pub(super) fn give_way(priority: Priority) {
 
 #[cfg(target_os = "linux")]
 #[expect(unsafe_code, reason = "std cannot read the priority of a thread")]
-fn own_niceness() -> i32 {
-    // SAFETY: it only takes numbers. Linux returns the priority of the calling thread.
-    unsafe { libc::getpriority(libc::PRIO_PROCESS, 0) }
+fn niceness_of(thread: u32) -> i32 {
+    // SAFETY: it only takes numbers. On Linux, the ID is that of a thread.
+    unsafe { libc::getpriority(libc::PRIO_PROCESS, thread) }
 }
 
 /// Other systems only know priorities of whole processes.
@@ -57,11 +65,18 @@ mod tests {
     #[test]
     #[expect(clippy::disallowed_methods, reason = "only a real thread has a priority")]
     fn a_thread_gives_way_alone() {
+        let own_niceness = || niceness_of(0);
         let before = own_niceness();
         let other = std::thread::spawn(|| {
             give_way(Priority::Service);
             own_niceness()
         });
-        assert_eq!((other.join().unwrap(), own_niceness()), (before.max(10), before));
+        assert_eq!(other.join().unwrap(), Priority::Service.beside(before));
+        assert_eq!(own_niceness(), before);
+    }
+
+    #[test]
+    fn a_thread_keeps_its_share_in_a_node_with_a_higher_priority() {
+        assert_eq!([-15, -5, 0, 5, 15].map(|it| Priority::Service.beside(it)), [-5, 5, 10, 10, 15]);
     }
 }
