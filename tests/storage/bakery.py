@@ -6,12 +6,12 @@ import os
 import wave
 
 
-def wav(seconds):
+def wav(seconds, rate=8000):
     """Noise, so that no two files are the same."""
     file = io.BytesIO()
     with wave.open(file, "wb") as out:
-        out.setparams((1, 2, 8000, 0, "NONE", ""))
-        out.writeframes(os.urandom(int(8000 * seconds) * 2))
+        out.setparams((1, 2, rate, 0, "NONE", ""))
+        out.writeframes(os.urandom(int(rate * seconds) * 2))
     return file.getvalue()
 
 
@@ -19,7 +19,8 @@ def add_greeting(node, account, seconds=0.2):
     """Uploads audio below an account's path, and returns the path that plays it."""
     media = node.ask("PUT", f"{account}/media", {"name": f"Greeting {os.urandom(4).hex()}"})
     path = f"{account}/media/{media['id']}/raw"
-    status, body = node.raw("POST", path, wav(seconds), {"Content-Type": "audio/wav"})
+    # The rate at which greetings are stored. A debug build takes minutes to resample these files.
+    status, body = node.raw("POST", path, wav(seconds, 16_000), {"Content-Type": "audio/wav"})
     assert status == 200, body
     return path
 
