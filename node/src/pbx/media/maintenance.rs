@@ -60,11 +60,13 @@ impl Sounds {
             sleep(CHECK_INTERVAL).await;
         }
         // Transfers into the database get time to end.
-        let (mut pause, mut remaining_bytes) = (CHECK_INTERVAL, None);
+        let (mut pause, mut remaining_bytes, mut largest_bytes) = (CHECK_INTERVAL, None, 0);
         while SoundDisk::has_legacy(&*self.inner.host.disk) {
             sleep(pause).await;
-            if remaining_bytes.is_none() {
-                remaining_bytes = self.on_disk(SoundDisk::legacy_bytes).await.ok();
+            if remaining_bytes.is_none()
+                && let Ok((all, largest)) = self.on_disk(SoundDisk::legacy_bytes).await
+            {
+                (remaining_bytes, largest_bytes) = (Some(all), largest);
             }
             let (mut needs_free_bytes, mut error) = (None, None);
             match self.on_disk(SoundDisk::migrate).await {
@@ -73,8 +75,9 @@ impl Sounds {
                     remaining_bytes = remaining_bytes.map(|all: u64| all.saturating_sub(bytes));
                     pause = STEP_PAUSE;
                 }
-                Ok(Step::NeedsRoom { bytes }) => {
-                    (needs_free_bytes, pause) = (Some(bytes), CHECK_INTERVAL);
+                Ok(Step::NeedsRoom { reserve }) => {
+                    // Room for the next file alone would only last until a larger one.
+                    (needs_free_bytes, pause) = (Some(reserve + largest_bytes), CHECK_INTERVAL);
                 }
                 Err(failure) => {
                     tracing::warn!(error = %failure, "cannot move audio to files, retrying");

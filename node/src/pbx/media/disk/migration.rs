@@ -28,23 +28,24 @@ pub(in crate::pbx::media) enum Step {
     Moved {
         bytes: u64,
     },
-    /// Nothing was moved: the next file needs this much free space.
+    /// Nothing was moved: a file needs this much free space besides its own size.
     NeedsRoom {
-        bytes: u64,
+        reserve: u64,
     },
     /// The database is gone.
     Done,
 }
 
 impl SoundDisk {
-    /// How much audio the database holds.
-    pub(in crate::pbx::media) fn legacy_bytes(&self) -> Result<u64, Error> {
-        let (mut after, mut bytes) = (String::new(), 0);
+    /// How much audio the database holds in all, and in its largest recording.
+    pub(in crate::pbx::media) fn legacy_bytes(&self) -> Result<(u64, u64), Error> {
+        let (mut after, mut bytes, mut largest) = (String::new(), 0, 0);
         loop {
             let rows = self.legacy.page(&after, COUNTED_ROWS)?;
-            let Some(last) = rows.last() else { return Ok(bytes) };
+            let Some(last) = rows.last() else { return Ok((bytes, largest)) };
             after = last.sound.key();
             bytes += rows.iter().map(|row| row.length).sum::<u64>();
+            largest = rows.iter().map(|row| row.length).fold(largest, u64::max);
         }
     }
 
@@ -52,7 +53,9 @@ impl SoundDisk {
     pub(in crate::pbx::media) fn migrate(&self) -> Result<Step, Error> {
         let Some(files) = &self.files else { return Ok(Step::Moved { bytes: 0 }) };
         let rows = self.legacy.page("", STEP_FILES)?;
-        let Some(first) = rows.first() else { return self.legacy.delete().map(|()| Step::Done) };
+        if rows.is_empty() {
+            return self.legacy.delete().map(|()| Step::Done);
+        }
         let database_bytes = self.disk.info(FILE).map_err(failed)?.map_or(0, |info| info.bytes);
         let reserve = RESERVE_BYTES + database_bytes / ALLOCATOR_SHARE;
         let free = || self.disk.room().map_or(u64::MAX, |room| room.free_bytes);
@@ -71,7 +74,7 @@ impl SoundDisk {
             bytes += length;
         }
         if moved.is_empty() {
-            return Ok(Step::NeedsRoom { bytes: reserve + first.length });
+            return Ok(Step::NeedsRoom { reserve });
         }
         if free() < database_bytes + AMPLE_BYTES {
             self.legacy.reclaim(&moved)?;
