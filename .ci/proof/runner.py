@@ -21,6 +21,9 @@ UNIT_SECONDS_MAX = 2 * 3600
 
 POLL_SECONDS = 0.2
 
+# Linux can share CPU time by session first, and then `nice` alone yields to no other unit.
+IN_SPARE_TIME = ["sh", "-c", 'echo 19 2>&- >/proc/self/autogroup; exec nice -n 19 "$@"', "sh"]
+
 
 def end_group(process: subprocess.Popen[bytes]) -> None:
     until = time.monotonic() + CLEANUP_SECONDS
@@ -51,7 +54,7 @@ class Runner:
         """Whether the command has succeeded; None if it was stopped."""
         limit = time.monotonic() + UNIT_SECONDS_MAX
         process = subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0
+            command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
         )
         while process.poll() is None and time.monotonic() < min(self.deadline, limit):
             time.sleep(POLL_SECONDS)
@@ -80,7 +83,7 @@ class Runner:
             log.truncate(0)
         print(f"=== {time.ctime()}, {commit}: {os.path.expandvars(script)}", file=log, flush=True)
         print(f"started  {unit.name}", flush=True)
-        nice = ["nice", "-n", "19"] if unit.load == Load.COMPUTES else []
+        nice = IN_SPARE_TIME if unit.load == Load.COMPUTES else []
         command = [*nice, "python3", ".ci/check-skips", "thorough", "bash", "-c", script]
         has_passed = self.execute(command, log)
         if has_passed is not None:
