@@ -124,10 +124,10 @@ class Firm:
         pbx.fipple("rates import rates.csv --deck retail --for Office --yes")
         pbx.fipple("credit enable Office")
         pbx.fipple(f"credit pay Office {PAID} --id first")
-        wait_for("the switch has the credit", self.has_credit)
         # A queue's first caller would wait for it, and copying is slow on a busy machine.
         copies = pbx.data / "switch" / "recordings"
         wait_for("the switch has the music", lambda: any(copies.glob("fipple-*.wav")), 180)
+        wait_for("the switch has the credit", self.has_credit)
         return self
 
     def has_tls(self):
