@@ -1,6 +1,7 @@
 """What `.ci/thorough` runs. A unit passes or fails as a whole, and should take minutes."""
 
 import math
+import re
 import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -47,6 +48,8 @@ class Load(Enum):
     """What a unit can share the machine with."""
 
     WAITS = auto()
+    # It has so many calls that their audio breaks up beside other tests.
+    HEAVY = auto()
     COMPUTES = auto()
     # It needs a release build and an idle machine, and runs only when it is named.
     MEASURES = auto()
@@ -71,8 +74,10 @@ class Unit:
 def test_files() -> Iterator[Unit]:
     for file in sorted(Path("tests").glob("*/test_*.py")):
         name = f"{file.parent.name}/{file.stem.removeprefix('test_')}"
-        previous = 'FIPPLE_PREVIOUS="$PREVIOUS" ' if "previous" in file.read_text().lower() else ""
-        yield Unit(name, Load.WAITS, f'{previous}tests/run "$BINARY" {file}', file=file)
+        text = file.read_text()
+        previous = 'FIPPLE_PREVIOUS="$PREVIOUS" ' if "previous" in text.lower() else ""
+        load = Load.HEAVY if re.search(r"(?m)^pytestmark = .*\.heavy", text) else Load.WAITS
+        yield Unit(name, load, f'{previous}tests/run "$BINARY" {file}', file=file)
     for file in sorted(Path("tests/console").glob("*.test.mjs")):
         name = file.name.removesuffix(".test.mjs")
         command = f'bash tests/console/run "$BINARY" "$BINARY-sim" {name}'

@@ -17,6 +17,8 @@ from network.lab.pbx import Managed
 from network.lab.survivors import ACTIONS, PROBATION_SECONDS, Survivors
 from rig.waiting import eventually
 
+pytestmark = pytest.mark.heavy
+
 # The longest silence that each fault may cause. It is generous, because other labs run meanwhile.
 SILENCE_SECONDS = {
     "plug": 15,

@@ -21,7 +21,7 @@ from phones.stories import STORIES, owner_dies
 from phones.transfers import TRANSFERS
 from phones.trunks import TRUNKS
 
-pytestmark = [pytest.mark.freeswitch, pytest.mark.group("habits")]
+pytestmark = [pytest.mark.freeswitch, pytest.mark.heavy, pytest.mark.group("habits")]
 
 CASES = EMERGENCIES | TRUNKS | FORWARDS | TRANSFERS | RINGING | OUTSIDE | QUEUES | STORIES
 CASES |= PROMPTS

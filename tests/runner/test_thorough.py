@@ -89,6 +89,13 @@ def test_a_unit_that_is_stopped_has_no_result(repository):
     assert "2 not run" in repository.output
 
 
+def test_a_heavy_file_has_no_other_test_beside_it(repository):
+    alone = "mkdir busy && sleep 1 && rmdir busy; exit"
+    heavy = f"{alone}\npytestmark = pytest.mark.heavy"
+    repository.tests(a=heavy, b=alone, c=heavy)
+    assert repository.run("calls", "--jobs=3") == (0, ["a", "b", "c"])
+
+
 def test_a_missing_switch_is_a_failure(repository):
     repository.tests(a="echo 'skipped: a: FreeSWITCH is not installed (see docs/start.md)'")
     assert repository.run("calls") == (1, ["a"])
