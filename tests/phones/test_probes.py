@@ -114,6 +114,7 @@ def lab(cluster):
 def test_a_long_delay_fails(lab):
     result = lab.echo(1.2)
     assert result["verdict"] == "failed" and result["delay_ms"] >= 1180, result
+    assert lab.echo()["verdict"] == "good"
     assert not lab.backup.received, "a probe has left its carrier"
 
 
