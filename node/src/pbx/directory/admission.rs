@@ -47,6 +47,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" data="sip_h_X-fipple-ticket=" inline="true"/>
 <action application="set" data="fipple_called_device=$1" inline="true"/>
 <action application="set" data="fipple_called_account=$2" inline="true"/>
+<action application="set" data="fipple_of=fipple_called_account=$2" inline="true"/>
 <action application="set" data="force_transfer_context=fipple_switches" inline="true"/>
 <action application="set" data="hangup_after_bridge=true" inline="true"/>
 <action application="set" data="fipple_contacts=${sofia_contact(*/$1*$2)}" inline="true"/>
@@ -84,7 +85,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 </condition>
 <condition field="${fipple_remote_leg}/${fipple_remote_phone}" expression="./." break="never">
 <action application="set" inline="true"
-  data="fipple_of=fipple_origin=${fipple_origin},fipple_called_account=${fipple_called_account}"/>
+  data="fipple_of=${fipple_of},fipple_origin=${fipple_origin}"/>
 <action application="set" inline="true"
   data="fipple_link=execute_on_originate_fipple=lua fipple_legs.lua link ${fipple_remote_phone}"/>
 </condition>
