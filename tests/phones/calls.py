@@ -208,7 +208,7 @@ def recording(cluster, phones, victim):
         return sum(length >= HEARD * 16_000 for length in cluster.recordings())
 
     before = recorded()
-    cluster.announce(phones["103"].folder / "tone.wav")
+    cluster.announce(phones["103"].tone)
     cluster.set_account(settings)
     try:
         with calling(cluster, phones):

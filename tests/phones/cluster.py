@@ -1,15 +1,14 @@
 """An office with softphones, mailboxes, a conference and a queue."""
 
-import io
 import json
 import secrets
-import wave
 from contextlib import ExitStack, contextmanager
 
 from phones import eight_steps
 from phones.desk_phone import DeskPhone
 from rig.cluster import Cluster
-from rig.softphone import LocalPhone
+from rig.softphone import AMPLITUDE, LocalPhone
+from rig.tones import wav_of, waves
 
 # Which of a call's nodes are killed.
 VICTIMS = ["nobody", "owner", "attached", "both"]
@@ -65,17 +64,14 @@ class OfficeCluster(Cluster):
         account = self.database.removeprefix("account.")
         self.run("docs", "put", self.database, account, "--merge", json.dumps(fields))
 
-    def announce(self, sound):
-        """Lets the account announce recordings with the first three seconds of a WAV file."""
+    def announce(self, tone):
+        """Lets the account announce recordings with three seconds of a tone."""
         path = f"/v2/accounts/{self.database.removeprefix('account.')}/media"
         node = next(iter(self.nodes))
         if json.loads(self.ask(node, "GET", path))["data"]:
             return
-        with wave.open(str(sound)) as tone, io.BytesIO() as file:
-            with wave.open(file, "wb") as short:
-                short.setparams(tone.getparams())
-                short.writeframes(tone.readframes(3 * tone.getframerate()))
-            body = file.getvalue()
+        # It is mixed with the other party's tone, and a phone recognizes only the louder one.
+        body = wav_of([round(2 * AMPLITUDE * value) for value in waves(tone)[0]], 3)
         media = json.dumps({"data": {"name": "Recorded", "prompt_id": "call-recorded"}}).encode()
         created = json.loads(self.ask(node, "PUT", path, media))["data"]["id"]
         self.ask(node, "POST", f"{path}/{created}/raw", body, "audio/wav")

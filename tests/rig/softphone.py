@@ -14,6 +14,7 @@ from rig.waiting import wait_for
 
 # The share of the energy that a tone must have, and its lowest RMS amplitude.
 SHARE, LOUD = 0.5, 212
+AMPLITUDE = 9800
 WAV_HEADER_BYTES = 44
 
 CONFIG = """\
@@ -50,7 +51,7 @@ class Softphone:
         """Its tone lasts for `seconds` in each call."""
         self.name, self.folder, self.login, self.tone = name, folder, login, tone
         self.process, self.line_count = None, 1
-        second = [round(9800 * value) for value in waves(tone)[0]]
+        second = [round(AMPLITUDE * value) for value in waves(tone)[0]]
         (folder / "tone.wav").write_bytes(wav_of(second, seconds + 1))
 
     def sip_address(self, family):
