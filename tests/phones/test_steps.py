@@ -4,7 +4,7 @@ import pytest
 
 from phones.once import kills
 
-pytestmark = pytest.mark.freeswitch
+pytestmark = [pytest.mark.freeswitch, pytest.mark.heavy]
 group, needs = pytest.mark.group, pytest.mark.needs
 
 
