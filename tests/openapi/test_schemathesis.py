@@ -10,6 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from rig.emulator import EmulatedSwitch
+from rig.ports import HOST, free_address
+from rig.running import running_nodes
+
 CHECKS = [
     "not_a_server_error",
     "status_code_conformance",
@@ -18,9 +22,12 @@ CHECKS = [
 ]
 
 
+@pytest.mark.simulator
 @pytest.mark.imports("schemathesis")
 def test_the_account_api_responds_as_described(machines, tmp_path):
-    node = machines.node("a").found()
+    # Without a switch, a request that starts a call rightly gets 503.
+    switch = EmulatedSwitch(machines, nodes=[free_address(HOST)])
+    node = machines.enter_context(running_nodes(tmp_path, [switch], names=["a"])).at()
     # Without an account, the requests would only test the response 404.
     account = node.ask("PUT", "/v2/accounts", {"name": "Schemathesis"})["id"]
     (tmp_path / "schemathesis.toml").write_text(f'[parameters]\naccount_id = "{account}"\n')
