@@ -216,6 +216,10 @@ local function ring(account, text, queue, caller, agent, rings, login)
     get_uuid = function() return caller end,
     ready = function() return get(caller, "fifo_status") == "WAITING" end,
   }
+  -- Looking up the phone takes seconds while a node is away, and the caller may have left.
+  if not stand_in.ready() then
+    return nil, "ORIGINATOR_CANCEL"
+  end
   local name, number = Agents.caller_id(caller)
   local shown = { name = get(caller, "fipple_queue_label") .. name, number = number }
   local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
