@@ -122,9 +122,10 @@ impl Archivist {
     fn begin_readings(&mut self, world: &mut World, is_last: bool) {
         let mut nodes = world.full_members();
         nodes.retain(|node| world.node_state(*node) == NodeState::Up);
-        let healthy = nodes.iter().copied().find(|node| !world.disk(*node).is_full());
         for &node in &nodes {
-            let healthy = healthy.filter(|_| world.disk(node).is_full()).map(|it| world.api(it));
+            let is_full = |node: usize| world.disk(node).is_full();
+            let healthy = nodes.iter().filter(|it| is_full(node) && !is_full(**it));
+            let healthy = healthy.map(|it| world.api(*it)).collect();
             self.probes.push(world.spawn(probe(world.api(node), node, healthy)));
         }
         let audio = self.items.0.iter().filter(|(name, _)| name.0 == Kind::Audio);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use fipple_emulator::Time;
+use futures_util::future::join_all;
 use tokio::time::sleep;
 
 use super::tenant::{REALM, add_phone};
@@ -27,24 +28,30 @@ pub(super) struct Probe {
     node: usize,
     began: Time,
     is_ready: bool,
-    /// Whether it denied a phone that a healthy member had just created.
+    /// Whether it denied a new phone that no healthy member denied.
     is_stale: bool,
 }
 
-/// `healthy` is another member, if this node's disk is full.
-pub(super) async fn probe(api: Api, node: usize, healthy: Option<Api>) -> Probe {
+/// `healthy` has the members with room, if this node's disk is full.
+pub(super) async fn probe(api: Api, node: usize, healthy: Vec<Api>) -> Probe {
     let began = clock::now();
     let is_ready = api.raw("GET", "/ready", Bytes::new()).await.is_ok();
     let (user, mut is_stale) = (format!("new{node}x{}", began.0), false);
-    if let Some(healthy) = healthy
-        && add_phone(&healthy, &user).await
+    if let Some(author) = healthy.first()
+        && add_phone(author, &user).await
     {
         sleep(super::TICK).await;
-        let form = format!("section=directory&tag_name=domain&key_value={REALM}&user={user}");
-        let answer = api.raw("POST", "/fetch", form.into()).await;
-        is_stale = answer.is_ok_and(|xml| !String::from_utf8_lossy(&xml).contains(&user));
+        // The node relays the lookup to one of them, and an audio file can delay that one's copy.
+        let denials = join_all(healthy.iter().map(|it| denies(it, &user))).await;
+        is_stale = !denials.contains(&true) && denies(&api, &user).await;
     }
     Probe { node, began, is_ready, is_stale }
+}
+
+async fn denies(api: &Api, user: &str) -> bool {
+    let form = format!("section=directory&tag_name=domain&key_value={REALM}&user={user}");
+    let answer = api.raw("POST", "/fetch", form.into()).await;
+    answer.is_ok_and(|xml| !String::from_utf8_lossy(&xml).contains(user))
 }
 
 /// Returns whether the node had to step back.
