@@ -92,15 +92,13 @@ class Runner:
             print(self.results.line(unit.name), flush=True)
 
     def run_all(self, units: list[Unit], jobs: int) -> None:
-        """Sweeps get the CPU time that tests leave. Benchmarks run last, and alone."""
+        """Sweeps get the CPU time that tests leave. Heavy tests and benchmarks run last, alone."""
         # Short runs must get past the failures.
         units = sorted(units, key=lambda it: self.results.state(it.name) == "FAILED")
-        by_load = {load: [it for it in units if it.load == load] for load in Load}
         with ThreadPoolExecutor(jobs) as tests, ThreadPoolExecutor(os.cpu_count()) as sweeps:
-            background = sweeps.map(self.run, by_load[Load.COMPUTES])
-            list(tests.map(self.run, by_load[Load.WAITS]))
-            for unit in by_load[Load.HEAVY]:
+            pools = {Load.WAITS: tests, Load.COMPUTES: sweeps}
+            for job in [pools[it.load].submit(self.run, it) for it in units if it.load in pools]:
+                job.result()
+        for unit in units:
+            if unit.load not in pools:
                 self.run(unit)
-            list(background)
-        for unit in by_load[Load.MEASURES]:
-            self.run(unit)

@@ -48,7 +48,7 @@ class Load(Enum):
     """What a unit can share the machine with."""
 
     WAITS = auto()
-    # It has so many calls that their audio breaks up beside other tests.
+    # It has so many calls that a switch without idle CPU time would shed some.
     HEAVY = auto()
     COMPUTES = auto()
     # It needs a release build and an idle machine, and runs only when it is named.
