@@ -67,7 +67,7 @@ mod tests {
     fn a_thread_gives_way_alone() {
         let own_niceness = || niceness_of(0);
         let before = own_niceness();
-        let other = std::thread::spawn(|| {
+        let other = std::thread::spawn(move || {
             give_way(Priority::Service);
             own_niceness()
         });
