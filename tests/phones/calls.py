@@ -250,11 +250,12 @@ def voicemail(cluster, phones, victim):
         time.sleep(7)
         # Play the new messages.
         caller.do("sndcode", "1")
-        # The envelope plays first. Its length depends on the prompts and the time of day.
-        wait_for("the message plays", lambda: caller.heard(caller.tone) >= HEARD)
+        # The envelope plays first. It takes nine seconds if the switch has the sound files.
+        time.sleep(13)
         # Delete the message.
         caller.do("sndcode", "7")
         wait_for("the message is deleted", lambda: cluster.messages() == before)
+    hears(caller, caller.tone)
 
 
 CALLS = {
