@@ -43,6 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
+/// Empty if the account has none. No phone can then subscribe.
 async fn realm(request: &AccountRequest) -> Result<String, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
@@ -68,6 +69,9 @@ async fn run(request: &AccountRequest, arguments: &str) -> Result<Vec<String>, F
 /// `GET /v2/accounts/{account_id}/presence`
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let realm = realm(&request).await?;
+    if realm.is_empty() {
+        return Ok(Success::ok(&json!({ "subscriptions": {} }))?.into_response());
+    }
     let answers = run(&request, &format!("watched {realm}")).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000;
     let lines = answers.iter().flat_map(|answer| answer.lines().skip(1));
@@ -97,7 +101,7 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
         if !id.bytes().all(fits) {
             return Err(Rejection::Unknown(format!("extension {id:?}")).into());
         }
-        return Ok(vec![format!("{id}@{realm}")]);
+        return Ok(Vec::from_iter((!realm.is_empty()).then(|| format!("{id}@{realm}"))));
     }
     let place = request.place(kind(collection)?);
     let fields = request.state.accounts.stored(request.rights()?, place).await?;

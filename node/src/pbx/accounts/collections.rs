@@ -405,6 +405,8 @@ impl Accounts {
                     is_private(name)
                         || (place.kind.name == API_KEY && name == API_KEY)
                         || (place.kind.name == ACCOUNT && name == MAY_ADD)
+                        // Without it, none of the account's phones could register.
+                        || (place.kind.name == ACCOUNT && name == "realm")
                         || (place.kind.name == LIMITS && name == OWN_CALLER_IDS)
                         // Changing a number's settings must not take it out of service.
                         || (place.kind.name == NUMBER && name == "state")
