@@ -4,6 +4,8 @@
 {{variables}}
   <!-- Nodes wait for fipple_restored, which the keeper sets once the calls are back. -->
   <X-PRE-PROCESS cmd="set" data="fipple_has_terms=true"/>
+  <X-PRE-PROCESS cmd="set" data="fipple_restores_calls=true"/>
+  <X-PRE-PROCESS cmd="env-set" data="fipple_restores_calls=$FIPPLE_RESTORES_CALLS"/>
   <section name="configuration">
     <configuration name="modules.conf">
       <modules>
@@ -17,8 +19,9 @@
         <param name="sessions-per-second" value="100000"/>
         <!-- One for each registration thread, and FreeSWITCH's usual 50. -->
         <param name="max-db-handles" value="250"/>
-        <!-- Otherwise a new call can get the RTP port of a restored one. -->
-        <param name="rtp-port-usage-robustness" value="true"/>
+        <!-- Keeps new calls off the RTP ports of restored ones. It is on only when there can be
+             any, because a script's shell can inherit the probe's socket, which fails the call. -->
+        <param name="rtp-port-usage-robustness" value="$${fipple_restores_calls}"/>
       </settings>
     </configuration>
     <configuration name="logfile.conf">

@@ -15,7 +15,7 @@ use super::public::{Lookup, Public};
 use super::recovery::farewell::{self, RECORDS};
 use super::{Keeper, configuration, databases, hang, overrides, ports, recordings};
 use crate::Error;
-use crate::net::Disk;
+use crate::net::{Disk, Locked};
 use crate::services::managed::folder::{Desired, Process};
 use crate::services::managed::problem::Problem;
 use crate::services::managed::report::{Listener, Report, Status};
@@ -153,7 +153,7 @@ impl<'a> Supervisor<'a> {
     }
 
     async fn start(&mut self, desired: &Desired, status: &mut Status) -> Result<(), Error> {
-        let Keeper { folder, machine, host, .. } = self.keeper;
+        let Keeper { folder, machine, host, recovery, .. } = self.keeper;
         (self.control, self.installation) = (None, Some(examine(self.keeper)?));
         let (interfaces, mut before) =
             (Interfaces::of_switch(machine.pair), self.changes.listeners());
@@ -176,7 +176,9 @@ impl<'a> Supervisor<'a> {
             farewell::stop_ringing(self.keeper, &plan).await;
         }
         self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
-        self.child.start(&mut freeswitch::command(folder, machine, &plan.core.installation)?);
+        let restores_calls = machine.pair.is_some() || !recovery.copy.locked().legs.is_empty();
+        let mut command = freeswitch::command(folder, machine, &plan.core.installation)?;
+        self.child.start(command.env("FIPPLE_RESTORES_CALLS", restores_calls.to_string()));
         self.heard = Instant::now();
         self.changes.switch_started();
         Ok(())
