@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import time
 from types import SimpleNamespace
@@ -121,6 +122,17 @@ def test_the_line_returns_after_an_outage(hq, east):
     east.router.heal()
     wait_for_line(hq.pbx, east.pbx)
     both_ways(hq.phone, east.phone)
+
+
+def test_a_call_is_admitted_although_the_branchs_registration_is_late(hq, east):
+    for profile in ("external", "fipple_ties"):
+        hq.pbx.api(f"sofia profile {profile} flush_inbound_reg")
+    known = re.findall(r"_([0-9a-f]{20})/\d+:(.+)", hq.pbx.api("hash_dump db fipple_ties"))
+    assert known
+    for user, address in known:
+        hq.pbx.api(f"hash insert/fipple_ties/{user}/{int(time.time()) - 1}:{address}")
+    call(east.phone, hq.phone, seconds=5)
+    wait_for_line(hq.pbx, east.pbx)
 
 
 def test_the_line_follows_a_new_address_without_any_node(hq, east):

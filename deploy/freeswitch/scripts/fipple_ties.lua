@@ -86,9 +86,9 @@ local function remember(key, value, seconds)
 end
 
 -- Returns the value, and whether it still counts.
-local function recall(key)
+local function recall(key, grace_seconds)
   local ends, value = api:execute("hash", "select/fipple_ties/" .. key):match("^(%d+):(.*)$")
-  return value, ends and tonumber(ends) > now
+  return value, ends and tonumber(ends) + (grace_seconds or 0) > now
 end
 
 -- Returns this switch's name, and its peers both as a list and by name.
@@ -139,7 +139,7 @@ local function profile_of(index)
   return index < FIRST_TLS and "external" or Tls.PROFILE
 end
 
-local function inbound(peer, index)
+local function inbound(peer, index, grace_seconds)
   local user = user_of(peer, peer.name, index)
   local xml =
     api:execute("sofia", ("xmlstatus profile %s user %s@"):format(profile_of(index), user))
@@ -150,7 +150,7 @@ local function inbound(peer, index)
     local host = ip:find(":") and "[" .. ip .. "]" or ip
     remember(user, host .. ":" .. port, tonumber(seconds) - LATE_SECONDS)
   end
-  local address, counts = recall(user)
+  local address, counts = recall(user, grace_seconds)
   return counts and address or nil
 end
 
@@ -234,12 +234,13 @@ local function onward(phone, route, variables, is_here, is_relay)
   end
 end
 
+-- After an outage, a peer can call before this switch has seen it register again.
 local function is_at(peer, ip)
   local function has_ip(address)
     return address and address:match("^%[?(.-)%]?:%d+$") == ip
   end
   for index = 1, LINES do
-    if has_ip(peer.addresses[index]) or has_ip(inbound(peer, index)) then
+    if has_ip(peer.addresses[index]) or has_ip(inbound(peer, index, LATE_SECONDS)) then
       return true
     end
   end
