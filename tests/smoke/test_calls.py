@@ -112,3 +112,10 @@ def test_a_prepaid_call_is_warned_and_ends_with_its_credit(tenant):
     [seconds] = office.check_money(mobile)
     assert seconds >= 11 and desk.has_ended
     hears(desk, "warning", 0.2, within=0)
+
+
+def test_phones_still_call_after_their_accounts_settings_are_replaced(tenant):
+    office = tenant()
+    realm = office.rest("GET", "")["realm"]
+    assert office.rest("POST", "", {"name": "Renamed"})["realm"] == realm
+    office.connect("101", "102")
