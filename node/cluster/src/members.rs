@@ -64,6 +64,27 @@ impl Members {
         self.all.values().any(|it| it.role == Role::Full && it.state != MemberState::Down)
     }
 
+    /// The links of the members that are up. A dead member's facts still say `Attached`.
+    pub fn links(&self) -> impl Iterator<Item = (&Member, &SwitchFact)> {
+        let up = self.all.values().filter(|member| member.state != MemberState::Down);
+        up.flat_map(|member| member.switches.iter().map(move |fact| (member, fact)))
+    }
+
+    /// The [`Members::links`] that are attached.
+    pub fn attachments(&self) -> impl Iterator<Item = (&Member, &SwitchFact)> {
+        self.links().filter(|(_, fact)| fact.link == SwitchLink::Attached)
+    }
+
+    /// The members that are attached to a switch: one, except during a takeover.
+    pub fn attached_to(&self, switch: &str) -> impl Iterator<Item = &Member> {
+        self.attachments().filter(move |(_, fact)| fact.name == switch).map(|(member, _)| member)
+    }
+
+    /// Whether a member reaches a switch. If none is attached, one is about to be.
+    pub fn reach(&self, switch: &str) -> bool {
+        self.links().any(|(_, fact)| fact.name == switch && fact.link != SwitchLink::Unreachable)
+    }
+
     /// Whether this node may be given work or asked for anything.
     pub fn is_alive(&self, node: NodeId) -> bool {
         self.all.get(&node).is_some_and(|member| member.state == MemberState::Alive)

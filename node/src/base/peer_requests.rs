@@ -12,7 +12,7 @@ use crate::net::Locked;
 
 /// How long another node may take for an answer. Most take less than a second unless its disk is
 /// busy. Tests must not depend on the speed of the machine.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 600 } else { 4 });
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 600 } else { 4 });
 
 /// How many answers this node waits for at a time. Each list of records asks every other node.
 const QUESTIONS_MAX: usize = 1_024;

@@ -18,7 +18,7 @@ use ring::digest::{SHA256, digest};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::cluster::{Cluster, Member, MemberState, Members, Role, SwitchLink};
+use crate::cluster::{Cluster, Member, MemberState, Members, Role};
 use crate::control::calls::Calls;
 use crate::control::switch::service::SwitchService;
 use crate::pbx::catalog::Catalog;
@@ -65,13 +65,6 @@ fn has_switch(member: &Member, switch: &str) -> bool {
     member.switches.iter().any(|fact| fact.name == switch)
 }
 
-fn attached<'a>(members: &'a Members, switch: &str) -> impl Iterator<Item = &'a Member> {
-    members.all.values().filter(move |member| {
-        let mut own = member.switches.iter().filter(|fact| fact.name == switch);
-        member.state != MemberState::Down && own.any(|fact| fact.link == SwitchLink::Attached)
-    })
-}
-
 impl Stewards {
     /// The members at this moment.
     pub(crate) fn members(&self) -> std::sync::Arc<Members> {
@@ -88,7 +81,7 @@ impl Stewards {
 
     /// Whether a living node is attached to a switch.
     pub(crate) fn is_reachable(&self, switch: &str) -> bool {
-        attached(&self.members(), switch).next().is_some()
+        self.members().attached_to(switch).next().is_some()
     }
 
     /// Whether an edge can control a switch. A thief can make a stolen edge report anything.
@@ -154,7 +147,7 @@ impl Stewards {
     /// Whether this node is the steward of a switch.
     pub(crate) fn is_steward(&self, switch: &str) -> bool {
         let (members, local) = (self.members(), self.cluster.local());
-        let attached: Vec<_> = attached(&members, switch).map(|member| member.id).collect();
+        let attached: Vec<_> = members.attached_to(switch).map(|member| member.id).collect();
         let mut ranking = self.ranking(&members, switch);
         // During a takeover two are attached, and each puts itself first.
         ranking.sort_by_key(|node| Reverse(attached.contains(node).then_some(*node == local)));
@@ -190,7 +183,7 @@ impl Stewards {
         interval: Duration,
     ) {
         let local = self.cluster.local();
-        if attached(&self.members(), switch).any(|member| member.id == local) {
+        if self.members().attached_to(switch).any(|member| member.id == local) {
             // Whether it rang or not, it is time to look.
             let _ = timeout(LOOK_INTERVAL, bell.changed()).await;
             sleep(LOOK_PAUSE).await;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_protocol::NodeId;
 
-use crate::cluster::{MemberState, Members, SwitchFact, SwitchLink, SwitchTrouble};
+use crate::cluster::{Members, SwitchFact, SwitchLink, SwitchTrouble};
 
 /// How long a node that has just attached may take to notify owners of the calls that it found, in
 /// milliseconds. After that, owners ask about the remaining calls. Reading and taking over 4,000
@@ -136,8 +136,7 @@ fn facts<'a>(
     members: &'a Members,
     switch: &'a str,
 ) -> impl Iterator<Item = (NodeId, &'a SwitchFact)> {
-    let up = members.all.values().filter(|member| member.state != MemberState::Down);
-    let facts = up.flat_map(|member| member.switches.iter().map(move |fact| (member.id, fact)));
+    let facts = members.links().map(|(member, fact)| (member.id, fact));
     facts.filter(move |(_, fact)| fact.name == switch)
 }
 

@@ -7,7 +7,7 @@ use fipple_protocol::call::Flow;
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, Refusal, Request};
 use tokio::time::{Instant, sleep};
 
-use super::route::{COMMAND_DEADLINE_MS, COMMAND_RETRY_MS, is_within_reach, text};
+use super::route::{COMMAND_DEADLINE_MS, COMMAND_RETRY_MS, text};
 use super::{Calls, Running};
 use crate::control::switch::attachment::originate_deadline;
 use crate::control::switch::identifiers::random_uuid;
@@ -79,7 +79,7 @@ impl Calls {
     ) -> Result<(), Refusal> {
         let running = self.running()?;
         let members = running.peers.members().borrow().clone();
-        let mut switch = switches.iter().find(|it| is_within_reach(&members, it)).cloned();
+        let mut switch = switches.iter().find(|it| members.reach(it)).cloned();
         let uuid = random_uuid(&self.inner.host)?;
         let until = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
         loop {

@@ -18,7 +18,7 @@ use super::attendance::{Attendance, Turn, UNKNOWN};
 use super::callflow::{AccountCall, Callflows, SwitchStore};
 use super::planted::CallBugs;
 use super::recovered::{LostCalls, Progress};
-use super::route::{attached_node, is_attached};
+use super::route::attached_node;
 use crate::cluster::planted::Bugs;
 use crate::control::attached::peers::Peers;
 use crate::control::attached::peers::accepted;
@@ -132,8 +132,7 @@ impl OwnedCalls {
         let owned = self.calls().get(call).map(|owned| (owned.switch.clone(), owned.attached));
         let (switch, appointed_by) = owned?;
         let members = self.peers.members().borrow().clone();
-        let is_attached =
-            members.all.get(&appointed_by).is_some_and(|one| is_attached(one, &switch));
+        let is_attached = members.attached_to(&switch).any(|one| one.id == appointed_by);
         let other = if is_attached { None } else { attached_node(&members, &switch) };
         Some((switch, other.unwrap_or(appointed_by)))
     }

@@ -438,7 +438,7 @@ impl Running {
                 switch: name.clone(),
                 detail: detail.to_owned(),
             };
-            if is_within_reach(members, &name) {
+            if members.reach(&name) {
                 return Some(Search::Unsure(unavailable("a node is about to attach to it")));
             }
             out_of_reach = Some(Search::OutOfReach(unavailable(
@@ -517,20 +517,7 @@ impl Running {
 
 /// The node that says that it is attached to a switch.
 pub(super) fn attached_node(members: &Members, switch: &str) -> Option<NodeId> {
-    members.all.values().find(|member| is_attached(member, switch)).map(|member| member.id)
-}
-
-/// Whether a node that is up reaches a switch. If none is attached, one is about to be.
-pub(super) fn is_within_reach(members: &Members, switch: &str) -> bool {
-    let up = members.all.values().filter(|member| member.state != MemberState::Down);
-    let mut facts = up.flat_map(|member| &member.switches);
-    facts.any(|fact| fact.name == switch && fact.link != SwitchLink::Unreachable)
-}
-
-/// Whether a member says that it is attached to a switch.
-pub(super) fn is_attached(member: &Member, switch: &str) -> bool {
-    let mut facts = member.switches.iter().filter(|fact| fact.name == switch);
-    member.state != MemberState::Down && facts.any(|fact| fact.link == SwitchLink::Attached)
+    members.attached_to(switch).next().map(|member| member.id)
 }
 
 /// Whether a node may know channels.

@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::gateway::MARK;
 use super::service::PROFILE;
 use super::trunk::Trunk;
-use crate::cluster::{MemberState, Members, SwitchLink};
+use crate::cluster::Members;
 use crate::control::calls::Calls;
 use crate::control::switch::{PROBE, REGISTRARS, states_of_gateways};
 
@@ -29,10 +29,7 @@ pub(super) struct Survey<'a> {
 
 impl<'a> Survey<'a> {
     pub(super) fn new(calls: &'a Calls, members: &Members) -> Self {
-        let alive = members.all.values().filter(|member| member.state != MemberState::Down);
-        let facts = alive.flat_map(|member| &member.switches);
-        let attached = facts.filter(|fact| fact.link == SwitchLink::Attached);
-        let reachable = attached.map(|fact| fact.name.clone()).collect();
+        let reachable = members.attachments().map(|(_, fact)| fact.name.clone()).collect();
         Self { calls, reachable, lists: BTreeMap::new(), registrars: BTreeMap::new() }
     }
 

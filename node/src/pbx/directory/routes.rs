@@ -12,7 +12,7 @@ use fipple_model::Device;
 use serde_json::{Map, Value};
 use tokio::sync::watch;
 
-use crate::cluster::{Cluster, MemberState, Members, SwitchLink};
+use crate::cluster::{Cluster, Members};
 use crate::pbx::catalog::{Catalog, Listed};
 use crate::pbx::dispatcher::is_alive;
 use crate::pbx::tie_lines::direct_address;
@@ -79,9 +79,7 @@ impl Routes {
         }
         // Standbys take five seconds longer. A false alarm during a takeover does no harm here,
         // because a call on a tie line goes on to the phone's next switch.
-        let living = members.all.values().filter(|member| member.state != MemberState::Down);
-        let mut facts = living.flat_map(|member| &member.switches);
-        facts.any(|fact| fact.name == switch && fact.link == SwitchLink::Attached)
+        members.attached_to(switch).next().is_some()
     }
 
     /// None for the switch itself, and for one whose address is unknown.

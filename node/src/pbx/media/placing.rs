@@ -9,16 +9,19 @@ use tokio::time::{Instant, sleep};
 
 use super::others::{Answer, Question};
 use super::{SoundId, Sounds, script, wav};
-use crate::cluster::{Member, SwitchLink};
+use crate::base::peer_requests::ANSWER_TIMEOUT;
 use crate::control::switch::service::SwitchApi;
 use crate::net::Locked;
 
 /// Transfers to switches at a time. Each holds its recording in memory.
 const TRANSFERS_MAX: usize = 64;
 
-/// How often the attached node is asked for a copy. A transfer can outlast one question's timeout,
-/// but a caller does not wait much longer than three.
-const QUESTIONS_MAX: usize = 3;
+/// How long a caller waits for a copy: a transfer can outlast one question, and the attached node
+/// can die meanwhile.
+const WAIT_MAX: Duration = ANSWER_TIMEOUT.saturating_mul(3);
+
+/// The pause between two questions. A takeover takes about a second.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 /// How long background work pauses, compared with how long it took. Calls use the same connection.
 pub(super) const PAUSE_FACTOR: u32 = 4;
@@ -52,28 +55,25 @@ impl Sounds {
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
     pub(crate) async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        for _ in 0..QUESTIONS_MAX {
+        let began = Instant::now();
+        while began.elapsed() < WAIT_MAX {
             if self.inner.attached.locked().contains_key(switch) {
                 return self.place_here(switch, sound, Pace::Urgent).await;
             }
-            let node = *self.attached_to(switch).first()?;
-            let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
-            if let Some(Answer::Placed(path)) = self.ask(node, question).await {
-                return path;
+            let cluster = self.inner.cluster.get()?;
+            let members = cluster.members().borrow().clone();
+            let other = members.attached_to(switch).find(|member| member.id != cluster.local());
+            if let Some(attached) = other {
+                let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
+                if let Some(Answer::Placed(path)) = self.ask(attached.id, question).await {
+                    return path;
+                }
+            } else if !members.reach(switch) {
+                break;
             }
+            sleep(RETRY_PAUSE).await;
         }
         None
-    }
-
-    /// The members that say that they are attached to a switch.
-    pub(super) fn attached_to(&self, switch: &str) -> Vec<NodeId> {
-        let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
-        let members = cluster.members().borrow().clone();
-        let is_attached = |member: &&Member| {
-            let mut facts = member.switches.iter();
-            facts.any(|fact| fact.name == switch && fact.link == SwitchLink::Attached)
-        };
-        members.all.values().filter(is_attached).map(|member| member.id).collect()
     }
 
     /// [`Sounds::place`] for another node. An edge is limited to its own accounts and zone.

@@ -125,7 +125,8 @@ impl Sounds {
 
     /// Tells the node that is attached to a switch which recordings wait there.
     pub(super) async fn uncollected(&self, from: NodeId, switch: &str) -> Result<Answer, Error> {
-        if !self.attached_to(switch).contains(&from) {
+        let members = self.inner.cluster.get().map(|cluster| cluster.members().borrow().clone());
+        if !members.is_some_and(|all| all.attached_to(switch).any(|member| member.id == from)) {
             return Ok(Answer::Failed);
         }
         let documents = &self.inner.documents;

@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
 
-use crate::cluster::{Cluster, MemberState, SwitchLink};
+use crate::cluster::Cluster;
 use crate::control::calls::Calls;
 use crate::net::Locked;
 
@@ -90,10 +90,7 @@ impl Health {
 
     fn attached(&self) -> BTreeMap<String, NodeId> {
         let members = self.cluster.members().borrow().clone();
-        let alive = members.all.values().filter(|member| member.state != MemberState::Down);
-        let links = alive.flat_map(|member| member.switches.iter().map(|fact| (fact, member.id)));
-        let attached = links.filter(|(fact, _)| fact.link == SwitchLink::Attached);
-        attached.map(|(fact, node)| (fact.name.clone(), node)).collect()
+        members.attachments().map(|(member, fact)| (fact.name.clone(), member.id)).collect()
     }
 
     fn cached(&self, switch: &str) -> Option<Report> {
