@@ -10,7 +10,8 @@ use std::fs;
 use std::os::unix::net::UnixDatagram;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
 
 /// How long a test waits for a report: a debug build on a busy machine is slow.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -18,8 +19,8 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// A node that runs as a service.
 struct Service {
     node: Child,
-    /// The service manager's socket.
-    manager: UnixDatagram,
+    /// What the service manager has received.
+    reports: mpsc::Receiver<String>,
     directory: PathBuf,
 }
 
@@ -31,7 +32,15 @@ impl Service {
         fs::create_dir_all(&directory).unwrap();
         let socket = directory.join("notify");
         let manager = UnixDatagram::bind(&socket).unwrap();
-        manager.set_read_timeout(Some(PATIENCE)).unwrap();
+        // The socket holds only ten reports, so it is read all the time, as by systemd.
+        let (received, reports) = mpsc::channel();
+        std::thread::spawn(move || {
+            let mut report = [0; 1024];
+            while let Ok(length) = manager.recv(&mut report)
+                && received.send(String::from_utf8_lossy(&report[..length]).into_owned()).is_ok()
+            {
+            }
+        });
         let data = directory.join("data");
         assert!(fipple(&data).args(["init", "--name", "alpha"]).status().unwrap().success());
         fs::write(data.join("fipple.toml"), configuration).unwrap();
@@ -43,18 +52,15 @@ impl Service {
             .stderr(log)
             .spawn()
             .unwrap();
-        Self { node, manager, directory }
+        Self { node, reports, directory }
     }
 
     /// Waits until the node has reported this.
     fn hear(&self, expected: &str) {
-        let mut report = [0; 1024];
+        let began = Instant::now();
         loop {
-            let length = self
-                .manager
-                .recv(&mut report)
-                .unwrap_or_else(|error| panic!("{expected}: {error}: {}", self.log()));
-            let report = String::from_utf8_lossy(&report[..length]);
+            let report = self.reports.recv_timeout(PATIENCE.saturating_sub(began.elapsed()));
+            let report = report.unwrap_or_else(|_| panic!("no {expected}: {}", self.log()));
             if report.lines().any(|line| line == expected) {
                 return;
             }
