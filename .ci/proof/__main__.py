@@ -66,7 +66,7 @@ def prepare(units: list[Unit], options: argparse.Namespace, target: Path) -> lis
     """Puts the binaries that the units use into the environment. Returns the build commands."""
     cargo, old = "cargo build --locked", PREVIOUS_RELEASE
     sweep = f"{cargo} --profile sweep --package fipple-simulation --bin fipple-sim"
-    release = f"{cargo} --release --bin fipple && {cargo} --release --bin fipple-sim"
+    release = f"{cargo} --release --package fipple && {cargo} --release --bin fipple-sim"
     binaries = [
         ("BINARY", options.fipple, "debug/fipple", "bash .ci/run build"),
         ("SIMULATOR", options.simulator, "sweep/fipple-sim", sweep),

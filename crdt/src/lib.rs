@@ -63,6 +63,8 @@ pub use outgoing::{Announcer, Edited};
 pub use part::{Part, Selection};
 #[doc(hidden)]
 pub use planted::Planted;
+#[cfg(feature = "planted")]
+pub use planted::shorten_histories;
 pub use read::{Claimant, Conflict, Contested, FeedEntry, PastChange, Snapshot};
 pub use redb::StorageBackend;
 pub use schema::{Index, Schema, Scope};

@@ -22,8 +22,11 @@ pub const MAX_OPERATIONS: usize = 16 * 1024;
 
 /// Most changes that this node names in one delete, or absorbs at once. Tests and the simulator
 /// use a lower limit, because they could not write a history of the real length.
-pub(crate) const NAMED_CHANGES: usize =
-    if cfg!(test) || crate::planted::IS_SIMULATED { 400 } else { MAX_OPERATIONS };
+pub(crate) fn named_changes() -> usize {
+    if cfg!(test) || crate::planted::has_short_histories() { SHORT_HISTORY } else { MAX_OPERATIONS }
+}
+
+pub(crate) const SHORT_HISTORY: usize = 400;
 
 /// Most automerge changes in one change. Starting a new generation takes several: one for each time
 /// at which a unique value was written, with neighbouring times combined.

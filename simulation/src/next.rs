@@ -4,5 +4,6 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    fipple::cluster::next::allow();
     fipple::cli::main()
 }

@@ -11,7 +11,7 @@ use super::{NOT_MERGED, Wish, absorbed, to_operations};
 use crate::Schema;
 use crate::change::{Change, ChangeId};
 use crate::document::Document;
-use crate::limits::{MAX_MERGES, MAX_OPERATIONS, NAMED_CHANGES};
+use crate::limits::{MAX_MERGES, MAX_OPERATIONS, named_changes};
 use crate::operation::Operations;
 use crate::schema::{identity, text};
 
@@ -24,7 +24,7 @@ const NOT_FORGOTTEN: &str = "it can be created again once every member has heard
 pub(super) fn surplus(changes: &[Change]) -> Option<Vec<ChangeId>> {
     let absorbed = absorbed(changes);
     let left: Vec<_> = changes.iter().filter(|change| !absorbed.contains(&change.id())).collect();
-    if left.len() <= NAMED_CHANGES {
+    if left.len() <= named_changes() {
         return None;
     }
     let merges = left.iter().filter_map(|change| change.merges.as_ref());
@@ -34,7 +34,7 @@ pub(super) fn surplus(changes: &[Change]) -> Option<Vec<ChangeId>> {
         let edit = change.merges.as_ref().and_then(|merges| merges.changes.last());
         edit.is_some_and(|edit| bases.contains(&edit.hash))
     };
-    Some(left.iter().filter(is_base).map(|change| change.id()).take(NAMED_CHANGES).collect())
+    Some(left.iter().filter(is_base).map(|change| change.id()).take(named_changes()).collect())
 }
 
 /// Nodes that begin a generation with the same state at the same time write the same bytes, so that
@@ -76,7 +76,7 @@ pub(super) fn begin(
         known.extend(document.deleted());
         known.extend(absorbed(changes));
         known.remove(&ChangeId::ERASURE);
-    } else if known.len() > NAMED_CHANGES {
+    } else if known.len() > named_changes() {
         // Every member has the changes that absorbed them.
         known = &known - &absorbed(changes);
     }

@@ -1,11 +1,13 @@
-//! Bugs that the simulator plants in stores, for its checkers to find. Only its build has the
-//! feature `planted`. The program that ships gets an empty twin.
+//! Bugs that the simulator plants in stores, for its checkers to find. A release lacks the feature
+//! `planted`, and gets an empty twin.
 
 #[cfg_attr(feature = "planted", path = "simulated.rs")]
 #[cfg_attr(not(feature = "planted"), path = "shipped.rs")]
 mod twin;
 
-pub(crate) use twin::{Bugs, IS_SIMULATED, without_bases};
+#[cfg(feature = "planted")]
+pub use twin::shorten_histories;
+pub(crate) use twin::{Bugs, has_short_histories, without_bases};
 
 /// A bug in a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,7 +3,9 @@
 use super::Planted;
 use crate::change::Change;
 
-pub(crate) const IS_SIMULATED: bool = false;
+pub(crate) fn has_short_histories() -> bool {
+    false
+}
 
 #[derive(Default)]
 pub(crate) struct Bugs {}

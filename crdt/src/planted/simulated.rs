@@ -2,13 +2,22 @@
 
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::Planted;
 use crate::Store;
 use crate::change::Change;
 
-/// Whether this is the simulator's build.
-pub(crate) const IS_SIMULATED: bool = true;
+static HAS_SHORT_HISTORIES: AtomicBool = AtomicBool::new(false);
+
+/// Lowers the limit on a history for this process, so that a simulation reaches it.
+pub fn shorten_histories() {
+    HAS_SHORT_HISTORIES.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn has_short_histories() -> bool {
+    HAS_SHORT_HISTORIES.load(Ordering::Relaxed)
+}
 
 /// The bug that is planted in a store, if any.
 #[derive(Default)]

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::durability::exchange;
 use super::forgetting::acknowledged;
 use super::merging::{merging, put};
-use crate::limits::NAMED_CHANGES;
+use crate::limits::SHORT_HISTORY;
 use crate::testing::{DATABASE, Member, fields, overview, read, store};
 use crate::{Edit, Erasure, Error, Store};
 
@@ -71,6 +71,6 @@ fn a_refusal_says_why_and_erases_nothing() {
     assert!(matches!(erase(&old, u64::MAX), Err(Error::NotFound { .. })));
     put(&old, 1, json!({ "pin": "1111" }));
     assert!(matches!(erase(&old, u64::MAX), Ok(Erasure::OldFormat)));
-    (0..=NAMED_CHANGES).for_each(|number| put(&long, 1, json!({ "n": number })));
+    (0..=SHORT_HISTORY).for_each(|number| put(&long, 1, json!({ "n": number })));
     assert!(matches!(erase(&long, u64::MAX), Ok(Erasure::TooLong)));
 }

@@ -5,11 +5,11 @@ use serde_json::json;
 use super::durability::exchange;
 use super::forgetting::{NOW_MS, acknowledged};
 use super::merging::{merging, put};
-use crate::limits::{GENERATION_BYTES, NAMED_CHANGES};
+use crate::limits::{GENERATION_BYTES, SHORT_HISTORY};
 use crate::testing::{DATABASE, Member, Members, fields, overview, read};
 use crate::{Edit, Store};
 
-const EDITS: usize = NAMED_CHANGES + 50;
+const EDITS: usize = SHORT_HISTORY + 50;
 
 fn edit(store: &Store, number: usize) {
     Member::new(1).write(store, "d", Edit::Patch(fields(json!({ "n": number }))));

@@ -97,7 +97,7 @@ pub(super) struct Connection {
     unread_kib: Semaphore,
     metrics: Arc<Metrics>,
     /// Whether messages have more fields than this version knows: see `next`.
-    #[cfg(any(test, feature = "next"))]
+    #[cfg(any(test, feature = "planted"))]
     pub(super) says_more: std::sync::atomic::AtomicBool,
 }
 
@@ -122,7 +122,7 @@ impl Connection {
             in_flight: Arc::new(Semaphore::new(REQUESTS_IN_FLIGHT)),
             unread_kib: Semaphore::new(UNREAD_ANSWERS_KIB),
             metrics,
-            #[cfg(any(test, feature = "next"))]
+            #[cfg(any(test, feature = "planted"))]
             says_more: Default::default(),
         }
     }
@@ -203,7 +203,7 @@ impl Connection {
             event.call.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
         let frame = frame(event)?;
         planted::sent(self.peer, event);
-        #[cfg(any(test, feature = "next"))]
+        #[cfg(any(test, feature = "planted"))]
         let frame = match self.says_more.load(std::sync::atomic::Ordering::Relaxed) {
             true => super::next::with_more(frame),
             false => frame,
@@ -369,7 +369,7 @@ impl Connection {
         match Exchange::of(message) {
             Some(Exchange::Response(id)) => self.requests.complete(id, refused),
             Some(Exchange::Request(id)) => {
-                #[cfg(any(test, feature = "next"))]
+                #[cfg(any(test, feature = "planted"))]
                 let refused = super::next::answer(self).unwrap_or(refused);
                 let answer = frame(&ControlMessage::Response { id, response: refused });
                 // If the queue is full, the peer's request times out.

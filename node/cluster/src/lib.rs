@@ -34,7 +34,7 @@ mod metrics;
 mod naming;
 pub mod net;
 mod newcomer;
-#[cfg(any(test, feature = "next"))]
+#[cfg(any(test, feature = "planted"))]
 pub mod next;
 mod peers;
 #[doc(hidden)]
@@ -545,11 +545,11 @@ impl Cluster {
     }
 }
 
-#[cfg(any(test, feature = "next"))]
+#[cfg(any(test, feature = "planted"))]
 use next::wire_versions;
 
 /// The versions that a node speaks.
-#[cfg(not(any(test, feature = "next")))]
+#[cfg(not(any(test, feature = "planted")))]
 fn wire_versions(_: &Host) -> fipple_protocol::peer::WireVersions {
     fipple_protocol::peer::WireVersions::OURS
 }

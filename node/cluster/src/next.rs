@@ -1,12 +1,11 @@
 //! A made-up later version of the peer protocol, which uses every extension point. It lets tests
 //! upgrade and downgrade a cluster node by node.
 //!
-//! A node speaks it if its data directory holds a file `speaks` with the number of a version. All
-//! of this exists only in tests and with the feature `next`, which nothing but the simulator
-//! enables; CI looks for [`MARK`] in what is released.
+//! A node speaks it if its process has called [`allow`], and its data directory has a file `speaks`
+//! with the number of a version. CI checks that a release does not contain [`MARK`].
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 use fipple_protocol::peer::{ProbeMessage, Response, StreamKind, WireVersions, write_frame};
@@ -47,8 +46,18 @@ enum LaterRequest {
     Greet(#[n(0)] String),
 }
 
+static IS_ALLOWED: AtomicBool = AtomicBool::new(cfg!(test));
+
+/// Lets this process's nodes speak the later version.
+pub fn allow() {
+    IS_ALLOWED.store(true, Ordering::Relaxed);
+}
+
 /// The versions that a node speaks.
 pub(super) fn wire_versions(host: &Host) -> WireVersions {
+    if !IS_ALLOWED.load(Ordering::Relaxed) {
+        return WireVersions::OURS;
+    }
     let asked = host.disk.read(VERSION_FILE).ok().flatten();
     let asked = asked.and_then(|text| String::from_utf8_lossy(&text).trim().parse().ok());
     asked.map_or(WireVersions::OURS, WireVersions::up_to)

@@ -463,7 +463,7 @@ impl Peers {
         // Two that meet compare at once what they know: one may have been away while a member was
         // revoked.
         self.tell(&connection, Vec::new());
-        #[cfg(any(test, feature = "next"))]
+        #[cfg(any(test, feature = "planted"))]
         if self.endpoint.versions() != fipple_protocol::peer::WireVersions::OURS {
             super::next::speak(connection.clone());
         }

@@ -125,6 +125,8 @@ impl World {
     /// # Errors
     /// [`Error::Runtime`].
     pub fn new(seed: u64, quality: LinkQuality, trace: Trace) -> Result<Self, Error> {
+        fipple::cluster::next::allow();
+        fipple_crdt::shorten_histories();
         clock::set_world(Time(0));
         clock::set_local(None, "");
         decide(

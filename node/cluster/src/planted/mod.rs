@@ -1,7 +1,7 @@
 //! Bugs that the simulator plants in nodes, for its checkers to find.
 //!
-//! Only the simulator's build has the feature `planted`. The program that ships gets an empty twin,
-//! in which [`Bugs::has`] is always false, so the compiler removes what depends on it.
+//! They are dormant unless a `Host` names one. A release lacks the feature `planted`, and gets an
+//! empty twin, in which [`Bugs::has`] is always false, so the compiler removes what depends on it.
 
 #[cfg_attr(feature = "planted", path = "simulated.rs")]
 #[cfg_attr(not(feature = "planted"), path = "shipped.rs")]
