@@ -13,11 +13,7 @@ const BEST_COMPRESSION: u8 = 10;
 fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?);
     pack(&out)?;
-    // A managed switch needs the signals and file locks of Unix.
-    if cfg!(feature = "managed") && env::var_os("CARGO_CFG_UNIX").is_some() {
-        println!("cargo::rustc-cfg=managed");
-    }
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     embed_console(&out)?;
     Ok(())
 }
@@ -40,7 +36,7 @@ fn pack(out: &Path) -> io::Result<()> {
     Ok(())
 }
 
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 fn embed_console(out: &Path) -> io::Result<()> {
     use std::io::Write;
 

@@ -27,7 +27,7 @@ use crate::pbx::records::words;
 use crate::planted::Inspector;
 #[cfg(feature = "server")]
 use crate::services::backup::machines::{Machines, Paths};
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 use crate::services::streams::Port;
 use crate::services::{self, Inboxes, Services};
 use crate::store::Store;
@@ -55,7 +55,7 @@ pub(crate) struct Surroundings {
     pub(crate) files: Paths,
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) local_switch: Option<crate::services::managed::LocalSwitch>,
 }
 
@@ -98,9 +98,9 @@ impl Node {
     ) -> Result<Self, Error> {
         host.bugs().admit();
         let storage = StorageWatch::install(&mut host);
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         let pair = surroundings.local_switch.as_ref().and_then(|local| local.pair_claim());
-        #[cfg(not(managed))]
+        #[cfg(not(all(unix, feature = "server")))]
         let pair = None;
         let own_switches = own_switches(&config, surroundings.managed_switch.as_deref(), pair);
         let log = surroundings.log;
@@ -130,7 +130,7 @@ impl Node {
             Machines::new(surroundings.files, config.record_days),
         );
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         let port = match config.streams {
             Some(address) => Some(Port::bind(&host, address).await?),
             None => None,
@@ -153,11 +153,11 @@ impl Node {
             zone: config.zone,
             weight: config.weight,
             api_address: Some(listening.address().to_string()),
-            is_sender: cfg!(feature = "webhooks"),
-            is_steward: cfg!(feature = "stewards"),
-            #[cfg(feature = "streams")]
+            is_sender: cfg!(feature = "server"),
+            is_steward: cfg!(feature = "server"),
+            #[cfg(feature = "server")]
             stream_address: port.as_ref().map(|port| port.address),
-            #[cfg(not(feature = "streams"))]
+            #[cfg(not(feature = "server"))]
             stream_address: None,
         };
         let dispatch = Arc::new(Dispatch { pbx: pbx.clone(), services: inboxes.clone() });
@@ -182,11 +182,11 @@ impl Node {
         let settings = services::Settings {
             only_zone,
             paired,
-            #[cfg(feature = "streams")]
+            #[cfg(feature = "server")]
             stream_port: port,
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             local_switch: surroundings.local_switch,
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             find_api: |host| PublishedApi::read(host).ok()?.map(Into::into),
         };
         let services = Services::start(&pbx, &lookups, inboxes, settings, &tasks, &mut metrics);
@@ -197,7 +197,7 @@ impl Node {
             cors: config.api_cors,
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             https_address: config.https,
         };
         let api = Api::start(pbx.clone(), lookups, services, settings, tasks, metrics);

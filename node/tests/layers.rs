@@ -161,7 +161,7 @@ mod public_paths {
     use fipple::demo;
     use fipple::documents::Documents;
     use fipple::planted::{Bugs, Inspector, Planted};
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     use fipple::streams::relay;
     use fipple::switch::SwitchConfig;
     use fipple::{Error, Node, RecentLog, cluster, config, limits, metrics, net};

@@ -10,7 +10,7 @@ mod accounts;
 mod billing;
 mod calls;
 pub(crate) mod cluster;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod console;
 mod crossbar;
 pub(crate) mod data;
@@ -39,7 +39,7 @@ pub use http::published::PublishedApi;
 pub(crate) use http::server::Listening;
 use http::server::Server;
 pub use http::tls::TlsMaterial;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use http::tls::{ShownCertificate, acceptor};
 use phones::switch_login::Phones;
 use state::ApiState;
@@ -51,7 +51,7 @@ use crate::net::Host;
 use crate::pbx::Pbx;
 use crate::pbx::directory_lookups::Lookups;
 use crate::services::Services;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 use crate::services::what_if::Failover;
 
 /// Where an [`Api`] listens, and whom it serves.
@@ -68,7 +68,7 @@ pub(crate) struct ApiSettings {
     /// The key that `GET /metrics` needs, if any.
     pub(crate) metrics_key: Option<KeyDigest>,
     /// Where it serves HTTPS with the certificate of the cluster.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) https_address: SocketAddr,
 }
 
@@ -109,7 +109,7 @@ impl Api {
             cors: settings.cors,
             proxies: settings.proxies,
             metrics_key: settings.metrics_key,
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             https_address: settings.https_address,
             documents: pbx.store.documents,
             log: pbx.store.log,
@@ -123,21 +123,21 @@ impl Api {
             records: pbx.records,
             events: pbx.events,
             sounds: pbx.sounds,
-            #[cfg(any(feature = "rates", feature = "stewards"))]
+            #[cfg(feature = "server")]
             rates: pbx.rates,
             #[cfg(feature = "server")]
             backup: services.backup,
             #[cfg(feature = "server")]
             purge: services.purge,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             sms: services.sms,
-            #[cfg(feature = "fax")]
+            #[cfg(feature = "server")]
             faxes: services.faxes,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             credit: notices.credit.clone(),
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             https: notices.https.clone(),
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             failover: Failover::new(notices.clone(), notices.credit.clone()),
             notices,
             places: Places::default(),
@@ -145,7 +145,7 @@ impl Api {
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
         });
         let router = http::router::router(state.clone(), routes);
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
         Self { server: settings.listening.serve(&host, router, metrics), host }
     }

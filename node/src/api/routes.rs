@@ -46,29 +46,29 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::export::routes(),
         super::switches::dispatcher::routes(),
         super::switches::added::routes(),
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         super::switches::managed::routes(),
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         super::console::routes(),
-        #[cfg(feature = "rates")]
+        #[cfg(feature = "server")]
         super::billing::ratedecks::routes(),
-        #[cfg(feature = "rates")]
+        #[cfg(feature = "server")]
         super::billing::charges::routes(),
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         super::billing::statements::routes(),
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         super::billing::ledgers::routes(),
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         super::billing::fraud::routes(),
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         super::calls::probes::routes(),
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         super::messages::sms::routes(),
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         super::calls::streams::routes(),
-        #[cfg(feature = "webhooks")]
+        #[cfg(feature = "server")]
         super::accounts::allowed_addresses::routes(),
-        #[cfg(feature = "fax")]
+        #[cfg(feature = "server")]
         super::messages::faxes::routes(),
         #[cfg(feature = "server")]
         super::data::document_history::routes(),

@@ -45,13 +45,13 @@ pub(crate) struct ApiState {
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
     pub(super) router: Arc<crate::pbx::routing::Router>,
-    #[cfg(any(feature = "rates", feature = "stewards"))]
+    #[cfg(feature = "server")]
     pub(super) rates: crate::pbx::rates::Rates,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(super) credit: crate::services::credit::Credit,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(super) sms: crate::services::sms::Sms,
-    #[cfg(feature = "fax")]
+    #[cfg(feature = "server")]
     pub(super) faxes: crate::services::faxes::Faxes,
     pub(super) records: Records,
     #[cfg(feature = "server")]
@@ -64,11 +64,11 @@ pub(crate) struct ApiState {
     pub(super) backup: crate::services::backup::Engine,
     pub(super) events: Events,
     pub(super) notices: Notices,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(super) failover: crate::services::what_if::Failover,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(super) https: crate::services::https::Https,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(super) https_address: std::net::SocketAddr,
     pub(super) places: Places,
     /// What `GET /v2` returns.

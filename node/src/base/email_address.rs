@@ -23,7 +23,7 @@ pub(crate) fn addresses(text: &str) -> impl Iterator<Item = &str> {
     text.split([',', ';']).map(str::trim).filter(|one| !one.is_empty())
 }
 
-#[cfg(all(test, feature = "email"))]
+#[cfg(all(test, feature = "server"))]
 mod tests {
     use super::*;
 

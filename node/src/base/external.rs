@@ -70,7 +70,6 @@ pub(crate) async fn connect_to_any(
 }
 
 /// Connects to a `HOST:PORT` that the operator has chosen. Tenants' servers are checked first.
-#[cfg(any(feature = "email", feature = "s3", feature = "sinks", feature = "streams"))]
 pub(crate) async fn connect(
     network: &dyn Network,
     server: &str,

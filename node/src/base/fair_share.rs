@@ -245,7 +245,7 @@ impl Share {
     }
 
     /// Whether more than a third of the places of its kind are taken.
-    #[cfg(feature = "websocket")]
+    #[cfg(feature = "server")]
     pub(crate) fn is_scarce(&self) -> bool {
         3 * self.shares.taken().all > self.shares.inner.places
     }

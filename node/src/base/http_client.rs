@@ -31,7 +31,7 @@ pub(crate) type Response = hyper::Response<ResponseBody>;
 type InUse = Arc<oneshot::Sender<()>>;
 
 /// Sends one request on a connection of its own.
-#[cfg(any(test, feature = "console", feature = "s3", feature = "sinks"))]
+#[cfg(any(test, feature = "server"))]
 pub(crate) async fn send_once(stream: BoxStream, request: Request) -> io::Result<Response> {
     Connection::open(stream).await?.send(request).await
 }
@@ -78,7 +78,7 @@ impl Connection {
 }
 
 /// For pools of idle connections.
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 impl Connection {
     /// Like [`Self::send`], but hands the request back if the connection had closed before any of
     /// it was written. Only then is it safe to retry.
@@ -195,7 +195,7 @@ mod tests {
         assert_eq!(server.write_all(b"x").await.unwrap_err().kind(), io::ErrorKind::BrokenPipe);
     }
 
-    #[cfg(feature = "webhooks")]
+    #[cfg(feature = "server")]
     #[tokio::test(start_paused = true)]
     async fn only_a_request_that_was_never_written_is_handed_back() {
         let (mut client, mut server) = connected().await;

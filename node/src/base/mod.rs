@@ -7,7 +7,7 @@ pub(crate) mod email_address;
 pub(crate) mod embedded;
 pub(crate) mod encoding;
 pub(crate) mod error;
-#[cfg(any(feature = "s3", feature = "webhooks"))]
+#[cfg(feature = "server")]
 pub(crate) mod external;
 pub(crate) mod fair_share;
 pub(crate) mod hex;
@@ -19,7 +19,7 @@ pub(crate) mod pem;
 pub(crate) mod percent;
 pub(crate) mod problems;
 pub(crate) mod rejection;
-#[cfg(feature = "s3")]
+#[cfg(feature = "server")]
 pub(crate) mod s3;
 pub(crate) mod stun;
 pub(crate) mod tasks;

@@ -25,7 +25,7 @@ impl Socket {
         host.network.bind_udp(address).map(Self)
     }
 
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) fn address(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }

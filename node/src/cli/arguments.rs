@@ -129,11 +129,11 @@ pub(super) struct Arguments {
 #[derive(Subcommand)]
 pub(super) enum Command {
     /// Start a phone system on this machine: a node, and a FreeSWITCH that fipple runs
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     #[command(after_help = super::up::HELP)]
     Up(Box<super::up::Up>),
     /// Stop what `fipple up` started. Calls end, and all data is kept
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     Down,
     /// Create a new cluster and its first node. Other machines join with `fipple node`
     Init(Init),
@@ -141,11 +141,11 @@ pub(super) enum Command {
     #[command(after_help = NODE_EXAMPLES)]
     Node(Box<Node>),
     /// Print a link to the web console, with which you become an operator
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::console::HELP)]
     Console,
     /// List the operators who can log in to the console, or remove one
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     Operators {
         #[command(subcommand)]
         command: Option<super::console::Operators>,
@@ -217,11 +217,11 @@ pub(super) enum Command {
     #[command(subcommand)]
     Account(super::phones::Account),
     /// Add, change or remove a person with phone, mailbox and numbers
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[command(subcommand, after_help = super::people::EXAMPLES)]
     Person(super::people::Person),
     /// List the people of an account
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     People {
         /// The account's name or ID
         account: String,
@@ -249,38 +249,38 @@ pub(super) enum Command {
     #[command(after_help = super::events::EXAMPLES)]
     Events(super::events::Options),
     /// Run a relay beside a program that talks to callers, which hides the death of nodes from it
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::agent::HELP)]
     Agent(super::agent::Agent),
     /// Hand events to a RabbitMQ server, and take commands from it
-    #[cfg(feature = "rabbitmq")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::rabbitmq::EXAMPLES)]
     Rabbitmq(super::rabbitmq::Options),
     /// Import rate decks, and say who uses them
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::rates::EXAMPLES)]
     Rates(super::rates::Options),
     /// Prepaid credit: balances, payments and the ledger
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::credit::EXAMPLES)]
     Credit(super::credit::Options),
     /// Show or clear an account's fraud alarm
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     #[command(subcommand)]
     Fraud(super::credit::Fraud),
     /// Emergency calls: addresses, callback numbers and whom to alert
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[command(subcommand, after_help = super::emergency::EXAMPLES)]
     Emergency(Box<super::emergency::Command>),
     /// Show how a call would be routed, without placing it
     #[command(after_help = super::route::EXAMPLES)]
     Route(super::route::Options),
     /// Test calls: the up-time, delay and loss of each path
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::probes::EXAMPLES)]
     Probes(super::probes::Options),
     /// Draw a PDF as a fax. A node runs this for each one
-    #[cfg(feature = "fax")]
+    #[cfg(feature = "server")]
     #[command(name = crate::services::faxes::COMMAND, hide = true)]
     DrawFax,
     /// List the records of ended calls, or print new ones as calls end
@@ -503,21 +503,21 @@ changed, and files that you edit are kept.";
 #[derive(Subcommand)]
 pub(super) enum Switch {
     /// Show the settings and status of a switch that `fipple up` runs
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     Show(super::switch_settings::Show),
     /// Change its settings: addresses, local networks, TLS, codecs, emergency gateways
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     #[command(after_help = super::switch_settings::HELP)]
     Set(super::switch_settings::Set),
     /// Run its keeper, which supervises FreeSWITCH. `fipple up` or a service manager starts this
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     Run(super::up::Run),
     /// Move a pair's switch and its calls to the standby machine
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     #[command(after_help = super::pair::MOVE_HELP)]
     Move(super::pair::Move),
     /// Run a pair's keepalived, as root. `fipple up --pair` or a service manager starts this
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     Vrrp(super::vrrp::Run),
     /// Add a FreeSWITCH that you manage yourself. All full members can then control it
     #[command(after_help = super::added_switches::ADD_HELP)]
@@ -597,11 +597,11 @@ pub(super) struct Install {
     pub(super) public: Option<super::install::address::Public>,
     /// Let trunks use TLS. A carrier's certificate needs its exact `name`, or only a trusted
     /// `issuer` [default: as before]
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[arg(long, value_name = "CHECK", conflicts_with_all = ["remove", "dialplan"])]
     #[arg(value_parser = ["name", "issuer", "off"])]
     pub(super) trunk_tls: Option<String>,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[command(flatten)]
     pub(super) web: super::install::web::Web,
     /// Remove what was installed, and restore what was there before

@@ -23,9 +23,9 @@ pub(super) async fn command(
     let path = format!("/v2/channels/{}", segment(uuid));
     let command = match action {
         Action::Plain(action) => as_json(&ChannelCommand::from(action))?,
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         Action::Stream { url } => json!({ "action": "stream", "url": url }),
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         Action::Listen { url, track } => json!({ "action": "listen", "url": url, "track": track }),
     };
     let commanded = client.post_once(&path, command, key.as_ref()).await?;

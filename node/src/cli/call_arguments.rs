@@ -8,13 +8,13 @@ pub(super) enum Action {
     #[command(flatten)]
     Plain(PlainAction),
     /// Let the caller talk to a program. The call waits for commands when that has closed
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     Stream {
         /// The program's WebSocket
         url: String,
     },
     /// Let a program hear the call
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     Listen {
         /// The program's WebSocket
         url: String,

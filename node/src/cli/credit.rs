@@ -266,7 +266,7 @@ async fn record(
 }
 
 /// Writes a switch off without asking, in all accounts that have a balance there.
-#[cfg(managed)]
+#[cfg(unix)]
 pub(super) async fn write_off_all(client: &Client, switch: &str) -> Result<(), Error> {
     for Customer { account, credit, .. } in all(client).await? {
         if credit.pots.iter().any(|pot| pot.switch == switch) {

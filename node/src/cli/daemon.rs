@@ -72,30 +72,30 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         #[cfg(feature = "server")]
         files: crate::services::backup::machines::Paths {
             config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             switch: Some(crate::services::managed::folder::Folder::of_node(data_dir)),
         },
         ..Surroundings::default()
     };
-    #[cfg(not(managed))]
+    #[cfg(not(all(unix, feature = "server")))]
     let switch_removed = std::future::pending::<()>();
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     let beside = crate::services::managed::Beside::open(data_dir)?;
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     let (surroundings, switch_removed) = {
         let local_switch = beside.switch.clone();
         let managed_switch = local_switch.as_ref().map(|local| local.name.clone());
         (Surroundings { managed_switch, local_switch, ..surroundings }, beside.switch_removed())
     };
     let node = Node::start_with(host, loaded.clone(), surroundings).await;
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if matches!(node, Err(Error::Excluded(_))) {
         beside.retire().await;
     }
     let node = node.map_err(|error| named(error, data_dir))?;
     tracing::info!(node = %node.id(), api = %node.api_address(), "running");
     service.ready();
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     if loaded.seeds.is_empty()
         && let Err(error) = super::console::welcome(data_dir).await
     {
@@ -121,7 +121,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         () = stop.next() => tracing::warn!("stopped at once"),
         () = node.shutdown() => tracing::info!("stopped"),
     }
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if excluded.is_some() {
         beside.retire().await;
     }

@@ -261,7 +261,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
                 }
                 written => written,
             }?;
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             if json!(fields)["enabled"] == false
                 && database == crate::store::documents::database_of(&document)
             {

@@ -7,9 +7,9 @@ mod marks;
 mod phones;
 mod samples;
 mod stock;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod trunk_tls;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(super) mod web;
 
 use std::net::IpAddr;
@@ -34,7 +34,7 @@ const INCLUDE: &str = "<X-PRE-PROCESS cmd=\"include\" data=\"default/*.xml\"/>";
 const NAME: &str = "fs1";
 
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     let (web, tls) = (arguments.web.clone().check()?, arguments.trunk_tls.clone());
     let Install {
         name,
@@ -111,7 +111,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
             [phones::install(&folders, &choices, &*host.random)?, address].concat()
         }
     };
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     lines.extend(if remove {
         [web::remove(&folders.conf)?, trunk_tls::remove(&folders.conf)?].concat()
     } else {

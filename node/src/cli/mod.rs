@@ -8,9 +8,9 @@ mod account_file;
 mod account_switches;
 mod accounts;
 mod added_switches;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod agent;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 mod allow;
 mod arguments;
 pub(crate) mod backup;
@@ -21,10 +21,10 @@ mod carriers;
 mod check;
 mod clock;
 mod config_file;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod console;
 mod copies;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 mod credit;
 mod daemon;
 #[cfg(feature = "demo")]
@@ -32,14 +32,14 @@ pub mod demo;
 pub(crate) mod documents;
 mod drain;
 mod edit;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod emergency;
 #[cfg(feature = "server")]
 mod erase;
 #[cfg(feature = "server")]
 mod erasing;
 mod events;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod example;
 mod failover;
 mod features;
@@ -47,10 +47,10 @@ mod files;
 mod flow;
 mod formats;
 mod groups;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod home;
 mod install;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod keeper;
 pub(crate) mod listings;
 #[doc(hidden)]
@@ -60,20 +60,20 @@ mod lookup;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod pair;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod people;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod people_import;
 mod permissions;
 mod phones;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 mod probes;
 mod provision;
-#[cfg(feature = "rabbitmq")]
+#[cfg(feature = "server")]
 mod rabbitmq;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod rates;
 mod records;
 mod registrations;
@@ -82,24 +82,24 @@ mod retention;
 mod route;
 mod service;
 mod setup;
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 mod sink;
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 mod sinks;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod spreadsheets;
 mod status;
 mod story;
 mod support;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod switch_settings;
 pub(crate) mod terminal;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod totals;
 mod trace;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod up;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod vrrp;
 mod zones;
 
@@ -152,7 +152,7 @@ pub fn main() -> ExitCode {
 fn parse() -> Arguments {
     let matches = groups::grouped(Arguments::command()).get_matches();
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if matches.value_source("data_dir") == Some(clap::parser::ValueSource::DefaultValue)
         && let Some(data_dir) = home::data_dir(&arguments.command)
     {
@@ -190,21 +190,21 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
     let Arguments { data_dir, json, command } = arguments;
     let client = || Client::open(&data_dir);
     match command {
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Up(wanted) => Box::pin(up::up(&data_dir, *wanted, json)).await,
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Down => up::down(&data_dir, json).await,
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Switch(Switch::Run(wanted)) => up::run_keeper(&data_dir, wanted).await,
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Switch(Switch::Vrrp(wanted)) => vrrp::run(&data_dir, wanted).await,
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Switch(Switch::Move(wanted)) => pair::move_switch(client()?, wanted, json).await,
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Switch(Switch::Show(wanted)) => {
             switch_settings::show(&client()?, wanted, json).await
         }
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         Command::Switch(Switch::Set(wanted)) => {
             switch_settings::set(&client()?, wanted, json).await
         }
@@ -260,16 +260,16 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             phones::phone(&client()?, &host, wanted, json).await
         }
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Command::Person(wanted) => {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             people::person(&client()?, &host, wanted, json).await
         }
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Command::People { account } => people::people(&client()?, &account, json).await,
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Command::Console => console::link(&client()?, json).await,
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Command::Operators { command } => console::operators(&client()?, command, json).await,
         Command::Carrier(wanted) => {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
@@ -279,28 +279,28 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Phones { account } => registrations::list(&client()?, account, json).await,
         Command::Flow(wanted) => flow::run(&data_dir, wanted, json).await,
         Command::Events(wanted) => events::listen(&client()?, wanted).await,
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         Command::Agent(wanted) => agent::run(wanted).await,
-        #[cfg(feature = "rabbitmq")]
+        #[cfg(feature = "server")]
         Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, &data_dir, wanted).await,
-        #[cfg(feature = "rates")]
+        #[cfg(feature = "server")]
         Command::Rates(wanted) => rates::run(&client()?, wanted, json).await,
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         Command::Credit(wanted) => credit::run(&client()?, wanted, json).await,
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Command::Emergency(command) => emergency::run(&client()?, *command, json).await,
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
-        #[cfg(feature = "fax")]
+        #[cfg(feature = "server")]
         Command::DrawFax => crate::services::faxes::serve(),
         #[cfg(feature = "server")]
         Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
         #[cfg(feature = "server")]
         Command::Erase(command) => erase::run(&client()?, command, json).await,
         Command::Records(wanted) => match *wanted {
-            #[cfg(feature = "sinks")]
+            #[cfg(feature = "server")]
             records::Options { command: Some(command), .. } => {
                 sink::run(&client()?, &data_dir, command, json).await
             }

@@ -48,7 +48,7 @@ pub(super) enum Account {
         account: String,
     },
     /// Add an example company: a main number with hours, holidays, night service and a menu
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::example::HELP)]
     Example(super::example::Example),
     /// Limit the simultaneous calls through carriers. Emergency calls do not count
@@ -61,7 +61,7 @@ pub(super) enum Account {
         calls: Calls,
     },
     /// Let the account's streams and webhooks reach an address that is not public
-    #[cfg(feature = "webhooks")]
+    #[cfg(feature = "server")]
     #[command(after_help = super::allow::HELP)]
     Allow(super::allow::Allow),
     /// Let desk phones fetch their configuration
@@ -140,9 +140,9 @@ pub(super) async fn account(
         Account::Create { name, realm, timezone, parent } => (name, realm, timezone, parent),
         Account::Limit { account, calls } => return limit(client, &account, calls, json).await,
         Account::Features { account } => return super::features::add(client, &account, json).await,
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         Account::Example(wanted) => return super::example::add(client, wanted, json).await,
-        #[cfg(feature = "webhooks")]
+        #[cfg(feature = "server")]
         Account::Allow(wanted) => return super::allow::run(client, wanted, json).await,
         Account::Switches(wanted) => return account_switches::switches(client, wanted, json).await,
         Account::Dns(wanted) => return account_switches::dns(client, wanted, json).await,
@@ -342,7 +342,7 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
             kept.push(listed.id());
         }
     }
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     if !json {
         super::emergency::warn_of_callbacks(client, &account.id).await;
     }

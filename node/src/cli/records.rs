@@ -50,11 +50,11 @@ Examples:
 #[derive(Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(super) struct Options {
-    #[cfg(feature = "sinks")]
+    #[cfg(feature = "server")]
     #[command(subcommand)]
     pub(super) command: Option<super::sink::Command>,
     /// Add up prices, taxes and costs instead, such as --by month,account
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     #[arg(long, value_delimiter = ',', requires = "since", conflicts_with = "follow")]
     by: Vec<super::totals::By>,
     /// Print new records as calls end
@@ -64,7 +64,7 @@ pub(super) struct Options {
     #[arg(long)]
     csv: bool,
     /// Print a file for spreadsheets: one row for each call, with names and the account's time
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     #[arg(long, requires = "account", conflicts_with_all = ["follow", "csv", "by"])]
     excel: bool,
     /// Only the records of this account, by its name or ID
@@ -194,7 +194,7 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
     };
     let since_ms = time("--since", &wanted.since)?;
     let until_ms = time("--until", &wanted.until)?;
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     if wanted.excel {
         return spreadsheet(client, &wanted, since_ms, until_ms).await;
     }
@@ -212,7 +212,7 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
     let until = until_ms.map(|until_ms| format!("&until_ms={until_ms}")).unwrap_or_default();
     let since = since_ms.unwrap_or(0);
     let path = format!("/v2/records?limit={limit}&since_ms={since}{until}{query}");
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     if !wanted.by.is_empty() {
         let adder = add_up(client, &wanted, &format!("since_ms={since}{until}{query}")).await?;
         return adder.print(client, json, wanted.csv).await;
@@ -224,7 +224,7 @@ pub(super) async fn show(client: &Client, mut wanted: Options, json: bool) -> Re
 }
 
 /// `fipple records --by`
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 async fn add_up<'a>(
     client: &Client,
     wanted: &'a Options,
@@ -278,7 +278,7 @@ async fn pages(
 }
 
 /// `fipple records --excel`
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 async fn spreadsheet(
     client: &Client,
     wanted: &Options,

@@ -62,7 +62,7 @@ pub(super) async fn furnish(
     let documents = Documents::open(host, identity)?;
     // A new cluster has no members of releases without automerge.
     documents.upgrade_format().await?;
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     crate::services::probes::probe_all_switches(&documents).await?;
     ensure_admin_key(host)?;
     write_first_config(host, name, None, &[])

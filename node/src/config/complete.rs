@@ -84,7 +84,7 @@ impl Settings {
 }
 
 fn check_streams(address: SocketAddr) -> Result<SocketAddr, Error> {
-    if !cfg!(feature = "streams") {
+    if !cfg!(feature = "server") {
         return Err(wrong("streams", "this build carries no sound: leave that to other nodes"));
     } else if !address.is_ipv4() || address.ip().is_unspecified() {
         return Err(wrong(

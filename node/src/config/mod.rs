@@ -128,7 +128,7 @@ impl Config {
             None => Settings::default(),
         };
         let settings = settings.or(from_file);
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         let settings = with_managed_switch(settings, data_directory)?;
         settings.complete()
     }
@@ -142,7 +142,7 @@ impl Config {
 }
 
 /// Adds the switch that `fipple up` runs in this data directory, if there is one.
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
     use crate::services::managed::folder::{Folder, Machine};
 

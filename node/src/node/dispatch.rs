@@ -11,7 +11,7 @@ use crate::services::Inboxes;
 
 pub(super) struct Dispatch {
     pub(super) pbx: Pbx,
-    #[cfg_attr(not(feature = "stewards"), expect(dead_code, reason = "routers lack them"))]
+    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "routers lack them"))]
     pub(super) services: Inboxes,
 }
 
@@ -31,13 +31,13 @@ impl Handler for Dispatch {
             Some((Topic::Log, rest)) => self.pbx.store.log.receive(from, rest),
             Some((Topic::Lookups, rest)) => self.pbx.lookup_inbox.receive(from, rest),
             Some((Topic::Sounds, rest)) => self.pbx.sounds.receive(from, rest),
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             Some((Topic::Texts, rest)) => self.services.sms.receive(from, rest),
-            #[cfg(not(feature = "stewards"))]
+            #[cfg(not(feature = "server"))]
             Some((Topic::Texts, _)) => {}
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             Some((Topic::Managed, rest)) => self.services.remote_switches.receive(from, rest),
-            #[cfg(not(managed))]
+            #[cfg(not(all(unix, feature = "server")))]
             Some((Topic::Managed, _)) => {}
             #[cfg(feature = "server")]
             Some((Topic::Backup, rest)) => self.services.machines.receive(from, rest),

@@ -42,7 +42,7 @@ pub(crate) struct Pbx {
     pub(crate) lookup_inbox: LookupInbox,
     pub(crate) outages: crate::base::outages::Outages,
     pub(crate) provisioning: Provisioning,
-    #[cfg(any(feature = "rates", feature = "stewards"))]
+    #[cfg(feature = "server")]
     pub(crate) rates: Rates,
     pub(crate) records: Records,
     pub(crate) router: Arc<Router>,
@@ -93,7 +93,7 @@ impl Pbx {
             carriers,
             catalog,
             events,
-            #[cfg(any(feature = "rates", feature = "stewards"))]
+            #[cfg(feature = "server")]
             rates,
             records,
             router,

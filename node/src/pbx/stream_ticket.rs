@@ -64,10 +64,10 @@ pub(crate) async fn seal(
     Ok(format!("{account}.{}", URL_SAFE_NO_PAD.encode([nonce, &sealed].concat())))
 }
 
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use opened::Ticket;
 
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod opened {
     use std::collections::BTreeMap;
 

@@ -7,34 +7,34 @@ pub(crate) mod backup;
 #[cfg(feature = "server")]
 pub(crate) mod backup_schedule;
 pub(crate) mod copies;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(crate) mod credit;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) mod delivery;
 pub(crate) mod emergency_alerts;
-#[cfg(feature = "fax")]
+#[cfg(feature = "server")]
 pub(crate) mod faxes;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod https;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) mod managed;
 pub(crate) mod notices;
 pub(crate) mod notifications;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) mod outbox;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(crate) mod probes;
 pub(crate) mod purge;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(crate) mod sms;
 pub(crate) mod standby;
 mod start;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(crate) mod stewards;
 pub mod streams;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) mod webhooks;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod what_if;
 
 pub(crate) use start::{Inboxes, Services, Settings};

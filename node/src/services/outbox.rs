@@ -55,7 +55,6 @@ pub(crate) struct Outbox {
     pub(crate) documents: Documents,
     pub(crate) cluster: Cluster,
     pub(crate) log: Log,
-    #[cfg(any(feature = "stewards", feature = "streams"))]
     pub(crate) outages: crate::base::outages::Outages,
 }
 

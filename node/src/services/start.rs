@@ -9,37 +9,37 @@ use super::backup::{Engine, machines::Machines};
 #[cfg(feature = "server")]
 use super::backup_schedule::Scheduler;
 use super::copies::Copies;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 use super::credit::Credit;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 use super::delivery::{Couriers, Deliveries};
 use super::emergency_alerts::Alerts;
-#[cfg(feature = "fax")]
+#[cfg(feature = "server")]
 use super::faxes::Faxes;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 use super::https::Https;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 use super::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use super::notices::{Notices, ScriptWatch};
 use super::notifications::Lamps;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 use super::notifications::Mailer;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 use super::outbox::{Outbox, Preparation};
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 use super::probes::Probes;
 use super::purge::Purge;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 use super::sms::{Inbox, Sms};
 use super::standby::Standby;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 use super::stewards::{Bells, Stewards};
 use super::streams::SoundNodes;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 use super::streams::{Endpoint, Port, Transcriber};
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 use super::webhooks::WebClient;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 use super::what_if::CopyReporter;
 use crate::base::tasks::Tasks;
 use crate::control::switch::SwitchConfig;
@@ -53,11 +53,11 @@ pub(crate) struct Inboxes {
     alerts: Alerts,
     sound_nodes: SoundNodes,
     scripts: Arc<ScriptWatch>,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     bells: Bells,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) sms: Inbox,
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) remote_switches: RemoteSwitches,
     #[cfg(feature = "server")]
     pub(crate) machines: Machines,
@@ -72,17 +72,17 @@ impl Inboxes {
             alerts: Alerts::new(stores, log.clone(), pbx.events.clone(), pbx.announcer.clone()),
             sound_nodes: SoundNodes::default(),
             scripts: Arc::default(),
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             bells: Bells::default(),
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             sms: Inbox::default(),
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             remote_switches: RemoteSwitches::default(),
             #[cfg(feature = "server")]
             machines,
         };
         calls.add_service(Arc::new(Lamps::new(documents.clone(), pbx.directory.clone())));
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         calls.add_service(Arc::new(inboxes.bells.clone()));
         calls.add_service(Arc::new(inboxes.alerts.clone()));
         calls.add_service(Arc::new(inboxes.sound_nodes.clone()));
@@ -97,12 +97,12 @@ pub(crate) struct Settings {
     pub(crate) only_zone: Option<String>,
     /// See [`Standby::paired`].
     pub(crate) paired: Option<SwitchConfig>,
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     pub(crate) stream_port: Option<Port>,
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) local_switch: Option<LocalSwitch>,
     /// Finds this node's REST API, for the keeper.
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) find_api: fn(&crate::net::Host) -> Option<NodeApi>,
 }
 
@@ -113,9 +113,9 @@ pub(crate) struct Services {
     pub(crate) backup: Engine,
     #[cfg(feature = "server")]
     pub(crate) purge: Purge,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) sms: Sms,
-    #[cfg(feature = "fax")]
+    #[cfg(feature = "server")]
     pub(crate) faxes: Faxes,
 }
 
@@ -141,25 +141,25 @@ impl Services {
             retention: retention.clone(),
         };
         tasks.start("retention", purge.clone(), Purge::run);
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         let https = Https::new(host.clone(), documents.clone(), cluster.clone());
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         tasks.start("https", https.clone(), Https::run);
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         start_managed_switch(pbx, &inboxes, &settings, &https, tasks);
-        #[cfg(feature = "webhooks")]
+        #[cfg(feature = "server")]
         start_deliveries(pbx, tasks);
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         if let Some(port) = settings.stream_port {
             let work = Endpoint::new(port, outbox(pbx, tasks), metrics).run(tasks.leaving.clone());
             host.store_thread.carry_sound(Box::pin(cluster.watchdog().vital("streams", work)));
         }
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         let (stewards, credit, sms, probes) = start_stewards(pbx, &inboxes, tasks, metrics);
-        #[cfg(feature = "fax")]
+        #[cfg(feature = "server")]
         let faxes =
             Faxes::new(outbox(pbx, tasks), stewards.clone(), sounds.clone(), router.clone());
-        #[cfg(feature = "fax")]
+        #[cfg(feature = "server")]
         tasks.start("faxes", faxes.clone(), Faxes::run);
         #[cfg(feature = "server")]
         let (backup, backups) = start_backups(pbx, inboxes.machines, &credit, tasks, metrics);
@@ -195,19 +195,19 @@ impl Services {
             copies: start_copies(pbx, tasks, metrics),
             #[cfg(feature = "server")]
             backups,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             stewards,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             sms: inboxes.sms,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             credit,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             probes,
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             https,
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             local_switch: settings.local_switch,
-            #[cfg(managed)]
+            #[cfg(all(unix, feature = "server"))]
             remote_switches: inboxes.remote_switches,
         };
         tasks.start("notices", notices.clone(), Notices::run);
@@ -217,9 +217,9 @@ impl Services {
             backup,
             #[cfg(feature = "server")]
             purge,
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             sms,
-            #[cfg(feature = "fax")]
+            #[cfg(feature = "server")]
             faxes,
         }
     }
@@ -229,7 +229,7 @@ fn start_copies(pbx: &Pbx, tasks: &Tasks, metrics: &mut Registry) -> Copies {
     let copies = Copies::new(tasks.cluster.clone(), pbx.store.log.clone(), pbx.sounds.clone());
     metrics.register_collector(Box::new(copies.clone()));
     tasks.start("audio repair", copies.clone(), Copies::run);
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     {
         let reporter = CopyReporter {
             cluster: tasks.cluster.clone(),
@@ -242,7 +242,7 @@ fn start_copies(pbx: &Pbx, tasks: &Tasks, metrics: &mut Registry) -> Copies {
     copies
 }
 
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 fn start_managed_switch(
     pbx: &Pbx,
     inboxes: &Inboxes,
@@ -270,38 +270,34 @@ fn start_managed_switch(
     });
 }
 
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 fn outbox(pbx: &Pbx, tasks: &Tasks) -> Outbox {
     Outbox {
         host: tasks.host.clone(),
         documents: pbx.store.documents.clone(),
         cluster: tasks.cluster.clone(),
         log: pbx.store.log.clone(),
-        #[cfg(any(feature = "stewards", feature = "streams"))]
         outages: pbx.outages.clone(),
     }
 }
 
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 fn start_deliveries(pbx: &Pbx, tasks: &Tasks) {
     let outbox = outbox(pbx, tasks);
     pbx.router.ask_through(Box::new(WebClient::new(outbox.clone())));
     let couriers = Couriers {
         web: Arc::new(WebClient::new(outbox.clone())),
-        #[cfg(feature = "email")]
         mail: Arc::new(Mailer::new(outbox.clone(), pbx.sounds.clone())),
     };
     tasks.start("deliveries", (outbox.clone(), couriers), |(outbox, couriers)| {
         Deliveries::run_unless_relieved(outbox, couriers)
     });
-    let preparations: Vec<Arc<dyn Preparation>> = vec![
-        #[cfg(feature = "streams")]
-        Arc::new(Transcriber::new(outbox.clone(), pbx.sounds.clone())),
-    ];
+    let preparations: Vec<Arc<dyn Preparation>> =
+        vec![Arc::new(Transcriber::new(outbox.clone(), pbx.sounds.clone()))];
     tasks.start("outbox", (outbox, preparations), |(outbox, first)| outbox.run(first));
 }
 
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 fn start_stewards(
     pbx: &Pbx,
     inboxes: &Inboxes,

@@ -84,9 +84,9 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
 
     let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     let balance = request.state.credit.balance(account).await?.exported(request.state.log.now_ms());
-    #[cfg(not(feature = "stewards"))]
+    #[cfg(not(feature = "server"))]
     let balance = None;
     let [with_secrets, with_audio] =
         ["secrets", "audio"].map(|name| request.parameter(name) == Some("true"));
@@ -94,7 +94,7 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
         .into_iter()
         .chain((!with_secrets).then_some("passwords, PINs and keys"))
         .chain((!with_audio).then_some("audio and faxes"))
-        .chain((!cfg!(feature = "stewards")).then_some("the prepaid balance"));
+        .chain((!cfg!(feature = "server")).then_some("the prepaid balance"));
     let rest = Rest {
         balance,
         accounts,

@@ -1,6 +1,6 @@
 //! Routes for accounts, logins and their documents.
 
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(super) mod allowed_addresses;
 pub(super) mod export;
 pub(super) mod feed;
@@ -10,6 +10,6 @@ pub(super) mod kinds;
 pub(super) mod logins;
 pub(super) mod own_login;
 pub(super) mod request;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(crate) mod spreadsheets;
 pub(super) mod star_codes;

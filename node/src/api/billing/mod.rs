@@ -1,12 +1,12 @@
 //! Routes for rate decks, charges, statements, credit and fraud alarms.
 
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(super) mod charges;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(super) mod fraud;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(super) mod ledgers;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(super) mod ratedecks;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(super) mod statements;

@@ -7,10 +7,10 @@ use axum::http::{Method, StatusCode};
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand};
 use fipple_rest::operator::{Channel, CommandResult, StartedCall};
 use serde::{Deserialize, Deserializer};
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 use serde_json::{Map, Value};
 
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 use super::streams::{self, Afterwards};
 use crate::api::http::body::{Data, RequestData};
 use crate::api::http::capacity::waits_for_people;
@@ -99,7 +99,7 @@ fn channel(info: &ChannelInfo) -> Channel<'_> {
 pub(crate) enum Command {
     Plain(ChannelCommand),
     /// The action and all fields. This node makes a plain command of it.
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     Stream(String, Map<String, Value>),
 }
 
@@ -108,12 +108,12 @@ impl RequestData for Command {
 }
 
 impl<'de> Deserialize<'de> for Command {
-    #[cfg(not(feature = "streams"))]
+    #[cfg(not(feature = "server"))]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         ChannelCommand::deserialize(deserializer).map(Self::Plain)
     }
 
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let command = Value::deserialize(deserializer)?;
         let action = command["action"].as_str().filter(|action| streams::is_action(action));
@@ -152,7 +152,7 @@ async fn command(
             };
             state.ask_calls(run).await?
         }
-        #[cfg(feature = "streams")]
+        #[cfg(feature = "server")]
         Command::Stream(action, settings) => {
             let channel =
                 state.ask_calls(|calls| async move { calls.find(&channel).await }).await?;

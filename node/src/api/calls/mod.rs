@@ -1,6 +1,6 @@
 //! Routes for live calls, their events and their CDRs.
 
-#[cfg(feature = "websocket")]
+#[cfg(feature = "server")]
 pub(super) mod blackhole;
 pub(super) mod channels;
 pub(super) mod conferences;
@@ -8,11 +8,11 @@ pub(super) mod dry_run;
 pub(super) mod emergency;
 pub(super) mod events;
 pub(super) mod history;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(super) mod probes;
 pub(super) mod records;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(super) mod streams;
 pub(super) mod trace;
-#[cfg(feature = "websocket")]
+#[cfg(feature = "server")]
 pub(super) mod websocket;

@@ -64,7 +64,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .describe("`after` is `next` of the previous response, or 0.")
             .parameters(&["RecordAccount", "RecordAfter", "RecordSeen"])
             .returns(List("CallRecord")),
-        #[cfg(feature = "sinks")]
+        #[cfg(feature = "server")]
         route(Method::GET, "/v2/records/feed", feed, "Get every call record, page by page")
             .describe(
                 "`after` is `next` of the previous response, or a time in Unix milliseconds. No \
@@ -247,7 +247,7 @@ async fn follow(
 }
 
 /// Selects the next records of a feed.
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WantedFeed {
@@ -257,7 +257,7 @@ pub(crate) struct WantedFeed {
 }
 
 /// `GET /v2/records/feed`
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 async fn feed(
     State(state): State<Arc<ApiState>>,
     Parameters(WantedFeed { account, after }): Parameters<WantedFeed>,

@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the switches and the nodes attached to them",
         )
         .returns(List("Switch")),
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         route(
             Method::GET,
             "/v2/cluster/failover",
@@ -189,7 +189,7 @@ fn switch_entry(control: &Control<'_>) -> Switch {
 }
 
 /// `GET /v2/cluster/failover`
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     Success::ok(&state.failover.machines().await?)
 }

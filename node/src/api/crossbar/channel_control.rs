@@ -5,7 +5,7 @@ use fipple_model::{Fields, view};
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
 use crate::api::calls::dry_run::authorize_transfer;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 use crate::api::calls::streams::{self, Afterwards};
 use crate::api::http::outcome::Failure;
 use crate::api::state::ApiState;
@@ -69,7 +69,7 @@ pub(in crate::api) async fn control_channel(
     let inner = outer.data().filter(|inner| inner.module().is_some()).unwrap_or(outer);
     let (action, settings) =
         (inner.module().unwrap_or(inner.action()), inner.data().unwrap_or(inner));
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     if streams::is_action(action) {
         let channel = channel(state, account, uuid).await?;
         let started = streams::start(state, channel, (action, settings.0), None, Afterwards::Ends);

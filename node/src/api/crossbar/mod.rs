@@ -29,7 +29,7 @@ pub(super) mod secrets;
 mod services;
 mod settings;
 pub(super) mod speech;
-#[cfg(feature = "tasks")]
+#[cfg(feature = "server")]
 mod tasks;
 mod webhooks;
 
@@ -38,7 +38,7 @@ use super::http::route::Route;
 use crate::pbx::accounts::Rejection;
 use crate::pbx::accounts::types::{Type, type_of_collection};
 
-#[cfg(feature = "websocket")]
+#[cfg(feature = "server")]
 pub(super) use channel_control::control_channel;
 
 /// All routes of these resources.
@@ -75,7 +75,7 @@ fn for_programs_of_kazoo() -> Vec<Route> {
         search::routes(),
         services::routes(),
         settings::routes(),
-        #[cfg(feature = "tasks")]
+        #[cfg(feature = "server")]
         tasks::routes(),
         webhooks::routes(),
     ]

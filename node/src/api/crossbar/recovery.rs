@@ -43,9 +43,9 @@ async fn request_link(request: AccountRequest) -> Result<Response, Failure> {
             origin != "*" && (rest.is_empty() || rest.starts_with(['/', '?', '#']))
         })
     };
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     let console = crate::api::console::listener::url(&request.state);
-    #[cfg(not(feature = "console"))]
+    #[cfg(not(feature = "server"))]
     let console = None;
     if !request.state.cors.iter().chain(&console).any(is_known) {
         let why = "must be the address of a web interface that the operator names in api_cors";

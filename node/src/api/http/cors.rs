@@ -24,7 +24,7 @@ const RESPONSE_HEADERS: &str = "etag, retry-after, x-request-id";
 /// Whether a call button needs this path. Any page can have one.
 fn is_for_call_buttons(path: &str) -> bool {
     let is_visit = path.split('/').nth(4) == Some("call_buttons") && path.ends_with("/visit");
-    cfg!(feature = "console") && (is_visit || path.starts_with("/console/sip/"))
+    cfg!(feature = "server") && (is_visit || path.starts_with("/console/sip/"))
 }
 
 /// Tells browsers which origins may read responses. This protects nothing: requests are

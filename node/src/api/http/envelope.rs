@@ -58,16 +58,16 @@ pub(crate) async fn wrap(
     let started_at = tokio::time::Instant::now();
     let id = id_of(request.headers(), &*state.host.random);
     let (method, path) = (request.method().clone(), request.uri().path().to_owned());
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     let wants_codes = super::messages::are_wanted(request.headers());
     request.extensions_mut().insert(RequestId(id.clone()));
     let mut response = request_id::done_for(Some(id.clone()), next.run(request)).await;
     let mut failure = None;
     if let Some(outcome) = response.extensions_mut().remove::<Outcome>() {
         let headers = std::mem::take(response.headers_mut());
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         let messages = wants_codes.then(|| super::messages::of(&outcome));
-        #[cfg(not(feature = "console"))]
+        #[cfg(not(feature = "server"))]
         let messages = None;
         response = match &outcome {
             Outcome::Success(success) => render_success(success, &id, messages),

@@ -11,7 +11,7 @@ pub(super) mod envelope;
 pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod messages;
 pub(super) mod metrics;
 pub(super) mod outcome;

@@ -60,7 +60,7 @@ impl PublishedApi {
     }
 }
 
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 impl From<PublishedApi> for crate::services::managed::folder::NodeApi {
     fn from(PublishedApi { address, certificate_pem }: PublishedApi) -> Self {
         Self { address, certificate_pem }

@@ -17,7 +17,7 @@ use super::outcome::Failure;
 use super::route::{Access, AccountHandler, Handler, Route};
 use super::{admission, authentication, cors, envelope, proxies};
 use crate::api::accounts::request::{AccountRequest, malformed};
-#[cfg(feature = "websocket")]
+#[cfg(feature = "server")]
 use crate::api::calls::websocket;
 use crate::api::state::ApiState;
 use crate::pbx::accounts::{Caller, Rejection, Rights};
@@ -66,18 +66,18 @@ async fn without_route(
     State(state): State<Arc<ApiState>>,
     request: Request,
 ) -> Result<Response, Failure> {
-    #[cfg(feature = "websocket")]
+    #[cfg(feature = "server")]
     if websocket::is_wanted(&request) {
         return Ok(websocket::open(state, request).await);
     }
     let path = request.uri().path();
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     if let Some(file) = crate::api::console::files::serve(request.method(), path, request.headers())
     {
         return Ok(file);
     }
     let mut failure = unknown_path(path);
-    if path == "/" && !cfg!(feature = "console") {
+    if path == "/" && !cfg!(feature = "server") {
         let names = state.full_members().join(", ");
         failure.message = format!("This build has no console. Open it at a full member: {names}.");
     }
@@ -119,7 +119,7 @@ fn account_router(routes: Vec<AccountRoute>) -> Router<Arc<ApiState>> {
                         request: Request| {
         let routes = routes.clone();
         async move {
-            #[cfg(feature = "websocket")]
+            #[cfg(feature = "server")]
             if websocket::is_wanted(&request) {
                 return Ok(websocket::open(state, request).await);
             }

@@ -1,8 +1,8 @@
 //! Routes for voicemail, audio files, faxes and SMS.
 
 pub(super) mod audio;
-#[cfg(feature = "fax")]
+#[cfg(feature = "server")]
 pub(super) mod faxes;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(super) mod sms;
 pub(super) mod voicemail;

@@ -105,7 +105,7 @@ impl Registrations {
         Self { found, answered }
     }
 
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) fn is_reachable(&self, account: &str, device: &str) -> bool {
         let bindings = self.found.get(&(account.to_owned(), device.to_owned()));
         bindings.into_iter().flatten().any(|binding| binding.absence.is_none())

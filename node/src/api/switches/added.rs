@@ -163,7 +163,7 @@ async fn remove(
     Names(name): Names<String>,
     _: NoKey,
 ) -> Result<Success, Failure> {
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if let Some(local) = state.notices.local_switch.as_ref().filter(|local| local.name == name) {
         if state.catalog.now().get(&name).and_then(|it| it.standby()) != Some(state.cluster.local())
         {

@@ -3,7 +3,7 @@
 pub(super) mod added;
 pub(super) mod broadcast;
 pub(super) mod dispatcher;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(super) mod managed;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod moving;

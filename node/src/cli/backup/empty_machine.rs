@@ -41,9 +41,9 @@ pub(super) async fn restore(data_dir: &Path, mut plan: Plan) -> Result<(), Error
     }
     let host = setup::open(data_dir)?;
     let node = start(&host, &plan).await.map_err(|error| error.in_directory(data_dir))?;
-    #[cfg(managed)]
+    #[cfg(unix)]
     let held_back = super::successor::Inheritance::leave_for_up(&plan, &host)?;
-    #[cfg(not(managed))]
+    #[cfg(not(unix))]
     let held_back = Vec::new();
     let done = plan.send(&Client::open(data_dir)?, &held_back, false, false).await;
     node.shutdown().await;

@@ -11,7 +11,7 @@ pub(super) mod schedule;
 mod sending;
 #[cfg(feature = "server")]
 mod settings;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(super) mod successor;
 
 use std::io;

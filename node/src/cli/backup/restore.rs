@@ -12,7 +12,7 @@ use serde_json::json;
 use super::outcome::Outcome;
 use super::place::{Found, Place};
 use super::sending::Order;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 use super::successor::Inheritance;
 use super::{incomplete, name_gaps};
 use crate::Error;
@@ -87,11 +87,11 @@ pub(in crate::cli) async fn run(data_dir: &Path, wanted: Restore, json: bool) ->
     #[cfg(feature = "server")]
     let replaces = plan.wanted.machine.is_some()
         || destination.is_alone && !destination.is_same_cluster && plan.wanted.database.is_none();
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     let inheritance = if replaces { Inheritance::for_running(&plan, data_dir)? } else { None };
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     let held_back: Vec<_> = inheritance.iter().map(|(_, heir)| format!("switch.{heir}")).collect();
-    #[cfg(not(managed))]
+    #[cfg(not(all(unix, feature = "server")))]
     let held_back = Vec::new();
     let only_documents = !destination.takes_everything;
     let foreseen = plan.send(&client, &held_back, only_documents, true).await?;
@@ -121,11 +121,11 @@ pub(in crate::cli) async fn run(data_dir: &Path, wanted: Restore, json: bool) ->
     if replaces {
         super::settings::offer(data_dir, &plan)?;
     }
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if replaces && inheritance.is_none() {
         Inheritance::leave_for_up(&plan, &crate::cli::setup::open(data_dir)?)?;
     }
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     if let Some((inheritance, heir)) = inheritance
         && let Err(error) = inheritance.apply(&client, data_dir, &heir).await
     {

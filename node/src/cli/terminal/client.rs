@@ -94,7 +94,7 @@ impl Client {
     }
 
     /// Where this machine reaches the node, and whether over HTTPS.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) fn address(&self) -> (SocketAddr, bool) {
         (reachable(self.api.address), self.api.certificate_pem.is_some())
     }

@@ -87,5 +87,5 @@ pub(crate) fn site_number(text: &str) -> Result<String, String> {
 }
 
 /// The dialplan for call buttons.
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) const VISITS: (&str, Packed) = ("dialplan/fipple/visits.xml", packed!("visits.xml"));

@@ -42,7 +42,7 @@ pub(crate) mod shown;
 mod step_check;
 pub(crate) mod stored;
 pub(crate) mod takeover;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod trunk_tls;
 #[doc(hidden)]
 pub mod tunnel;

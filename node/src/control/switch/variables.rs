@@ -54,11 +54,11 @@ pub(crate) const HAS_TERMS: &str = "fipple_has_terms";
 /// Global: set once the calls of its predecessor are back.
 pub(crate) const RESTORED: &str = "fipple_restored";
 /// Global: the term in which it serves; 0 outside a pair.
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) const TERM: &str = "fipple_term";
 /// Global: `true` while a planned move is wanted, or [`MOVE_REFUSED`].
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) const MOVE: &str = "fipple_move";
 /// The keeper's answer during an emergency call.
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) const MOVE_REFUSED: &str = "emergency";

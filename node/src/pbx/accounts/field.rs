@@ -323,7 +323,7 @@ impl Form {
 }
 
 /// The paths of these fields and of those inside them, such as `sip.username`.
-#[cfg(feature = "tasks")]
+#[cfg(feature = "server")]
 pub(super) fn paths_of(fields: &[Field]) -> Vec<String> {
     let paths = fields.iter().flat_map(|field| {
         let inner = if let Kind::Object(inner) = field.kind { paths_of(inner) } else { Vec::new() };
@@ -334,7 +334,7 @@ pub(super) fn paths_of(fields: &[Field]) -> Vec<String> {
 }
 
 /// Whether a path leads into a field in which clients choose the names.
-#[cfg(feature = "tasks")]
+#[cfg(feature = "server")]
 pub(super) fn is_open_at(fields: &[Field], path: &str) -> bool {
     let Some((first, rest)) = path.split_once('.') else { return false };
     fields.iter().filter(|field| field.name == first).any(|field| match field.kind {
@@ -345,7 +345,7 @@ pub(super) fn is_open_at(fields: &[Field], path: &str) -> bool {
 }
 
 /// Whether a path leads to a flag.
-#[cfg(feature = "tasks")]
+#[cfg(feature = "server")]
 pub(super) fn is_flag_at(fields: &[Field], path: &str) -> bool {
     let (first, rest) = path.split_once('.').unwrap_or((path, ""));
     fields.iter().filter(|field| field.name == first).any(|field| match field.kind {

@@ -5,40 +5,40 @@
 //! `collections` reads and writes them. `sessions` finds out who sends a request, and `rights` what
 //! the sender may do. Names, JSON and error words are those of Kazoo's Crossbar.
 
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod addresses;
 pub(crate) mod audit;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod blocking;
 mod caller_ids;
 pub(crate) mod changes;
 pub(crate) mod collections;
 pub(crate) mod credentials;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod customers;
 mod effects;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod enrollment;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod example;
 mod export;
 pub(crate) mod export_format;
 mod family;
 mod field;
 pub(crate) mod filters;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod invitations;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod links;
 mod lists;
 mod numbers;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod operators;
 mod outbound_review;
 mod parts;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod passwords;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod people;
 pub(crate) mod quantities;
 pub(crate) mod rate_limits;
@@ -57,7 +57,7 @@ mod token;
 mod tree;
 pub mod types;
 mod validation;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod visitors;
 pub(crate) mod webhook_login;
 pub(crate) mod zones;
@@ -120,10 +120,10 @@ struct Inner {
     reviews: Mutex<reviews::Reviews>,
     /// Held by who reads what has changed.
     reviewing: tokio::sync::Mutex<()>,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     addresses: tokio::sync::Mutex<addresses::Addresses>,
     /// Held while a password is hashed.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     hashing: Arc<tokio::sync::Mutex<()>>,
     /// How many entries this node has added to audit logs.
     audited: AtomicU32,
@@ -156,9 +156,9 @@ impl Accounts {
             family: tokio::sync::Mutex::default(),
             reviews: Mutex::default(),
             reviewing: tokio::sync::Mutex::default(),
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             addresses: tokio::sync::Mutex::default(),
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             hashing: Arc::default(),
             audited: AtomicU32::default(),
             node: node.to_string(),

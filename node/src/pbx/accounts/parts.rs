@@ -42,7 +42,7 @@ pub(crate) fn checked(
 
 impl Accounts {
     /// Replaces or removes a field that clients cannot write.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(super) async fn set_private(
         &self,
         requester: &Requester,
@@ -92,7 +92,7 @@ impl Accounts {
     }
 
     /// Notes something in private fields of a document. It is no change for the audit log.
-    #[cfg(feature = "tasks")]
+    #[cfg(feature = "server")]
     pub(crate) async fn remember(
         &self,
         place: Place<'_>,
@@ -137,7 +137,7 @@ impl Accounts {
     }
 
     /// Adds a CSV file that has passwords. It is sealed, as they are in documents.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) async fn attach_sealed(
         &self,
         requester: &Requester,

@@ -243,7 +243,7 @@ impl Accounts {
     ///
     /// # Errors
     /// [`Rejection::TooManyRequests`].
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     pub(crate) fn count_list(&self, caller: &Caller, size_bytes: usize) -> Result<(), Rejection> {
         let Caller::Member(session) = caller else { return Ok(()) };
         self.take_bytes(&session.account, size_bytes)

@@ -56,13 +56,13 @@ fn flaw(closure: Closure<'_>) -> Option<(&'static str, &'static str)> {
     }
 }
 
-#[cfg(not(feature = "console"))]
+#[cfg(not(feature = "server"))]
 fn repeats(_: Closure<'_>, _: Date) -> Result<Vec<String>, String> {
     Err("this build cannot read recurrence rules: save it at a full member".to_owned())
 }
 
 /// The days from last year on.
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 fn repeats(closure: Closure<'_>, today: Date) -> Result<Vec<String>, String> {
     /// The most days that are stored, 11 KB, and for how many years at most and at least.
     const DAYS_MAX: usize = 1_000;
@@ -97,7 +97,7 @@ fn repeats(closure: Closure<'_>, today: Date) -> Result<Vec<String>, String> {
     Ok(days)
 }
 
-#[cfg(all(test, feature = "console"))]
+#[cfg(all(test, feature = "server"))]
 mod tests {
     use serde_json::json;
 

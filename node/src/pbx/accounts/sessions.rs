@@ -330,7 +330,7 @@ impl Accounts {
     /// [`Rejection::NotAuthenticated`], or [`Rejection::TooManyRequests`] if the account sends more
     /// requests than its share.
     pub async fn authenticate(&self, token: &str) -> Result<Caller, Error> {
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         if self.operator_session(token).await?.is_some() {
             return Ok(Caller::Operator);
         }

@@ -51,7 +51,7 @@ impl<'a> Place<'a> {
         Self { account: id, kind: account_kind(), id }
     }
 
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) fn of_user(account: &'a str, id: &'a str) -> Self {
         Self { account, kind: &TYPES[1], id }
     }

@@ -16,7 +16,7 @@ pub(crate) mod emergency;
 mod failover;
 mod gateway;
 mod lifeline;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod ping;
 pub(crate) mod presets;
 mod server;
@@ -31,7 +31,7 @@ pub(crate) mod trunk;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 use fipple_model::Trunk;
 use tokio::sync::{Mutex, watch};
 
@@ -67,7 +67,7 @@ impl Carriers {
     }
 
     /// The first gateway of each carrier with this name, in which hyphens stand for spaces.
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) async fn gateways_of(&self, name: &str) -> Result<Vec<String>, Error> {
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;

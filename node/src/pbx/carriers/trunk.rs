@@ -39,7 +39,7 @@ pub(crate) struct Trunk {
 
 impl Trunk {
     /// A switch that gets the trunk's calls while some have failed.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) fn holder_without(&self, has_failed: impl Fn(&str) -> bool) -> Option<&str> {
         self.succession.iter().chain(&self.active).map(String::as_str).find(|it| !has_failed(it))
     }

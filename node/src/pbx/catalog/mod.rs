@@ -27,7 +27,7 @@ pub(crate) use control::Control;
 #[cfg(test)]
 pub(crate) use control::examples;
 pub(crate) use pair::PairClaim;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) use pair::PairMachine;
 pub(crate) use switches::{Listed, Origin, Sip, Switches};
 
@@ -73,7 +73,7 @@ impl Catalog {
     }
 
     /// Tells the cluster where one of this node's own switches takes SIP.
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) fn announce(&self, switch: &str, sip: &Sip) {
         self.own.send_if_modified(|own| {
             let outdated = own.iter_mut().find(|own| own.name == switch && own.sip != *sip);
@@ -82,7 +82,7 @@ impl Catalog {
     }
 
     /// Tells the cluster about this machine's half of a pair.
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) fn announce_pair(&self, switch: &str, claim: PairClaim) {
         self.own.send_if_modified(|own| {
             let own = own.iter_mut().find(|own| own.name == switch);

@@ -78,7 +78,7 @@ impl Listed {
     }
 }
 
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 impl super::Switches {
     /// The other machine of the pair to which a member belongs.
     pub(crate) fn partner_of(&self, switch: &str, member: NodeId) -> Option<&PairMachine> {

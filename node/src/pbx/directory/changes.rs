@@ -182,7 +182,7 @@ impl Directory {
                     realms.iter().map(move |realm| (name.clone(), realm.clone()))
                 };
                 logins.extend(names.iter().flat_map(with_realms));
-                #[cfg(feature = "console")]
+                #[cfg(feature = "server")]
                 for name in super::browsers::logins_of(&device, self.now_s()) {
                     logins.extend(with_realms(&name));
                 }

@@ -9,7 +9,7 @@ mod absences;
 mod admission;
 mod answer;
 mod book;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod browsers;
 mod changes;
 mod copies;
@@ -46,7 +46,7 @@ pub(crate) use absences::{
     Absences, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 pub(crate) use answer::NOT_FOUND;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) use browsers::BrowserLogin;
 pub(crate) use changes::{log_out, read_configuration};
 pub(crate) use guessing::{LoginSettings, Suspects};
@@ -179,7 +179,7 @@ impl Directory {
             found = self.choose(&account, devices, user).await?;
         }
         let Some(mut found) = found else {
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             if let found @ Some(_) =
                 self.browser_answer(&account, (user, realm), request.profile.as_deref()).await?
             {
@@ -188,7 +188,7 @@ impl Directory {
             // A node that keeps only some documents does not know who exists, and a router knows
             // no browsers.
             let is_partial = self.documents.keeps_part(&database_of(&account))
-                || !cfg!(feature = "console") && user.contains('.');
+                || !cfg!(feature = "server") && user.contains('.');
             if is_partial {
                 return Ok(None);
             }
@@ -242,7 +242,7 @@ impl Directory {
         Ok(Some(Entry { parameters, variables }))
     }
 
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     fn now_s(&self) -> u64 {
         self.documents.now_ms().unwrap_or_default() / 1_000
     }

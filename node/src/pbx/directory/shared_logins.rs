@@ -59,7 +59,7 @@ impl Directory {
 }
 
 /// Answers a lookup from the file; none unless the digest is from one of its phones.
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) fn answer(file: &str, form: &[u8]) -> Option<String> {
     // The hash covers the username and the realm too.
     let attempt = super::Request::read(form)?.attempt?;

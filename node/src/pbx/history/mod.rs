@@ -7,16 +7,16 @@
 mod assembly;
 mod call;
 mod lookup;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod outcome;
 mod segments;
 #[cfg(test)]
 mod tests;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod waits;
 
 pub(crate) use assembly::assemble;
 pub(crate) use call::{Call, Owners, user_of};
 pub(crate) use lookup::{History, Query};
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) use outcome::Outcome;

@@ -21,7 +21,7 @@ impl Sounds {
             after = page.last().filter(|(it, _)| it.database == database).map(|(it, _)| it.key());
             all.extend(page);
         }
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         if let Some(store) = self.store().await? {
             let mut next = Some(None);
             while let Some(after) = next {
@@ -46,13 +46,13 @@ impl Sounds {
     pub(crate) async fn erase(&self, account: &str, audio: &Audio) -> Result<(), Error> {
         let database = database_of(account);
         // Only a node with the documents can tell whether a later one names the same bytes.
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         let store = self.store().await?.filter(|_| self.inner.documents.keeps_whole(&database));
         for sound in audio.hashes.iter().filter_map(|hash| SoundId::new(&database, hash)) {
             if self.is_spared(&database, &sound.hash).await? {
                 continue;
             }
-            #[cfg(feature = "s3")]
+            #[cfg(feature = "server")]
             if let Some(store) = &store {
                 store.remove(&sound).await?;
             }

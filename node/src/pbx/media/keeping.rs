@@ -164,7 +164,7 @@ impl Sounds {
         let Some(sound) = SoundId::read(&sound) else { return Ok(Answer::Failed) };
         let wanted = sound.clone();
         let piece = self.on_disk(move |disk| disk.piece(&wanted, number)).await?;
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         let piece = match (piece, self.store().await?) {
             (None, Some(store)) => store.piece(&sound, number).await?,
             (piece, _) => piece,
@@ -181,7 +181,7 @@ impl Sounds {
             return Ok(Answer::Failed);
         }
         // This node has moved them there, or will.
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         if self.has_working_store().await? {
             return Ok(Answer::Lacks(Vec::new()));
         }

@@ -10,10 +10,10 @@
 //! `repairing` and `spreading` replace lost copies.
 //! `maintenance` looks after this node's files.
 
-#[cfg(feature = "s3")]
+#[cfg(feature = "server")]
 mod bucket;
 mod collecting;
-#[cfg(feature = "media")]
+#[cfg(feature = "server")]
 mod converting;
 mod disk;
 mod erasing;
@@ -21,7 +21,7 @@ mod expiring;
 mod keeping;
 mod maintenance;
 mod measuring;
-#[cfg(feature = "s3")]
+#[cfg(feature = "server")]
 mod moving;
 mod others;
 mod placing;
@@ -60,9 +60,9 @@ pub(crate) use self::measuring::Length;
 pub(crate) use self::others::examples;
 pub(crate) use self::spreading::AudioCopies;
 pub(crate) use self::uploading::Refused;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 pub(crate) use self::wav::seconds;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use self::wav::telephone_sound;
 
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it
@@ -167,7 +167,7 @@ impl Sounds {
         let sounds = self.clone();
         let task = cluster.watchdog().restarting("audio files", move || sounds.clone().maintain());
         *self.inner.maintenance.locked() = Some(crate::spawn(task).abort_handle());
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         {
             let sounds = self.clone();
             let task =

@@ -239,7 +239,7 @@ impl Sounds {
         &self,
         progress: &(dyn Fn(u64, u64) + Sync),
     ) -> Result<u64, Error> {
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         self.move_to_store().await?;
         let total = self.count_files().await?;
         let mut left = total;

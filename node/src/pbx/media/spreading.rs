@@ -52,7 +52,7 @@ impl Sounds {
         page: Vec<(SoundId, u64)>,
     ) -> Result<(), Error> {
         // These files are on their way to the store, and other members claim to have them all.
-        #[cfg(feature = "s3")]
+        #[cfg(feature = "server")]
         if self.has_working_store().await? {
             return Ok(());
         }

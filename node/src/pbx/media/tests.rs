@@ -103,7 +103,7 @@ async fn a_node_that_lacks_a_message_does_not_confirm_its_recording() {
 }
 
 /// Needs `FIPPLE_TEST_S3`, as in `bucket`.
-#[cfg(feature = "s3")]
+#[cfg(feature = "server")]
 #[tokio::test]
 #[ignore = "needs an empty bucket in FIPPLE_TEST_S3"]
 async fn recordings_move_to_the_store_that_the_operator_names() {

@@ -95,11 +95,11 @@ impl Sounds {
     }
 }
 
-#[cfg(feature = "media")]
+#[cfg(feature = "server")]
 use super::converting::convert;
 
 /// Takes what needs no conversion.
-#[cfg(not(feature = "media"))]
+#[cfg(not(feature = "server"))]
 fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
     if super::wav::is_plain(&file) {
         Ok(file)

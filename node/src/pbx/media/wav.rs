@@ -20,7 +20,7 @@ pub(super) fn is_finished(file: &[u8]) -> bool {
 }
 
 /// The header that a file of so many bytes should have; none if it has that, or is no WAV file.
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 pub(crate) fn finished_header(head: &[u8], bytes: u64) -> Option<Vec<u8>> {
     let (layout, bytes) = (Layout::read(head)?, u32::try_from(bytes).ok()?);
     let start = u32::try_from(layout.samples.start).ok()?;
@@ -83,7 +83,7 @@ pub(super) fn compressed(file: Vec<u8>) -> Vec<u8> {
 }
 
 /// A file with one channel of these samples, so many a second.
-#[cfg(any(feature = "media", test))]
+#[cfg(any(feature = "server", test))]
 pub(super) fn pcm(rate: u32, samples: impl Iterator<Item = i16>) -> Vec<u8> {
     let sound: Vec<u8> = samples.flat_map(i16::to_le_bytes).collect();
     write(PCM, 2, rate, &sound)
@@ -116,14 +116,14 @@ pub(super) fn length_ms(beginning: &[u8], bytes: usize) -> Option<u64> {
 }
 
 /// How long a recording is, in seconds.
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 pub(crate) fn seconds(file: &[u8]) -> Option<usize> {
     samples(file).map(|(rate, samples)| samples.len() / 2 / (rate as usize).max(1))
 }
 
 /// A recording as mu-law with 8,000 samples a second. The switch records at the rate of the
 /// caller's codec, which is a multiple of that.
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) fn telephone_sound(file: &[u8]) -> Option<Vec<u8>> {
     let (rate, samples) = samples(file).filter(|(rate, _)| *rate > 0 && rate % 8_000 == 0)?;
     let count = (rate / 8_000) as usize;
@@ -135,7 +135,7 @@ pub(crate) fn telephone_sound(file: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Whether a file has one channel of 16-bit samples.
-#[cfg(not(feature = "media"))]
+#[cfg(not(feature = "server"))]
 pub(super) fn is_plain(file: &[u8]) -> bool {
     samples(file).is_some()
 }
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    #[cfg(feature = "streams")]
+    #[cfg(feature = "server")]
     fn a_wideband_recording_keeps_its_length_for_a_program() {
         let wide = pcm(16_000, [900, 1_100, 0, 0].into_iter());
         assert_eq!(telephone_sound(&wide), telephone_sound(&wav(&[1_000, 0])));

@@ -7,7 +7,7 @@
 mod brands;
 mod clock;
 pub(crate) mod dns;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) mod linphone;
 mod office;
 mod phone;
@@ -124,7 +124,7 @@ impl Provisioning {
         Ok(brand.file(Some(&phone), file))
     }
 
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) async fn placement(&self, account: &str, device: &str) -> Result<Placement, Error> {
         let database = database_of(account);
         let device = self.read(&database, device).await?.unwrap_or_default();

@@ -76,7 +76,7 @@ impl Provisioning {
     }
 
     /// The phones that wait, by their MAC addresses.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) async fn waiting(&self, account: &str) -> Result<Fields, Error> {
         let mut phones = self.noted(&database_of(account)).await?.unwrap_or_default();
         phones.retain(|_, phone| self.is_listed(phone));

@@ -6,7 +6,7 @@
 
 mod cache;
 mod exceptions;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod importing;
 mod stored;
 
@@ -22,7 +22,7 @@ use crate::store::documents::{Documents, database_of};
 use crate::{Error, Shared};
 use cache::Cache;
 
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(crate) use importing::Import;
 pub(crate) use stored::{Stored, delete_parts};
 
@@ -45,7 +45,7 @@ struct Inner {
     /// One list is unpacked at a time, so that calls which need the same one share the work.
     loading: Shares,
     /// One file is read at a time. The largest takes some hundred megabytes.
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     importing: Shares,
 }
 
@@ -66,7 +66,7 @@ impl Rates {
             documents,
             cache: Mutex::default(),
             loading: Shares::new("rate decks", 1, 0),
-            #[cfg(feature = "rates")]
+            #[cfg(feature = "server")]
             importing: Shares::new("imports of rate decks", 1, 0),
         };
         Self { inner: Shared::new(inner) }
@@ -157,7 +157,7 @@ impl Rates {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) async fn currency(&self, account: &str) -> Result<String, Error> {
         let line = self.line_of(account).await?;
         for (depth, customer) in line.iter().enumerate().rev() {
@@ -177,7 +177,7 @@ impl Rates {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) async fn line_of(&self, account: &str) -> Result<Vec<String>, Error> {
         let own = self.fields(account, account).await?;
         let above = fipple_model::Account::new(account, &own).ancestors();

@@ -15,7 +15,7 @@ use crate::store::documents::{Documents, TYPE_INDEX, database_of};
 
 /// The field of a list's document with a [`Stored`]. It is one text, so that two imports at the
 /// same time cannot be merged into a third list.
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(super) const LIST: &str = "pvt_list";
 
 /// The kind of the documents with the parts.

@@ -12,7 +12,7 @@ mod charges;
 pub(crate) mod closed;
 mod collecting;
 pub(crate) mod csv;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(crate) mod daily;
 mod damaged;
 mod events;
@@ -32,7 +32,7 @@ pub(crate) mod steps;
 pub(crate) mod taxes;
 #[cfg(test)]
 mod tests;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(crate) mod totals;
 pub(crate) mod words;
 mod xml;
@@ -56,7 +56,7 @@ use crate::{Error, Shared};
 use lost::Lost;
 
 pub(crate) use events::ended;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) use facts::Event;
 pub(crate) use facts::{EventKind, Facts, LegKind};
 pub(crate) use record::Record;
@@ -175,7 +175,7 @@ impl Records {
     /// Writes the records of legs that were lost with their switches, and daily totals, until
     /// [`Records::shutdown`].
     pub(crate) fn run(&self, watchdog: Watchdog) {
-        #[cfg(feature = "rates")]
+        #[cfg(feature = "server")]
         {
             let records = self.clone();
             let add = move || records.clone().keep_daily_totals();
@@ -224,7 +224,7 @@ impl Records {
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
-    #[cfg(feature = "sinks")]
+    #[cfg(feature = "server")]
     pub(crate) async fn feed(
         &self,
         account: Option<String>,

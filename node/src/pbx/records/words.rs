@@ -109,7 +109,7 @@ pub(crate) fn user<'a>(id: &str, own_devices: impl Iterator<Item = &'a str>) -> 
 }
 
 /// Finds the callers who have waited in a queue.
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 pub(crate) fn queue(id: &str) -> Vec<Term> {
     vec![Term::whole(format!("q{id}"))]
 }

@@ -107,12 +107,12 @@ impl Router {
                 };
                 speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
             }
-            #[cfg(feature = "webhooks")]
+            #[cfg(feature = "server")]
             Wanted::Pivot(request) => {
                 let first = self.pivot(&account.id, request, call).await;
                 first.map(|first| (String::new(), first)).into_iter().collect()
             }
-            #[cfg(not(feature = "webhooks"))]
+            #[cfg(not(feature = "server"))]
             Wanted::Pivot(_) => {
                 tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
                 Vec::new()

@@ -10,9 +10,9 @@ mod expiry;
 mod inbound;
 mod lookups;
 mod origin;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 pub(crate) mod outside;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) mod pivot;
 #[cfg(feature = "planted")]
 mod planted;
@@ -89,7 +89,7 @@ pub(crate) struct Router {
     /// The folder for recordings on each switch, and the run of the switch that has named it.
     folders: Mutex<BTreeMap<String, (u64, String)>>,
     voices: Voices,
-    #[cfg(feature = "webhooks")]
+    #[cfg(feature = "server")]
     pivots: pivot::Pivots,
     started: Instant,
 }
@@ -121,7 +121,7 @@ impl Router {
             starts,
             folders,
             voices,
-            #[cfg(feature = "webhooks")]
+            #[cfg(feature = "server")]
             pivots: pivot::Pivots::default(),
             started: Instant::now(),
         }

@@ -54,7 +54,7 @@ enum Message {
 #[derive(Clone, Default)]
 pub(crate) struct Paths {
     pub(crate) config: Option<PathBuf>,
-    #[cfg(managed)]
+    #[cfg(unix)]
     pub(crate) switch: Option<crate::services::managed::folder::Folder>,
 }
 
@@ -116,7 +116,7 @@ impl Machines {
     }
 
     fn switch_files(&self) -> BTreeMap<String, Option<String>> {
-        #[cfg(managed)]
+        #[cfg(unix)]
         if let Some(folder) = &self.paths.switch {
             return crate::services::managed::operator_files::OperatorFiles::of(folder).0;
         }
@@ -173,7 +173,7 @@ impl Engine {
         let (members, name) = (members.borrow().clone(), self.name_of(node));
         let zone = members.all.get(&node).map(|member| member.zone.clone()).unwrap_or_default();
         let mut machine = Machine { name: name.clone(), zone, ..Machine::default() };
-        #[cfg(managed)]
+        #[cfg(unix)]
         if let Some(switch) = self.catalog.now().managed_by(node) {
             use crate::services::managed::document::{Place, effective};
             let settings = effective(&self.documents, Place::of(switch)).await?;

@@ -84,7 +84,7 @@ pub(crate) fn review(
         ),
         None if is_unfinished => finish(&mut saved.fields),
         None => Verdict::Restore,
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         Some(present) if crate::services::credit::is_later_checkpoint(saved, present) => {
             Verdict::Restore
         }
@@ -187,7 +187,7 @@ mod tests {
         assert!(restored.get("notify").is_none());
     }
 
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     #[test]
     fn a_balance_only_moves_forward() {
         let [old, new] = ["1 5 5 20 3", "1 9 9 20 12"]

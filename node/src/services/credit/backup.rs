@@ -25,7 +25,6 @@ pub(crate) fn is_later_checkpoint(saved: &SavedDocument, present: &Map<String, V
 }
 
 /// How recent a balance is, with the switch that did not answer.
-#[cfg(feature = "server")]
 pub(crate) enum Freshness {
     Current,
     LastCopy(String),
@@ -33,7 +32,6 @@ pub(crate) enum Freshness {
     Doubtful(String),
 }
 
-#[cfg(feature = "server")]
 impl super::Credit {
     /// If a document is a checkpoint, which can be an hour old, puts the current pot into it.
     pub(crate) async fn refresh_checkpoint(

@@ -53,7 +53,6 @@ impl Balance {
     }
 
     /// What each switch within reach can spend by itself, in millionths.
-    #[cfg(feature = "console")]
     pub(crate) fn free_by_switch(&self) -> std::collections::BTreeMap<String, u64> {
         let open = self.pots.iter().filter(|pot| pot.state == "open");
         open.map(|pot| (pot.switch.clone(), pot.free.0)).collect()

@@ -17,7 +17,6 @@ mod payments;
 mod pot;
 mod reconciling;
 mod script;
-#[cfg(feature = "console")]
 mod statement;
 mod watching;
 
@@ -30,7 +29,6 @@ use crate::services::stewards::Stewards;
 use crate::store::documents::Documents;
 use crate::store::journal::Log;
 
-#[cfg(feature = "server")]
 pub(crate) use backup::Freshness;
 pub(crate) use backup::is_later_checkpoint;
 pub(crate) use books::{Payment, Source};

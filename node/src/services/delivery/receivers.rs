@@ -13,7 +13,6 @@ use super::servers::{Permission, Server, Servers, mail_server};
 use crate::Error;
 use crate::base::external::Problem;
 use crate::cluster::is_dated;
-#[cfg(feature = "email")]
 use crate::services::notifications::Mailer;
 use crate::services::outbox::Outbox;
 use crate::services::webhooks::WebClient;
@@ -24,7 +23,6 @@ use crate::store::journal::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 #[derive(Clone)]
 pub(crate) struct Couriers {
     pub(crate) web: Arc<WebClient>,
-    #[cfg(feature = "email")]
     pub(crate) mail: Arc<Mailer>,
 }
 
@@ -36,10 +34,7 @@ impl Couriers {
         entry: &Entry,
     ) -> Result<(), Problem> {
         let Some(webhook) = &to.webhook else {
-            #[cfg(feature = "email")]
             return self.mail.send(account, entry).await;
-            #[cfg(not(feature = "email"))]
-            return Err(Problem::Final("this program cannot send emails".to_owned()));
         };
         let event = QueuedEvent(&entry.content).event();
         let event = event.ok_or_else(|| Problem::Final("it has no content".to_owned()))?;

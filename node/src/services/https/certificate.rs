@@ -14,7 +14,7 @@ use crate::base::pem::certified_key;
 /// A chain with its key.
 pub(super) struct Certificate {
     pub(super) key: Arc<CertifiedKey>,
-    #[cfg(managed)]
+    #[cfg(unix)]
     pub(super) pem: String,
     pub(super) begins_ms: u64,
     pub(super) expires_ms: u64,
@@ -36,7 +36,7 @@ impl Certificate {
             .map(|time| u64::try_from(time.timestamp()).unwrap_or(0).saturating_mul(1_000));
         Ok(Self {
             key,
-            #[cfg(managed)]
+            #[cfg(unix)]
             pem: pem.to_owned(),
             begins_ms,
             expires_ms,

@@ -92,7 +92,7 @@ impl Https {
 
     /// The name and PEM for a managed switch, or none if HTTPS is off. It is itself none while that
     /// is not known, or a certificate is on order: the switch keeps what it has.
-    #[cfg(managed)]
+    #[cfg(unix)]
     pub(crate) async fn for_switch(&self) -> Option<Option<(String, String)>> {
         match self.name().zip(self.stored().fitting()) {
             Some((name, certificate)) => Some(Some((name, certificate.pem.clone()))),

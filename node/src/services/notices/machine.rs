@@ -42,7 +42,7 @@ impl Notices {
                 "Check that the node can reach a full member: `fipple members` on its machine.",
             ));
         }
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         for ((account, carrier), (label, problem)) in self.sms.problems() {
             let lost = Notice::new(
                 format!("smsc/{account}/{carrier}"),
@@ -82,9 +82,9 @@ impl Notices {
             ));
         }
         found.extend(self.about_switch_load());
-        #[cfg(feature = "console")]
+        #[cfg(feature = "server")]
         found.extend(self.about_https_port(name));
-        #[cfg(managed)]
+        #[cfg(all(unix, feature = "server"))]
         found.extend(self.about_local_switch());
         found
     }

@@ -16,25 +16,25 @@ mod callers;
 mod clock;
 mod collisions;
 mod copies;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 mod credit;
 mod deliveries;
 #[cfg(feature = "server")]
 mod documents;
 mod dropped_calls;
 mod emergency;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 mod fraud;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod https;
 mod machine;
-#[cfg(managed)]
+#[cfg(all(unix, feature = "server"))]
 mod managed;
 mod members;
 mod namesakes;
 mod outages;
 mod outbound;
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 mod probes;
 mod scripts;
 mod sip;
@@ -46,7 +46,7 @@ mod ties;
 mod trunks;
 mod unalerted;
 pub(crate) mod warnings;
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 mod web_certificates;
 
 use std::collections::BTreeMap;
@@ -111,19 +111,19 @@ pub(crate) struct Notices {
     pub(crate) outages: crate::base::outages::Outages,
     #[cfg(feature = "server")]
     pub(crate) backups: crate::services::backup_schedule::Scheduler,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) stewards: crate::services::stewards::Stewards,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) credit: crate::services::credit::Credit,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) sms: crate::services::sms::Inbox,
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     pub(crate) probes: crate::services::probes::Probes,
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) https: crate::services::https::Https,
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) local_switch: Option<crate::services::managed::LocalSwitch>,
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) remote_switches: crate::services::managed::RemoteSwitches,
 }
 
@@ -136,10 +136,10 @@ struct Watch {
     /// What it found when it last looked thoroughly.
     thorough: Vec<Notice>,
     /// When the switches' certificates are checked again; none if in the next thorough round.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     certificates_due: Option<tokio::time::Instant>,
     /// The accounts that may have a fraud alarm.
-    #[cfg(feature = "stewards")]
+    #[cfg(feature = "server")]
     alarmed: std::collections::BTreeSet<String>,
 }
 
@@ -217,11 +217,11 @@ impl Notices {
             };
             watch.board.resume(stored.into_iter().filter(is_own));
             watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             if is_lead {
                 watch.alarmed = self.alarmed().await?;
             }
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             if is_lead {
                 let found = self.about_web_certificates(&mut watch.certificates_due).await;
                 watch.thorough.extend(found);
@@ -239,9 +239,9 @@ impl Notices {
         if is_lead {
             findings.extend(self.about_members_and_switches().await);
             findings.extend(self.about_storage());
-            #[cfg(feature = "console")]
+            #[cfg(feature = "server")]
             findings.extend(self.about_certificate());
-            #[cfg(feature = "stewards")]
+            #[cfg(feature = "server")]
             findings.extend(self.about_fraud(&mut watch.alarmed).await?);
             #[cfg(feature = "server")]
             findings.extend(self.about_backups().await);
@@ -290,9 +290,9 @@ impl Notices {
         findings.extend(self.about_phones().await);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         findings.extend(self.about_probes().await?);
-        #[cfg(feature = "stewards")]
+        #[cfg(feature = "server")]
         findings.extend(self.about_credit().await);
         Ok(findings)
     }

@@ -6,7 +6,7 @@ use crate::base::outages::{Kind, Service};
 impl Notices {
     pub(super) fn about_outages(&self) -> Vec<Notice> {
         let all = [self.outages.lasting(), self.sounds.outages().lasting()].into_iter().flatten();
-        #[cfg(feature = "webhooks")]
+        #[cfg(feature = "server")]
         let all = all.chain(self.router.outages().lasting());
         all.map(notice).collect()
     }

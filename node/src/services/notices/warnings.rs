@@ -129,7 +129,7 @@ impl Notices {
         warnings.extend(about_accounts(&review));
         #[cfg(feature = "server")]
         warnings.extend(self.about_documents().await?);
-        #[cfg(feature = "webhooks")]
+        #[cfg(feature = "server")]
         if crate::services::webhooks::is_loopback_open(&self.documents).await? {
             let message = "the webhooks of every account can reach each port of the nodes' own \
                            machines. Allow single addresses with `fipple account allow`, and take \

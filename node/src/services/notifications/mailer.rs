@@ -52,9 +52,6 @@ impl Mailer {
         } else if document.starts_with("recovery-") {
             recovery::letters(&self.outbox, place).await?
         } else if document.starts_with("fax-") {
-            #[cfg(not(feature = "fax"))]
-            return Err(Problem::Later("this program cannot turn a fax into a PDF".to_owned()));
-            #[cfg(feature = "fax")]
             super::fax::letters(&self.outbox, &self.sounds, place).await?
         } else {
             email::letters(&self.outbox, &self.sounds, place).await?
@@ -106,7 +103,6 @@ impl Mailer {
     }
 
     /// Sends one email at once, past the queue.
-    #[cfg(feature = "console")]
     pub(crate) async fn test(&self, to: &str, occasion: &str) -> Result<(), Problem> {
         let missing = || Problem::Final("no mail server is set up".to_owned());
         let server = Server::of_cluster(&self.outbox).await?.ok_or_else(missing)?;

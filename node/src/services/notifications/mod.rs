@@ -3,22 +3,22 @@
 //! `mwi` tells their phones how many messages there are. `mailer` sends them emails through the
 //! server of `smtp`: the messages (`email`), and links for new passwords (`recovery`).
 
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod email;
-#[cfg(feature = "fax")]
+#[cfg(feature = "server")]
 mod fax;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod letter;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod mailer;
 mod mwi;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod recovery;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod smtp;
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 mod template;
 
-#[cfg(feature = "email")]
+#[cfg(feature = "server")]
 pub(crate) use mailer::Mailer;
 pub(crate) use mwi::Lamps;

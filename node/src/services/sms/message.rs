@@ -112,7 +112,6 @@ impl Message {
     }
 
     /// Ends a message from a backup, which may have been sent since. False if it was not open.
-    #[cfg(feature = "server")]
     pub(crate) fn abandon(entry: &mut Entry) -> bool {
         let Some(mut message) = Self::read(entry.clone()).filter(Self::is_open) else {
             return false;

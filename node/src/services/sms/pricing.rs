@@ -62,7 +62,6 @@ impl Sms {
     ///
     /// # Errors
     /// If the log cannot be read.
-    #[cfg(feature = "console")]
     pub(crate) async fn each_postpaid(
         &self,
         mut search: crate::store::journal::Search,

@@ -6,26 +6,26 @@
 //!
 //! Builds for routers carry no sound, but let other nodes do it.
 
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod admission;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod conversation;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod endpoint;
 mod nodes;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod program;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub mod relay;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod stream;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 mod voicemail;
 
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use endpoint::{Endpoint, Port};
 pub(crate) use nodes::SoundNodes;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use nodes::carriers_of;
-#[cfg(feature = "streams")]
+#[cfg(feature = "server")]
 pub(crate) use voicemail::Transcriber;

@@ -31,10 +31,8 @@ pub(crate) enum Purpose<'a> {
     /// A webhook or an SMSC of this account. Both lists count.
     Server(&'a str),
     /// A stream of this account. Only its own list counts.
-    #[cfg(feature = "streams")]
     Stream(&'a str),
     /// The operator, who may reach everything.
-    #[cfg(feature = "streams")]
     Operator,
 }
 
@@ -99,9 +97,7 @@ pub(crate) async fn permitted(
 ) -> Result<Vec<SocketAddr>, Error> {
     let limits: Option<(_, Vec<Network>)> = match purpose {
         Purpose::Server(account) => Some((account, list(documents, FOR_ALL).await?)),
-        #[cfg(feature = "streams")]
         Purpose::Stream(account) => Some((account, Vec::new())),
-        #[cfg(feature = "streams")]
         Purpose::Operator => None,
     };
     if let Some((account, networks)) = limits {

@@ -5,9 +5,7 @@ mod delivery;
 pub(crate) mod request;
 mod tax_answer;
 
-#[cfg(feature = "console")]
 pub(crate) use address::permitted;
-#[cfg(any(feature = "stewards", feature = "streams"))]
 pub(crate) use address::{Purpose, connect};
 pub(crate) use address::{allow, allowed, is_loopback_open};
 pub(crate) use delivery::WebClient;

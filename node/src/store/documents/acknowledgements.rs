@@ -24,7 +24,7 @@ pub(super) fn ask(cluster: &Cluster, member: NodeId) {
 impl Documents {
     /// Whether this node has just joined, and has not yet had the same cluster database as a full
     /// member. If so, it compares them.
-    #[cfg(managed)]
+    #[cfg(all(unix, feature = "server"))]
     pub(crate) fn is_catching_up(&self, cluster: &Cluster) -> bool {
         /// After this, a node is established, and works without the others.
         const NEW_MS: u64 = 3_600_000;

@@ -8,13 +8,13 @@ use super::schema::SCHEMA;
 use crate::Error;
 
 /// The fewest digits of a node's ID in a generated name. People type it on a phone.
-#[cfg(feature = "console")]
+#[cfg(feature = "server")]
 const SUFFIX_MIN: usize = 4;
 
 impl Documents {
     /// What this node appends to the names that it generates, so that no other node can generate
     /// the same during a partition. The cluster's first node appends nothing.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) fn name_suffix(&self) -> String {
         let Some(cluster) = self.cluster() else { return String::new() };
         let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());

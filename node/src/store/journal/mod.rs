@@ -15,7 +15,7 @@ mod copies;
 mod day_file;
 mod days;
 mod entry;
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 mod feed;
 mod follow;
 mod head;
@@ -23,14 +23,14 @@ mod index;
 mod listing;
 mod losses;
 mod nodes;
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
+#[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod orphans;
 mod placement;
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
+#[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod positions;
 mod provenance;
 mod purging;
-#[cfg_attr(not(feature = "webhooks"), expect(dead_code, reason = "only a sender reads the queue"))]
+#[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a sender reads the queue"))]
 mod queue;
 mod repair;
 #[cfg(test)]
@@ -38,7 +38,7 @@ mod repair_tests;
 mod search;
 mod series;
 mod sieve;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod stamps;
 mod terms;
 #[cfg(test)]
@@ -70,23 +70,23 @@ use search::{Found, Scan, merge};
 pub(crate) use calendar::{day_of, read_time, start_of, time_text};
 pub(crate) use census::{CopyReport, Counts};
 pub(crate) use entry::{Entry, Kind};
-#[cfg(feature = "sinks")]
+#[cfg(feature = "server")]
 pub(crate) use feed::FeedPosition;
 pub(crate) use follow::News;
 pub(crate) use head::DAMAGED;
 #[cfg(test)]
 pub(crate) use nodes::examples;
 pub(crate) use nodes::{Custody, Holder, Leg};
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) use positions::Progress;
 pub(crate) use positions::{MAIL, receiver_of};
 pub(crate) use purging::OwnDay;
-#[cfg(feature = "webhooks")]
+#[cfg(feature = "server")]
 pub(crate) use queue::Position;
 pub(crate) use search::{Key, PAGE_MAX, Search};
 pub(crate) use series::Series;
 pub(crate) use sieve::Sieve;
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 pub(crate) use stamps::Stamp;
 pub(crate) use terms::{CallTerms, Term};
 
@@ -251,7 +251,7 @@ impl Log {
     ///
     /// # Errors
     /// If the disk fails.
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     pub(crate) async fn discard(
         &self,
         is_old: impl Fn(&str) -> bool + Send + 'static,

@@ -89,7 +89,7 @@ impl Rules {
     }
 
     /// How many legs have CDRs that a later term has replaced.
-    #[cfg(feature = "rates")]
+    #[cfg(feature = "server")]
     pub(crate) fn hidden_cdrs(&self) -> usize {
         self.superseded.cdrs.len()
     }

@@ -69,12 +69,12 @@ async fn lacks_credit(state: &ApiState, account: &str, run: &DryRun) -> bool {
     false
 }
 
-#[cfg(feature = "stewards")]
+#[cfg(feature = "server")]
 async fn balance(state: &ApiState, account: &str) -> Option<u64> {
     Some(state.credit.balance(account).await.ok()?.balance.0)
 }
 
-#[cfg(not(feature = "stewards"))]
+#[cfg(not(feature = "server"))]
 fn balance(_: &ApiState, _: &str) -> impl Future<Output = Option<u64>> {
     std::future::ready(None)
 }

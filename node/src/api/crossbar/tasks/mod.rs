@@ -4,7 +4,6 @@
 //! again, at any node: it continues where it was.
 
 mod columns;
-#[cfg(feature = "console")]
 mod people;
 mod run;
 mod sheet;
@@ -48,7 +47,6 @@ const CREATE: &str = "create";
 const DELETE: &str = "delete";
 
 /// The category that creates people, each with a phone, a mailbox and an extension.
-#[cfg(feature = "console")]
 const PEOPLE: &str = "people";
 
 fn too_long() -> String {
@@ -90,7 +88,6 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Data("tasks")),
         account_route(Method::DELETE, &one, AccountAdmin, remove, "Delete a task")
             .returns(Data("tasks")),
-        #[cfg(feature = "console")]
         people::route(),
         file_route("input", "Get the CSV file of a task"),
         file_route("output", "Get what became of each line of a task"),
@@ -128,7 +125,6 @@ async fn catalogue(_: AccountRequest) -> Result<Response, Failure> {
         })
     };
     let tasks = kinds().map(|kind| (kind.collection.to_owned(), actions(kind)));
-    #[cfg(feature = "console")]
     let tasks = tasks.chain([(
         PEOPLE.to_owned(),
         json!({ CREATE: {
@@ -189,7 +185,6 @@ fn lines(rows: Vec<Vec<String>>) -> Result<Vec<u8>, Failure> {
 struct Input {
     file: Vec<u8>,
     rows: usize,
-    #[cfg(feature = "console")]
     has_secrets: bool,
 }
 
@@ -197,7 +192,6 @@ struct Input {
 async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let [category, action] = ["category", "action"].map(|name| request.parameter(name));
     let category = category.unwrap_or_default();
-    #[cfg(feature = "console")]
     if category == PEOPLE && action == Some(CREATE) {
         let file = sent(&request, fipple_sheet::FILE_MAX_BYTES).await?;
         let (shown, input) = people::read(&request, file).await?;
@@ -210,12 +204,7 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let action = action.filter(|action| [CREATE, DELETE].contains(action));
     let action = action.ok_or_else(|| invalid("action", "must be create or delete"))?;
     let file = sent(&request, INPUT_MAX_BYTES).await?;
-    let input = Input {
-        rows: read(&file, kind, action)?.1.len(),
-        file,
-        #[cfg(feature = "console")]
-        has_secrets: false,
-    };
+    let input = Input { rows: read(&file, kind, action)?.1.len(), file, has_secrets: false };
     let task = create(&request, (category, action), input).await?;
     Ok(Success::ok(&task)?.status(StatusCode::CREATED).into_response())
 }
@@ -252,7 +241,6 @@ async fn create(
     let place = Place { account: request.account(), kind: kind("tasks")?, id: &id };
     let task = task.as_object().cloned().unwrap_or_default();
     let shown = accounts.create_at(&requester, place, task, json!({})).await?;
-    #[cfg(feature = "console")]
     if input.has_secrets {
         let text = String::from_utf8_lossy(&input.file);
         accounts.attach_sealed(&requester, place, "input", &text).await?;

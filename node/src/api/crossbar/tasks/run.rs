@@ -8,7 +8,6 @@ use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, Fields, Task, TaskStatus};
 use serde_json::{Map, Value, json};
 
-#[cfg(feature = "console")]
 use super::people::People;
 use super::sheet::Row;
 use super::{DELETE, columns, csv_file, kind, lines, read};
@@ -35,19 +34,12 @@ pub(super) struct Line {
 
 /// The lines of a task.
 enum Work {
-    Documents {
-        kind: &'static Type,
-        fields: Vec<String>,
-        rows: Vec<Row>,
-    },
-    #[cfg(feature = "console")]
+    Documents { kind: &'static Type, fields: Vec<String>, rows: Vec<Row> },
     People(People),
 }
 
 impl Work {
-    #[cfg_attr(not(feature = "console"), expect(unused_variables, reason = "only people need it"))]
     async fn of(run: &Run, task: Task<'_>, input: &[u8]) -> Result<Self, Failure> {
-        #[cfg(feature = "console")]
         if task.category() == super::PEOPLE {
             return People::of(run, input).await.map(Self::People);
         }
@@ -59,7 +51,6 @@ impl Work {
     fn count(&self) -> usize {
         match self {
             Self::Documents { rows, .. } => rows.len(),
-            #[cfg(feature = "console")]
             Self::People(people) => people.count(),
         }
     }
@@ -71,7 +62,6 @@ impl Work {
                 let outcome = run.change(task, kind, document).await;
                 Line { row: rows[index].number.to_string(), outcome }
             }
-            #[cfg(feature = "console")]
             Self::People(people) => people.add(run, index).await,
         }
     }

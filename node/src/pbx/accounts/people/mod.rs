@@ -5,14 +5,12 @@
 
 pub(crate) mod colleagues;
 pub(super) mod draft;
-#[cfg(feature = "console")]
 pub(crate) mod list;
 mod office;
 mod phones;
 mod removal;
 mod restriction;
 mod saving;
-#[cfg(feature = "console")]
 pub(crate) mod systems;
 #[cfg(test)]
 mod tests;
@@ -29,7 +27,6 @@ use crate::Error;
 use office::Office;
 
 pub(crate) use phones::PhoneLogin;
-#[cfg(feature = "console")]
 pub(crate) use saving::Roster;
 pub(crate) use saving::{PersonChange, Saved};
 

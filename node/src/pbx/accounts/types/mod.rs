@@ -163,19 +163,19 @@ impl Type {
     }
 
     /// The paths of its fields, such as `sip.username`.
-    #[cfg(feature = "tasks")]
+    #[cfg(feature = "server")]
     pub(crate) fn paths(&self) -> Vec<String> {
         super::field::paths_of(self.fields)
     }
 
     /// Whether a path leads into a field in which clients choose the names.
-    #[cfg(feature = "tasks")]
+    #[cfg(feature = "server")]
     pub(crate) fn is_open_at(&self, path: &str) -> bool {
         super::field::is_open_at(self.fields, path)
     }
 
     /// Whether a path leads to a flag.
-    #[cfg(feature = "tasks")]
+    #[cfg(feature = "server")]
     pub(crate) fn is_flag_at(&self, path: &str) -> bool {
         super::field::is_flag_at(self.fields, path)
     }

@@ -62,7 +62,7 @@ impl Route {
 
 impl Carriers {
     /// The gateways that an account's phones try after those of their site, on any switch.
-    #[cfg(feature = "console")]
+    #[cfg(feature = "server")]
     pub(crate) async fn emergency_fallbacks(&self, account: &str) -> Result<Vec<String>, Error> {
         let mut book = self.book.lock().await;
         book.refresh(&self.documents).await?;

@@ -17,7 +17,7 @@ use crate::base::testing::TestDirectory;
 use crate::net::Locked;
 use crate::store::journal::testing::host_at;
 
-#[cfg(feature = "rates")]
+#[cfg(feature = "server")]
 mod daily;
 mod lists;
 mod lost;
