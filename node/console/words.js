@@ -2,7 +2,7 @@
 //
 // English sentences are the keys: t`Ring ${who}` looks up "Ring {0}" in words/LANGUAGE.json. An
 // entry can have plural forms, which the first number chooses: { "one": "…", "other": "…" }.
-// `messages` there translates the node's sentences, by the codes in node/src/api/messages.json.
+// `messages` there translates the node's sentences, by the codes in the API's messages.json.
 
 /** The languages, by their own names. To add one, add its file to words/. */
 export const LANGUAGES = { en: "English", de: "Deutsch" };

@@ -5,35 +5,35 @@ mod dispatch;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use fipple_api::support::{RecentLog, Support};
+use fipple_api::{
+    AdminKey, Api, ApiSettings, Listening, PublishedApi, TlsMaterial, read_admin_key,
+};
+use fipple_base::tasks::Tasks;
+use fipple_cluster::net::Host;
+use fipple_cluster::{Cluster, ClusterConfig, Exclusion, Identity, Scrape, Standing};
+use fipple_control::calls::{Calls, CallsConfig};
+use fipple_pbx::Pbx;
+use fipple_pbx::catalog::stored::Announced;
+use fipple_pbx::catalog::{PairClaim, Sip};
+use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
+#[cfg(feature = "server")]
+use fipple_services::backup::machines::{Machines, Paths};
+#[cfg(feature = "server")]
+use fipple_services::streams::Port;
+use fipple_services::{Inboxes, Services};
+use fipple_store::Store;
+use fipple_store::disk_health::StorageWatch;
+use fipple_store::documents::{Documents, Kept};
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
 use self::dispatch::Dispatch;
-use crate::api::support::{RecentLog, Support};
-use crate::api::{
-    AdminKey, Api, ApiSettings, Listening, PublishedApi, TlsMaterial, read_admin_key,
-};
-use crate::base::tasks::Tasks;
-use crate::cluster::{Cluster, ClusterConfig, Exclusion, Identity, Scrape, Standing};
+use crate::Error;
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
-use crate::control::calls::{Calls, CallsConfig};
-use crate::net::Host;
-use crate::pbx::Pbx;
-use crate::pbx::catalog::stored::Announced;
-use crate::pbx::catalog::{PairClaim, Sip};
-use crate::pbx::records::words;
 use crate::planted::Inspector;
-#[cfg(feature = "server")]
-use crate::services::backup::machines::{Machines, Paths};
-#[cfg(feature = "server")]
-use crate::services::streams::Port;
-use crate::services::{self, Inboxes, Services};
-use crate::store::Store;
-use crate::store::disk_health::StorageWatch;
-use crate::store::documents::{Documents, Kept};
-use crate::{Error, control};
 
 /// A running node. Several may run in one process, each on a [`Host`] of its own.
 pub struct Node {
@@ -56,7 +56,7 @@ pub(crate) struct Surroundings {
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
     #[cfg(all(unix, feature = "server"))]
-    pub(crate) local_switch: Option<crate::services::managed::LocalSwitch>,
+    pub(crate) local_switch: Option<fipple_services::managed::LocalSwitch>,
 }
 
 impl Node {
@@ -176,10 +176,10 @@ impl Node {
             leaving: leaving.subscribe(),
             is_restoring: surroundings.is_restoring,
         };
-        control::start(&pbx.calls, &tasks, &mut metrics);
+        fipple_control::start(&pbx.calls, &tasks, &mut metrics);
         pbx.store.start(storage, &tasks, &mut metrics);
         let lookups = pbx.start(&tasks, &mut metrics);
-        let settings = services::Settings {
+        let settings = fipple_services::Settings {
             only_zone,
             paired,
             #[cfg(feature = "server")]

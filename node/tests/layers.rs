@@ -1,4 +1,5 @@
-//! Each layer of the node imports only those below it, and no modules import each other.
+//! What Cargo does not enforce: `store` and `control` stay apart, and within a layer no modules
+//! import each other.
 
 #![expect(clippy::disallowed_methods, reason = "it reads the sources, and no node runs")]
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
@@ -8,21 +9,6 @@ use std::fs;
 use std::path::Path;
 
 type Module = Vec<String>;
-
-/// The layer of a name at the crate's root, and its height.
-fn layer(name: &str) -> (&str, u8) {
-    match name {
-        // lib.rs re-exports these from `base` and from the cluster's crate.
-        "base" | "Error" | "Shared" | "boxed" | "cluster" | "metrics" | "net" | "request_id"
-        | "spawn" => ("base", 0),
-        "store" | "control" => (name, 1),
-        "pbx" => (name, 2),
-        "services" => (name, 3),
-        "api" => (name, 4),
-        // With the public aliases, such as `crate::calls`, which would hide a layer.
-        _ => ("cli", 5),
-    }
-}
 
 /// Reads the path or `use` tree at the start of a text. Returns the rest.
 fn read_tree<'a>(mut text: &'a str, mut path: Module, found: &mut Vec<Module>) -> &'a str {
@@ -84,59 +70,48 @@ fn imports_below(folder: &Path, parent: &Module) -> Vec<(Module, Module)> {
     fs::read_dir(folder).unwrap().flat_map(|entry| of_entry(&entry.unwrap().path())).collect()
 }
 
-fn imports() -> Vec<(Module, Module)> {
-    let imports = imports_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &Vec::new());
-    assert!(imports.len() > 1_000, "this test sees hardly any imports");
-    imports
-}
-
-fn is_allowed((from, to): &(Module, Module)) -> bool {
-    let (from, to) = (layer(&from[0]), layer(to.first().map_or("", String::as_str)));
-    from == to || from.1 > to.1
+#[test]
+fn store_and_control_do_not_know_each_other() {
+    for (one, other) in [("store", "fipple-control"), ("control", "fipple-store")] {
+        assert!(!fs::read_to_string(format!("layers/{one}/Cargo.toml")).unwrap().contains(other));
+    }
 }
 
 #[test]
-fn each_layer_imports_only_those_below() {
-    let upward = imports().into_iter().filter(|import| !is_allowed(import));
-    let upward: Vec<_> =
-        upward.map(|(from, to)| format!("{} imports {}", from.join("::"), to.join("::"))).collect();
-    assert!(upward.is_empty(), "{upward:#?}");
-}
-
-#[test]
-fn an_upward_import_is_seen_however_it_is_written() {
-    let module = vec!["store".to_owned(), "journal".to_owned()];
-    for (code, expected) in [
-        ("use crate::{Error, base::{hex, udp},};", true),
-        ("mod tests {\n    use super::super::documents;\n}\n", true),
-        ("use crate::control::calls;", false),
-        ("use crate::{\n    Error as Failure,\n    pbx::Pbx,\n};", false),
-        ("let calls = crate::calls::Calls::new();", false),
-        ("use super::super::api;", false),
-        ("use crate::*;", false),
+fn an_import_is_seen_however_it_is_written() {
+    let module = vec!["journal".to_owned()];
+    for code in [
+        "use crate::{Store, documents::{Kept, Write},};",
+        "mod tests {\n    use super::super::documents;\n}\n",
+        "use crate::{\n    Store as Other,\n    documents::Kept,\n};",
+        "let kept = crate::documents::Kept::All;",
     ] {
-        assert_eq!(imports_of(&module, code).iter().all(is_allowed), expected, "{code}");
+        assert!(imports_of(&module, code).iter().any(|(_, to)| to[0] == "documents"), "{code}");
     }
 }
 
 #[test]
 fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
-    let unit = |path: &Module| {
-        // The commands are one module: they share their arguments and output.
-        let is_apart =
-            |name: &String| ["demo", "keeper", "sinks", "terminal"].contains(&name.as_str());
-        if layer(&path[0]).0 == "cli" && !path.get(1).is_some_and(is_apart) {
-            return path[0].clone();
-        }
-        // The API's folders only sort its files.
-        let is_sorted =
-            path[0] == "api" && path.len() > 2 && Path::new("src/api").join(&path[1]).is_dir();
-        path[..path.len().min(if is_sorted { 3 } else { 2 })].join("::")
-    };
+    for layer in ["base", "store", "control", "pbx", "services"] {
+        check_for_cycles(&format!("layers/{layer}/src"), |_| 1);
+    }
+    // The API's folders only sort its files.
+    let api = "layers/api/src";
+    check_for_cycles(api, |path| 1 + usize::from(Path::new(api).join(&path[0]).is_dir()));
+    // The commands are one module: they share their arguments and output.
+    let is_apart = |name: &String| ["demo", "sinks", "terminal"].contains(&name.as_str());
+    check_for_cycles("src", |path| 1 + usize::from(path.get(1).is_some_and(is_apart)));
+}
+
+/// `depth` is how many names of a path identify its module.
+fn check_for_cycles(folder: &str, depth: impl Fn(&Module) -> usize) {
+    let imports = imports_below(Path::new(folder), &Vec::new());
+    assert!(imports.len() > 10, "this test sees hardly any imports in {folder}");
+    let unit = |path: &Module| path[..path.len().min(depth(path))].join("::");
     let mut graph = BTreeMap::<_, BTreeSet<_>>::new();
-    for (from, to) in imports() {
+    for (from, to) in imports {
         let is_test = from.iter().any(|name| name.ends_with("tests") || name == "testing");
-        if !is_test && to.len() > 1 && unit(&from) != unit(&to) {
+        if !is_test && !to.is_empty() && unit(&from) != unit(&to) {
             graph.entry(unit(&from)).or_default().insert(unit(&to));
         }
     }
@@ -147,7 +122,7 @@ fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
     }) {
         graph.remove(&end.clone());
     }
-    assert!(graph.is_empty(), "these import each other: {:#?}", graph.keys());
+    assert!(graph.is_empty(), "in {folder}, these import each other: {:#?}", graph.keys());
 }
 
 /// The public paths of earlier releases.

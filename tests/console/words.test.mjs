@@ -8,7 +8,7 @@ const FOLDER = new URL("../../node/console/words/", import.meta.url);
 const read = (file) => JSON.parse(readFileSync(new URL(file, FOLDER), "utf8"));
 const holes = (text) => [...new Set(text.match(/\{\d+\}/g))].sort();
 
-const CODES = read("../../src/api/messages.json");
+const CODES = read("../../layers/api/src/messages.json");
 
 test("every sentence of the node that the pages show has one code", () => {
   const coded = new Set(Object.values(CODES));

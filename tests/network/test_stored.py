@@ -122,7 +122,7 @@ def test_every_table_and_log_kind_is_listed():
     tables = re.findall(r'TableDefinition::new\("(\w+)"\)', code)
     tables += re.findall(r"(?m)^    (\w+),", re.search(r"(?s)\ntables! \{.*?\n\}", code)[0])
     kinds = re.findall(
-        r'Self::\w+ => "(\w+)"', (ROOT / "node/src/store/journal/entry.rs").read_text()
+        r'Self::\w+ => "(\w+)"', (ROOT / "node/layers/store/src/journal/entry.rs").read_text()
     )
     assert {"documents", "positions"} <= set(tables) and "booking" in kinds
     assert (unlisted("tables", tables), unlisted("log", kinds)) == ([], [])

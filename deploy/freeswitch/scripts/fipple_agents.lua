@@ -108,7 +108,7 @@ function Agents.dismiss(callers)
   end
 end
 
--- The variable with a caller's waits: see node/src/pbx/records/queue_visits.rs.
+-- The variable with a caller's waits: see node/layers/pbx/src/records/queue_visits.rs.
 function Agents.waits_of(caller)
   return "fipple_waits_" .. caller:sub(-8)
 end

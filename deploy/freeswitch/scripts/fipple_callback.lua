@@ -14,7 +14,7 @@
 --   or else in place of an admitted caller who has reached nobody.
 
 -- As long as nodes route callbacks, and ring the phone that dialed: see
--- node/src/pbx/emergency_callback.rs.
+-- node/layers/pbx/src/emergency_callback.rs.
 local WINDOW_SECONDS, RING_SECONDS = 3600, 30
 
 -- Calls to one number in the first half of the reserve. More would prolong a CPU overload.

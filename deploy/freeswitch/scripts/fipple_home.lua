@@ -17,7 +17,7 @@ local AWAY_SECONDS = 10
 
 local LOOK_SECONDS, SILENT_LOOKS_MAX = 2, 3
 
--- Keep in line with SESSION_S in node/src/pbx/directory/admission.rs.
+-- Keep in line with SESSION_S in node/layers/pbx/src/directory/admission.rs.
 local SESSION_TIMER = "sofia_session_timeout=90"
 
 local SILENT = { RECOVERY_ON_TIMER_EXPIRE = true, NO_ANSWER = true, ALLOTTED_TIMEOUT = true }

@@ -4,7 +4,7 @@
 --   API: lua fipple_probe.lua call <attempt> <account or -> <places or -> <leg>...
 --          Begins an attempt, unless it has begun. The dial strings are in hex, and are tried in
 --          turn. Answers `+OK running`, or +OK, the attempt's age in milliseconds, and its result
---          as JSON: see `Measured` in node/src/services/probes/result.rs.
+--          as JSON: see `Measured` in node/layers/services/src/probes/result.rs.
 --   API: lua fipple_probe.lua ring <attempt> <account> <places or -> <leg>...
 --          The same for the test of a trunk. It plays a tone instead of measuring, and its result
 --          has the SIP response.

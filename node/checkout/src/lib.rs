@@ -2,7 +2,7 @@
 //!
 //! Build scripts embed them. A debug build also reads them at run time, while it is in Cargo's
 //! target directory, so that editing them compiles nothing. A copy of that binary has the files as
-//! they were when its Rust code last changed.
+//! they were when the crate that embeds them was last edited.
 
 #![expect(clippy::disallowed_methods, reason = "it reads sources, never a node's data")]
 
@@ -20,9 +20,17 @@ pub const TEXTS: [(&str, &str); 5] = [
     ("deploy/freeswitch", ".xml"),
     (SCRIPTS, ".lua"),
     ("node/rest", "schemas.json"),
-    ("node/src/api", ".html"),
-    ("node/src/api", ".json"),
+    ("node/layers/api/src", ".html"),
+    ("node/layers/api/src", ".json"),
 ];
+
+/// Those that `control` embeds.
+pub const SWITCH_TEXTS: [(&str, &str); 2] = [TEXTS[0], TEXTS[1]];
+
+/// Those that `api` embeds.
+pub const API_TEXTS: [(&str, &str); 3] = [TEXTS[2], TEXTS[3], TEXTS[4]];
+
+const BEST_COMPRESSION: u8 = 10;
 
 /// Resolves a path that is relative to the top of the repository.
 pub fn path(relative: &str) -> PathBuf {
@@ -45,6 +53,42 @@ pub fn watched(files: &str, code: &str) -> PathBuf {
     let is_debug = env::var_os("CARGO_CFG_DEBUG_ASSERTIONS").is_some()
         && env::var_os("PROFILE").is_some_and(|profile| profile == "debug");
     path(if is_debug { code } else { files })
+}
+
+/// Has Cargo run this build script again when a folder changes: see [`watched`].
+#[expect(clippy::print_stdout, reason = "Cargo reads it")]
+pub fn watch(folder: &str) {
+    let code = env::var("CARGO_MANIFEST_DIR").unwrap_or_default();
+    println!("cargo::rerun-if-changed={}", watched(folder, &code).display());
+}
+
+/// Where a build script writes.
+///
+/// # Errors
+/// Outside of a build script.
+pub fn out_dir() -> io::Result<PathBuf> {
+    Ok(env::var_os("OUT_DIR").ok_or(io::ErrorKind::NotFound)?.into())
+}
+
+/// Compresses some of the [`TEXTS`], in a build script.
+///
+/// # Errors
+/// If one cannot be read or written.
+pub fn pack(texts: &[(&str, &str)]) -> io::Result<()> {
+    for (folder, ending) in texts {
+        watch(folder);
+        for name in names(folder, ending)? {
+            fs::write(out_dir()?.join(format!("{name}.deflate")), deflate(&text(&name)?))?;
+        }
+    }
+    Ok(())
+}
+
+/// Compresses a text for the crate that is being built.
+pub fn deflate(text: &str) -> Vec<u8> {
+    // A router's file system compresses the texts better together than deflate does one by one.
+    let level = if env::var_os("CARGO_FEATURE_SMALL").is_some() { 0 } else { BEST_COMPRESSION };
+    miniz_oxide::deflate::compress_to_vec(text.as_bytes(), level)
 }
 
 /// The sorted names of the files in a folder that have this ending.

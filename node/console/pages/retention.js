@@ -21,7 +21,7 @@ const kinds = () => ({
   faxes: t`Faxes`,
 });
 
-/** What an account's own admins may set. Keep in line with node/src/api/data/retention.rs. */
+/** What an account's own admins may set. Keep in line with the API's data/retention.rs. */
 const OWN_KINDS = ["texts", "recordings", "voicemail", "faxes"];
 
 export function Retention() {

@@ -2,11 +2,10 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_base::hex::to_hex;
+use fipple_pbx::accounts::export_format::AudioChunk;
+use fipple_pbx::media::SOUND_MAX_BYTES;
 use ring::digest::{SHA256, digest};
-
-use crate::base::hex::to_hex;
-use crate::pbx::accounts::export_format::AudioChunk;
-use crate::pbx::media::SOUND_MAX_BYTES;
 
 /// Joins chunks into files, one file at a time.
 #[derive(Default)]

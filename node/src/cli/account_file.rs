@@ -9,6 +9,9 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
+use fipple_pbx::accounts::export_format::{
+    AudioChunk, AudioReference, EXPORT_FORMAT, Header, MissingAudio, Trailer,
+};
 use fipple_rest::read;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -17,9 +20,6 @@ use serde_json::Value;
 use super::account_audio::Assembler;
 use super::files::open;
 use crate::Error;
-use crate::pbx::accounts::export_format::{
-    AudioChunk, AudioReference, EXPORT_FORMAT, Header, MissingAudio, Trailer,
-};
 
 /// How much of the first line is read to recognise an export, in bytes. CouchDB's answer can be one
 /// line.

@@ -5,6 +5,7 @@ use std::mem::take;
 use std::path::PathBuf;
 
 use clap::Args;
+use fipple_pbx::accounts::export_format::MissingAudio;
 use fipple_rest::account::{ImportedAudio, ImportedDocument};
 use fipple_rest::read;
 use serde_json::{Value, json};
@@ -16,7 +17,6 @@ use super::output::{print, print_json};
 use super::table::{cell, counted};
 use crate::Error;
 use crate::cli::backup::{RESTORED_BYTES, RESTORED_DOCUMENTS};
-use crate::pbx::accounts::export_format::MissingAudio;
 
 /// After how many documents an import says how far it is: every few seconds.
 const PROGRESS_DOCUMENTS: u64 = 20_000;

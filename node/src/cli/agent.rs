@@ -5,14 +5,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
+use fipple_api::{ShownCertificate, acceptor};
 use fipple_callflow::is_stream_url;
+use fipple_cluster::net::Host;
+use fipple_services::streams::relay;
 
 use super::signals::{ReloadSignal, StopSignals};
 use crate::Error;
-use crate::api::{ShownCertificate, acceptor};
 use crate::config::{Config, TlsSettings};
-use crate::net::Host;
-use crate::services::streams::relay;
 
 pub(super) const HELP: &str = "\
 Run it on the program's machine, and give its address to the stream instead of the program's. When a

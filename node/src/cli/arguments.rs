@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Parser, Subcommand};
+use fipple_cluster::{JoinToken, Role};
 use fipple_protocol::peer::IdempotencyKey;
 
 use super::call_arguments::{Action, Originate};
-use crate::cluster::{JoinToken, Role};
 use crate::config::{Settings, ignore_empty_variables};
 
 /// Where a node keeps its data unless `--data-dir` names another place.
@@ -16,7 +16,7 @@ pub(super) const DEFAULT_DATA_DIR: &str =
     if cfg!(windows) { r"C:\ProgramData\fipple" } else { "/var/lib/fipple" };
 
 /// What `fipple` alone prints: the commands that a new user needs first.
-pub(super) const FIRST_STEPS: &str = if cfg!(all(managed, feature = "demo")) {
+pub(super) const FIRST_STEPS: &str = if cfg!(all(unix, feature = "demo")) {
     "\
 fipple controls the calls on your FreeSWITCH servers. Start here:
 
@@ -281,7 +281,7 @@ pub(super) enum Command {
     Probes(super::probes::Options),
     /// Draw a PDF as a fax. A node runs this for each one
     #[cfg(feature = "server")]
-    #[command(name = crate::services::faxes::COMMAND, hide = true)]
+    #[command(name = fipple_services::faxes::COMMAND, hide = true)]
     DrawFax,
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]

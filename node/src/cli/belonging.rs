@@ -3,6 +3,9 @@
 use std::io;
 use std::path::Path;
 
+use fipple_api::cluster::join_commands;
+use fipple_cluster::net::{DataDirectory, Disk, Host};
+use fipple_cluster::{Role, Terms, issue_token};
 use fipple_rest::operator::{Authority, ChangedMember, Health, JoinCommands, Token as JoinToken};
 use fipple_rest::read;
 use hyper::Method;
@@ -13,10 +16,7 @@ use super::client::{Client, segment};
 use super::output::{print, print_json};
 use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
-use crate::api::cluster::join_commands;
-use crate::cluster::{Role, Terms, issue_token};
 use crate::config::{Config, Settings};
-use crate::net::{DataDirectory, Disk, Host};
 
 /// `fipple token`
 pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(), Error> {

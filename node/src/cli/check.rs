@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use fipple_cluster::net::Host;
+use fipple_control::switch::{Finding, SwitchConfig, Verdict, check};
 use serde_json::json;
 
 use super::arguments::Check;
@@ -10,8 +12,6 @@ use super::listings::all_switches;
 use super::output::{print, print_json};
 use crate::Error;
 use crate::config::{CONFIG_FILE, Config, Settings, SwitchSettings};
-use crate::control::switch::{Finding, SwitchConfig, Verdict, check};
-use crate::net::Host;
 
 /// Checks the switch, prints the findings, and fails if something is missing.
 pub(super) async fn run(

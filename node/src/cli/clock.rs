@@ -1,6 +1,7 @@
 //! `fipple clock`
 
 use clap::Subcommand;
+use fipple_cluster::is_off;
 use fipple_rest::operator::{Clock, ClockState};
 use fipple_rest::read;
 use jiff::Timestamp;
@@ -10,7 +11,6 @@ use super::client::Client;
 use super::listings::clock;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::cluster::is_off;
 
 const CONFIRM: &str = "If the time above is right, run `fipple clock confirm`.";
 

@@ -1,10 +1,10 @@
 //! Saves flags in a node's configuration file.
 
+use fipple_cluster::net::Host;
 use serde_json::Value;
 
 use crate::Error;
 use crate::config::{CONFIG_FILE, Settings};
-use crate::net::Host;
 
 /// Sets the keys whose value is not null. True if that has changed the file.
 pub(super) fn remember(host: &Host, settings: &[(&str, Value)]) -> Result<bool, Error> {

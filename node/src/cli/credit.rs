@@ -6,6 +6,7 @@ use fipple_model::Summary;
 use fipple_rates::Money;
 use fipple_rest::account::{Credit, FraudAlarm, LedgerEntry, SwitchBalance};
 use fipple_rest::{read, read_data};
+use fipple_store::journal::time_text;
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -14,7 +15,6 @@ use super::lookup::{ListedAccount, find_account, list_accounts};
 use super::output::{agrees, print, print_json};
 use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
-use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

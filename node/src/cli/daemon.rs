@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
+use fipple_api::check_certificate;
+use fipple_cluster::net::Host;
+use fipple_cluster::{Exclusion, Identity};
+
 use super::service::Service;
 use super::signals::{ReloadSignal, StopSignals};
 use super::{arguments, logging, setup};
-use crate::api::check_certificate;
-use crate::cluster::{Exclusion, Identity};
 use crate::config::Config;
-use crate::net::Host;
 use crate::{Error, Node, Surroundings};
 
 /// Runs a node, and returns when it has stopped.
@@ -70,17 +71,17 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let surroundings = Surroundings {
         log,
         #[cfg(feature = "server")]
-        files: crate::services::backup::machines::Paths {
+        files: fipple_services::backup::machines::Paths {
             config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
             #[cfg(all(unix, feature = "server"))]
-            switch: Some(crate::services::managed::folder::Folder::of_node(data_dir)),
+            switch: Some(fipple_services::managed::folder::Folder::of_node(data_dir)),
         },
         ..Surroundings::default()
     };
     #[cfg(not(all(unix, feature = "server")))]
     let switch_removed = std::future::pending::<()>();
     #[cfg(all(unix, feature = "server"))]
-    let beside = crate::services::managed::Beside::open(data_dir)?;
+    let beside = fipple_services::managed::Beside::open(data_dir)?;
     #[cfg(all(unix, feature = "server"))]
     let (surroundings, switch_removed) = {
         let local_switch = beside.switch.clone();

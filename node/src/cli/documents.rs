@@ -5,11 +5,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::Subcommand;
+use fipple_api::data::documents::API_CHANGES_WAIT_MAX_SECONDS;
 use fipple_rest::operator::{
     ChangedDocument, Conflict, ContestedDocument, DatabaseCopy, Document, DocumentChange,
     FieldWrite, ResolvedConflict,
 };
 use fipple_rest::{Envelope, read};
+use fipple_store::documents::CLUSTER_DATABASE;
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -18,8 +20,6 @@ use super::files;
 use super::output::{print, print_json, print_on};
 use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
-use crate::api::data::documents::API_CHANGES_WAIT_MAX_SECONDS;
-use crate::store::documents::CLUSTER_DATABASE;
 
 /// How long it waits for a copy of a database: 100,000 documents over a slow link.
 pub const CLIENT_PULL_TIMEOUT: Duration = Duration::from_secs(600);
@@ -263,7 +263,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             }?;
             #[cfg(feature = "server")]
             if json!(fields)["enabled"] == false
-                && database == crate::store::documents::database_of(&document)
+                && database == fipple_store::documents::database_of(&document)
             {
                 super::emergency::warn_of_callbacks(client, &document).await;
             }

@@ -1,9 +1,11 @@
 //! `fipple emergency`: an account's addresses, whom it alerts, and its emergency calls.
 
 use clap::{Args, Subcommand};
+use fipple_pbx::location::{LOCATION, SITES};
 use fipple_rest::account::{EmergencyCall, EmergencyStatus, PhoneLocation};
 use fipple_rest::operator::Notice;
 use fipple_rest::read;
+use fipple_store::journal::time_text;
 use serde_json::{Value, json};
 
 use super::client::Client;
@@ -11,8 +13,6 @@ use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
 use super::table::{Table, cell};
 use crate::Error;
-use crate::pbx::location::{LOCATION, SITES};
-use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 fipple sends the callback number as the caller ID. Register its address with your carrier.

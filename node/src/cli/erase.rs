@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use fipple_rest::account::{Erasure, ErasurePreview, ErasureProgress, KeptSetting};
 use fipple_rest::read;
+use fipple_store::journal::time_text;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
@@ -14,7 +15,6 @@ use super::output::{agrees, print, print_json};
 use super::records::is_id;
 use super::table::Table;
 use crate::Error;
-use crate::store::journal::time_text;
 
 const PATH: &str = "/v2/erasures";
 

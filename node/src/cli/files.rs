@@ -4,9 +4,10 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::{Path, PathBuf};
 
+use fipple_base::encoding::decode;
+
 use super::belonging::write_secret;
 use crate::Error;
-use crate::base::encoding::decode;
 
 /// The byte order mark with which Windows programs begin a text.
 pub(super) const BYTE_ORDER_MARK: char = '\u{feff}';

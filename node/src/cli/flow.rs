@@ -9,6 +9,7 @@ use fipple_callflow::engine::{
 };
 use fipple_model::{Callflow, Document, Step};
 use fipple_rest::read_data;
+use fipple_store::documents::database_of;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
@@ -17,7 +18,6 @@ use super::lookup::find_account;
 use super::output::{print, print_json};
 use super::table::counted;
 use crate::Error;
-use crate::store::documents::database_of;
 
 pub(super) const HELP: &str = "\
 The file contains a callflow document, {\"numbers\": [...], \"flow\": {...}}, or only its flow. With

@@ -1,5 +1,6 @@
 //! `fipple docs upgrade`, and what `fipple status` says about it.
 
+use fipple_api::data::formats::ROUTE;
 use fipple_rest::operator::{AudioFormat, DocumentFormat};
 use fipple_rest::read;
 use hyper::Method;
@@ -7,7 +8,6 @@ use hyper::Method;
 use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::api::data::formats::ROUTE;
 
 pub(super) async fn upgrade(client: &Client, json: bool) -> Result<(), Error> {
     let formats = client.send_for_data(Method::POST, ROUTE).await?;

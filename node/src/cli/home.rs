@@ -3,8 +3,9 @@
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use fipple_cluster::net::process::user_id;
+
 use super::arguments::{Command, DEFAULT_DATA_DIR};
-use crate::net::process::user_id;
 
 /// The user's own directory, if it takes the place of the machine's.
 pub(super) fn data_dir(command: &Command) -> Option<PathBuf> {

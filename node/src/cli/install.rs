@@ -15,17 +15,18 @@ pub(super) mod web;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use disk::{Disk, read};
+use files::{DIALPLAN, FLOWS, Present};
+use fipple_cluster::net::Host;
+use fipple_control::switch::files::{SCRIPTS, site_number};
+use fipple_control::switch::{Folders, SwitchConfig};
+use phones::Choices;
+use stock::choosable_flow;
+
 use super::arguments::Install;
 use super::output::print;
 use crate::Error;
 use crate::config::{Config, Settings, SwitchSettings};
-use crate::control::switch::files::{SCRIPTS, site_number};
-use crate::control::switch::{Folders, SwitchConfig};
-use crate::net::Host;
-use disk::{Disk, read};
-use files::{DIALPLAN, FLOWS, Present};
-use phones::Choices;
-use stock::choosable_flow;
 
 /// With this line, the dialplan that FreeSWITCH ships with includes the files in `default`.
 const INCLUDE: &str = "<X-PRE-PROCESS cmd=\"include\" data=\"default/*.xml\"/>";

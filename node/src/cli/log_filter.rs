@@ -23,6 +23,7 @@ const ALIASES: &[(&str, &str)] = &[
     ("catalog", "pbx::catalog"),
     ("chains", "pbx::ancestors"),
     ("changes", "pbx::changes"),
+    ("cli::keeper", "keeper"),
     ("credit", "services::credit"),
     ("delivery", "services::delivery"),
     ("directory", "pbx::directory"),
@@ -32,7 +33,6 @@ const ALIASES: &[(&str, &str)] = &[
     ("faxes", "services::faxes"),
     ("health", "pbx::sip_health"),
     ("https", "services::https"),
-    ("keeper", "cli::keeper"),
     ("log", "store::journal"),
     ("lookups", "pbx::directory_lookups"),
     ("managed", "services::managed"),
@@ -58,8 +58,8 @@ const ALIASES: &[(&str, &str)] = &[
     ("webhooks::live_calls", "pbx::webhook_events::live_calls"),
 ];
 
-/// The simulator builds this crate under another name.
-const CRATE: &str = env!("CARGO_CRATE_NAME");
+/// Each is a crate, which a filter may name like a module: `fipple::pbx` is `fipple_pbx`.
+const LAYERS: [&str; 7] = ["api", "base", "control", "keeper", "pbx", "services", "store"];
 
 /// Parses a level, or levels by module such as `info,fipple::calls=debug`.
 ///
@@ -76,12 +76,12 @@ pub fn parse(filter: &str) -> Result<Targets, String> {
     // They come longest first. The longest has to win, so it is added last.
     for (target, level) in written.iter().collect::<Vec<_>>().into_iter().rev() {
         let Some(module) = target.strip_prefix("fipple::") else { continue };
-        targets = targets.with_target(format!("{CRATE}::{module}"), level);
-        for (alias, path) in ALIASES.iter().filter(|(_, path)| !path.starts_with(module)) {
+        let aliases = ALIASES.iter().copied().filter(|(_, path)| !path.starts_with(module));
+        for (alias, path) in LAYERS.map(|layer| (layer, layer)).into_iter().chain(aliases) {
             // A filter matches each module whose name it begins.
             let rest = module.strip_prefix(alias).or(alias.starts_with(module).then_some(""));
             if let Some(rest) = rest {
-                targets = targets.with_target(format!("{CRATE}::{path}{rest}"), level);
+                targets = targets.with_target(format!("fipple_{path}{rest}"), level);
             }
         }
     }
@@ -105,9 +105,15 @@ mod tests {
             ("fipple::api::server=off,fipple::api=debug", "api::http::server", false),
             ("fipple::api=off,fipple::api::server=debug", "api::http::server", true),
             ("fipple::api=off,fipple::api::http=debug", "api::http::server", true),
+            ("fipple=debug", "pbx::media", true),
+            ("fipple_pbx::media=debug", "pbx::media", true),
+            ("fipple::pbx::media=debug", "pbx::rates", false),
+            ("fipple::keeper::pair=debug", "keeper::pair", true),
+            ("fipple::cli=debug", "keeper::pair", true),
+            ("fipple::c=debug", "cluster::peers", false),
             ("debug,fipple::sounds=warn", "pbx::media", false),
         ] {
-            let target = format!("fipple::{module}");
+            let target = format!("fipple_{module}");
             let enabled = parse(filter).unwrap().would_enable(&target, &tracing::Level::DEBUG);
             assert_eq!(enabled, is_logged, "{filter} for {module}");
         }
@@ -116,7 +122,8 @@ mod tests {
     #[test]
     fn each_alias_names_a_module() {
         for (_, path) in ALIASES {
-            let file = fipple_checkout::path("node/src").join(path.replace("::", "/"));
+            let path = path.replacen("::", "/src/", 1).replace("::", "/");
+            let file = fipple_checkout::path("node/layers").join(&path);
             assert!(file.exists() || file.with_extension("rs").exists(), "{path}");
         }
     }

@@ -50,8 +50,6 @@ mod groups;
 #[cfg(all(unix, feature = "server"))]
 mod home;
 mod install;
-#[cfg(all(unix, feature = "server"))]
-mod keeper;
 pub(crate) mod listings;
 #[doc(hidden)]
 pub mod log_filter;
@@ -105,14 +103,13 @@ mod zones;
 
 use std::process::ExitCode;
 
+use arguments::{Arguments, Ca, Calls, Command, Members, Switch};
 use clap::{CommandFactory, FromArgMatches};
-
-pub use crate::cli::terminal::client::{Client, Reply};
+use fipple_cluster::net::Host;
 
 use crate::Error;
+pub use crate::cli::terminal::client::{Client, Reply};
 use crate::cli::terminal::{client, output, signals, table};
-use crate::net::Host;
-use arguments::{Arguments, Ca, Calls, Command, Members, Switch};
 
 /// Exit status of a command that failed for a reason not listed below.
 const FAILED: u8 = 1;
@@ -294,7 +291,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         #[cfg(feature = "server")]
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
         #[cfg(feature = "server")]
-        Command::DrawFax => crate::services::faxes::serve(),
+        Command::DrawFax => fipple_services::faxes::serve(),
         #[cfg(feature = "server")]
         Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
         #[cfg(feature = "server")]

@@ -1,6 +1,9 @@
 //! `fipple person` and `fipple people`.
 
 use clap::{Args, Subcommand};
+use fipple_base::passwords;
+use fipple_cluster::net::Host;
+use fipple_pbx::accounts::people::split_name;
 use fipple_rest::account::{self as rest, Mention, PhoneSettings};
 use fipple_rest::read;
 use hyper::Method;
@@ -11,9 +14,6 @@ use super::lookup::find_account;
 use super::output::{print, print_json};
 use super::table::{Table, cell, counted, or_dash};
 use crate::Error;
-use crate::base::passwords;
-use crate::net::Host;
-use crate::pbx::accounts::people::split_name;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -1,9 +1,12 @@
 //! `fipple account` and `fipple phone`.
 
 use clap::{Args, Subcommand};
+use fipple_base::passwords;
 use fipple_callflow::number::{country_of, normalized};
 use fipple_callflow::system_timezone;
+use fipple_cluster::net::Host;
 use fipple_model::{Callflow, Summary};
+use fipple_pbx::emergency_numbers;
 use fipple_rest::account::{CallRoute, RouteRefusal};
 use fipple_rest::read;
 use serde_json::{Value, json};
@@ -13,9 +16,6 @@ use super::client::{Client, segment};
 use super::lookup::{find_account, find_phone, quoted};
 use super::output::{print, print_json};
 use crate::Error;
-use crate::base::passwords;
-use crate::net::Host;
-use crate::pbx::emergency_numbers;
 
 pub(super) const PHONE_EXAMPLES: &str = "\
 Examples:

@@ -2,15 +2,15 @@
 //! configuration.
 
 use clap::Args;
+use fipple_base::hex::to_hex;
+use fipple_cluster::net::Host;
+use fipple_pbx::provisioning::mac_address;
 use serde_json::json;
 
 use super::client::Client;
 use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
 use crate::Error;
-use crate::base::hex::to_hex;
-use crate::net::Host;
-use crate::pbx::provisioning::mac_address;
 
 /// The length of the key in the address for new phones, in bytes.
 const KEY_BYTES: usize = 16;

@@ -10,6 +10,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use clap::Args;
+use fipple_cluster::net::Locked;
 use fipple_protocol::peer::IdempotencyKey;
 use futures_util::StreamExt;
 use futures_util::stream::{FuturesOrdered, FuturesUnordered};
@@ -30,7 +31,6 @@ use super::client::{Client, segment};
 use super::files;
 use super::notices::report_export;
 use crate::Error;
-use crate::net::Locked;
 
 /// Events that wait while the server is away, 400 bytes each. When they are all waiting, the nodes
 /// keep the next ones for a minute.

@@ -6,8 +6,11 @@ use std::time::Duration;
 use clap::Args;
 use fipple_callflow::{GREGORIAN_1970_S, is_timezone, local_time};
 use fipple_model::{Summary, User};
+use fipple_pbx::records::export::{COLUMNS, csv_line};
+use fipple_pbx::records::{Record, csv};
 use fipple_rest::account::RecordNews;
 use fipple_rest::{Envelope, entries, read};
+use fipple_store::journal::{read_time, time_text};
 use serde_json::Value;
 use tokio::time::sleep;
 
@@ -17,9 +20,6 @@ use super::lookup::find_account;
 use super::output::print_on;
 use super::table::{Table, cell, or_dash};
 use crate::Error;
-use crate::pbx::records::export::{COLUMNS, csv_line};
-use crate::pbx::records::{Record, csv};
-use crate::store::journal::{read_time, time_text};
 
 /// How often `--follow` looks for new records. A node gets them from its switch every five seconds.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use clap::{Args, Subcommand};
 use fipple_rest::account::RetentionPeriod;
 use fipple_rest::read;
+use fipple_store::retention::Category;
+use fipple_store::retention::periods::FOREVER;
 use serde_json::json;
 
 use super::client::Client;
@@ -12,8 +14,6 @@ use super::lookup::find_account;
 use super::output::{agrees, print, print_json};
 use super::table::{Table, counted};
 use crate::Error;
-use crate::store::retention::Category;
-use crate::store::retention::periods::FOREVER;
 
 pub(super) const HELP: &str = "\
 The kinds are cdrs, ledger, texts, changes, probes, recordings, voicemail and faxes. An account

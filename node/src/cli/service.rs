@@ -2,12 +2,12 @@
 
 use std::convert::Infallible;
 
+use fipple_cluster::net::ServiceManager;
 use tokio::time::sleep;
 
 use super::logging::{LogLevel, targets};
 use super::signals::ReloadSignal;
 use crate::config::Config;
-use crate::net::ServiceManager;
 use crate::{Error, Node};
 
 /// The connection to the service manager.
@@ -23,7 +23,7 @@ impl Service {
     pub(super) fn start() -> Self {
         let watched = ServiceManager::from_environment();
         if let Some(watchdog) = watched.watchdog() {
-            crate::spawn(async move {
+            fipple_cluster::spawn(async move {
                 loop {
                     watched.notify("WATCHDOG=1");
                     // sd_watchdog_enabled(3) advises half of the time; a busy machine needs more.

@@ -2,20 +2,20 @@
 
 use std::path::Path;
 
+use fipple_api::ensure_admin_key;
+use fipple_base::error::start_command;
+use fipple_cluster::net::Host;
+use fipple_cluster::{
+    DEFAULT_ZONE, Identity, IfTaken, JoinToken, Newcomer, Role, Standing, found, read_registry,
+};
 use fipple_protocol::NodeId;
+use fipple_store::documents::Documents;
 
 use super::arguments::Init;
 use super::output::print;
 use super::{config_file, files};
 use crate::Error;
-use crate::api::ensure_admin_key;
-use crate::base::error::start_command;
-use crate::cluster::{
-    DEFAULT_ZONE, Identity, IfTaken, JoinToken, Newcomer, Role, Standing, found, read_registry,
-};
 use crate::config::{CONFIG_FILE, Config, Settings};
-use crate::net::Host;
-use crate::store::documents::Documents;
 
 /// `fipple init`
 pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
@@ -63,7 +63,7 @@ pub(super) async fn furnish(
     // A new cluster has no members of releases without automerge.
     documents.upgrade_format().await?;
     #[cfg(feature = "server")]
-    crate::services::probes::probe_all_switches(&documents).await?;
+    fipple_services::probes::probe_all_switches(&documents).await?;
     ensure_admin_key(host)?;
     write_first_config(host, name, None, &[])
 }
@@ -156,7 +156,7 @@ fn parts(token: &JoinToken) -> (Option<NodeId>, Option<NodeId>) {
 /// The token in a file.
 pub(super) fn read_token(path: &Path) -> Result<JoinToken, Error> {
     let text = files::read(path)?;
-    let wrong = |error: crate::cluster::InvalidToken| Error::Damaged {
+    let wrong = |error: fipple_cluster::InvalidToken| Error::Damaged {
         file: path.display().to_string(),
         detail: error.to_string(),
     };

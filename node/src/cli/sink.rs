@@ -4,7 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use fipple_cluster::net::Host;
 use fipple_rest::{Envelope, entries, read};
+use fipple_store::journal::read_time;
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -15,8 +17,6 @@ use super::records::is_id;
 use super::table::{counted, or_dash};
 use crate::Error;
 use crate::cli::sinks::{self, Settings, Sink, failure};
-use crate::net::Host;
-use crate::store::journal::read_time;
 
 /// The pause after a failure. Nothing is lost meanwhile: the nodes keep the records.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);

@@ -1,8 +1,10 @@
 //! `fipple status`.
 
 use axum::body::Bytes;
+use fipple_cluster::is_off;
 use fipple_rest::operator::{ManagedSwitch, Member, Notice, Severity, Switch, Warning};
 use fipple_rest::{Envelope, Unreadable, read};
+use fipple_services::notices::CERTIFICATE_WARNING_BEFORE_END;
 use hyper::Method;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -13,8 +15,6 @@ use super::output::{print, print_json};
 use super::table::{cell, moment, or_dash};
 use super::{copies, failover};
 use crate::Error;
-use crate::cluster::is_off;
-use crate::services::notices::CERTIFICATE_WARNING_BEFORE_END;
 
 /// What `--json` prints. Each `Value` is a response as the node sent it, or null.
 #[derive(Serialize)]

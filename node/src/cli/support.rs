@@ -3,6 +3,9 @@
 use std::path::Path;
 
 use axum::body::Bytes;
+use fipple_api::support::registry;
+use fipple_cluster::net::Host;
+use fipple_cluster::read_registry;
 use hyper::Method;
 use serde_json::{Map, Value, json};
 
@@ -11,11 +14,8 @@ use super::client::Client;
 use super::output::{print, print_json};
 use super::status::read_status;
 use crate::Error;
-use crate::api::support::registry;
-use crate::cluster::read_registry;
 use crate::config::shown::shown;
 use crate::config::{Config, Settings};
-use crate::net::Host;
 
 /// Collects everything that is available, whether the node is running or not.
 pub(super) async fn gather(data_dir: &Path, out: Option<&Path>, json: bool) -> Result<(), Error> {

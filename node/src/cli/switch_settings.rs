@@ -6,6 +6,8 @@ use std::time::Duration;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use fipple_rest::operator::ManagedSwitch;
 use fipple_rest::read;
+use fipple_services::managed::fields::FIELDS;
+use fipple_services::managed::settings::{Invalid, Settings, as_text};
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -13,8 +15,6 @@ use super::client::{Client, segment};
 use super::output::{print, print_json};
 use super::table::Table;
 use crate::Error;
-use crate::services::managed::fields::FIELDS;
-use crate::services::managed::settings::{Invalid, Settings, as_text};
 
 pub(super) const HELP: &str = "\
 Examples:

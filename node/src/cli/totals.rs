@@ -2,17 +2,17 @@
 
 use clap::ValueEnum;
 use fipple_model::Document;
+use fipple_pbx::records::totals::{Group, Subtotal, Subtotals, Totals};
+use fipple_pbx::records::{Record, csv};
 use fipple_rates::Money;
 use fipple_rest::account::StoredTotal;
 use fipple_rest::read;
+use fipple_store::journal::time_text;
 
 use super::client::{Client, segment};
 use super::output::{print, print_json, print_on};
 use super::table::{Table, cell};
 use crate::Error;
-use crate::pbx::records::totals::{Group, Subtotal, Subtotals, Totals};
-use crate::pbx::records::{Record, csv};
-use crate::store::journal::time_text;
 
 const COLUMNS: [&str; 11] = [
     "month",

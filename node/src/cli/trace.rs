@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use fipple_rest::operator::TraceEntry;
 use fipple_rest::{Envelope, read, read_data};
+use fipple_store::journal::time_text;
 
 use super::client::{Client, segment};
 use super::listings::{node_name, node_names, print_listing};
 use super::output::print;
 use super::table::{Table, cell, or_dash};
 use crate::Error;
-use crate::store::journal::time_text;
 
 /// Shows what the nodes remember about a call.
 pub(super) async fn show(client: &Client, uuid: &str, json: bool) -> Result<(), Error> {

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
+use fipple_api::{KeyDigest, TlsMaterial};
+use fipple_base::address::{is_address, with_default_port};
+use fipple_control::switch::fallback::NAME_MAX_BYTES;
+use fipple_control::switch::{Fallback, SwitchConfig};
+use fipple_store::documents::Kept;
+
 use super::settings::{Settings, SwitchSettings, TlsSettings};
 use super::{Config, SHIPPED_PASSWORD, text};
 use crate::Error;
-use crate::api::{KeyDigest, TlsMaterial};
-use crate::base::address::{is_address, with_default_port};
-use crate::control::switch::fallback::NAME_MAX_BYTES;
-use crate::control::switch::{Fallback, SwitchConfig};
-use crate::store::documents::Kept;
 
 /// The port of the SIP profile `internal`, as FreeSWITCH ships.
 const PHONE_PORT: u16 = 5060;

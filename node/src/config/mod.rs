@@ -17,22 +17,20 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
+use fipple_api::{KeyDigest, TlsMaterial};
+use fipple_cluster::DEFAULT_ZONE;
+use fipple_control::switch::SwitchConfig;
 use fipple_protocol::call::Flow;
-
-use crate::Error;
-use crate::api::{KeyDigest, TlsMaterial};
-use crate::cluster::DEFAULT_ZONE;
-use crate::control::switch::SwitchConfig;
-use crate::store::documents::Kept;
-
+use fipple_store::documents::Kept;
+pub use settings::{FlowList, LogFormat, LogSettings, Settings, SwitchSettings, TlsSettings};
 pub(crate) use values::ignore_empty_variables;
 
-pub use settings::{FlowList, LogFormat, LogSettings, Settings, SwitchSettings, TlsSettings};
+use crate::Error;
 
 /// The configuration file in the data directory, which a node reads unless another one is named.
 pub const CONFIG_FILE: &str = "fipple.toml";
 
-pub(crate) use crate::control::switch::SHIPPED_PASSWORD;
+pub(crate) use fipple_control::switch::SHIPPED_PASSWORD;
 
 /// A node's configuration, complete and checked.
 #[derive(Clone, Debug, PartialEq)]
@@ -97,7 +95,7 @@ impl Default for Config {
             seeds: Vec::new(),
             zone: DEFAULT_ZONE.into(),
             weight: 100,
-            record_days: crate::pbx::records::RECORDS_KEPT_DAYS,
+            record_days: fipple_pbx::records::RECORDS_KEPT_DAYS,
             keep: Kept::All,
             streams: None,
             switches: Vec::new(),
@@ -144,7 +142,7 @@ impl Config {
 /// Adds the switch that `fipple up` runs in this data directory, if there is one.
 #[cfg(all(unix, feature = "server"))]
 fn with_managed_switch(mut settings: Settings, data_directory: &Path) -> Result<Settings, Error> {
-    use crate::services::managed::folder::{Folder, Machine};
+    use fipple_services::managed::folder::{Folder, Machine};
 
     let machine = Folder::of_node(data_directory).machine()?;
     if let Some(Machine { name, password, event_socket, .. }) = machine {

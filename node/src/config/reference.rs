@@ -6,11 +6,11 @@
 use std::fmt::Write;
 
 use clap::{Arg, Args, Command};
+use fipple_control::switch::fallback::{FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN};
 use toml::{Table, Value};
 
 use super::settings::place;
 use super::{Config, Settings, SwitchSettings};
-use crate::control::switch::fallback::{FALLBACK_SECONDS_MAX, FALLBACK_SECONDS_MIN};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operator/configuration.md");
 

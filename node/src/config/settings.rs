@@ -5,12 +5,12 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use fipple_control::switch::Fence;
 use fipple_protocol::call::Flow;
 use serde::Deserialize;
 
 use super::ignore_empty_variables;
 use super::values::{self, file};
-use crate::control::switch::Fence;
 
 // The groups of `fipple node --help`, and the sections of `docs/operator/configuration.md`.
 const NODE: &str = "Node";

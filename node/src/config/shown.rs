@@ -1,9 +1,9 @@
 //! A node's settings for `fipple support`, without its secrets.
 
+use fipple_control::switch::Fence;
 use serde_json::{Value, json};
 
 use super::Config;
-use crate::control::switch::Fence;
 
 /// The settings of a node. Each is listed here, so that a new one is not revealed by accident. Of
 /// flows it contains only the names, because their steps may contain passwords.
@@ -50,8 +50,9 @@ pub(crate) fn secrets(config: &Config, admin_key: Option<String>) -> Vec<String>
 mod tests {
     use std::io::Write;
 
+    use fipple_api::support::{RecentLog, Support};
+
     use super::*;
-    use crate::api::support::{RecentLog, Support};
     use crate::config::Settings;
 
     #[test]

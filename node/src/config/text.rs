@@ -3,8 +3,9 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use fipple_base::encoding::decode;
+
 use crate::Error;
-use crate::base::encoding::decode;
 
 /// Reads a file that a setting names.
 ///

@@ -4,10 +4,10 @@ use std::convert::Infallible;
 use std::net::SocketAddr;
 
 use clap::{Arg, Command};
+use fipple_control::switch::Fence;
 
 use super::parse::in_plain_english;
 use super::{FlowList, Settings, SwitchSettings};
-use crate::control::switch::Fence;
 
 /// Makes an empty variable count as not set. `FIPPLE_ZONE: ${ZONE}` in a compose file sets one if
 /// there is no ZONE.

@@ -4,17 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use fipple_api::http::capacity::{API_REQUESTS_MAX, API_WAITING_MAX};
+use fipple_api::{TOKEN_HEADER, operations, read_admin_key};
+use fipple_base::testing::TestDirectory;
+use fipple_cluster::net::{BoxStream, Host, StoreJob, StoreThread};
 use futures_util::future::select_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use crate::Node;
-use crate::api::http::capacity::{API_REQUESTS_MAX, API_WAITING_MAX};
-use crate::api::tests::in_table;
-use crate::api::{TOKEN_HEADER, read_admin_key};
-use crate::base::testing::TestDirectory;
 use crate::config::Config;
-use crate::net::{BoxStream, Host, StoreJob, StoreThread};
 
 /// Serves REST on the test's runtime, whose clock the test controls.
 struct OneRuntime(Arc<dyn StoreThread>);
@@ -38,7 +37,7 @@ async fn in_no_time<T>(work: impl Future<Output = T>) -> T {
 
 async fn start(name: &str) -> (TestDirectory, Node) {
     let directory = TestDirectory::new(name);
-    crate::cluster::found(&directory.host(), name, "one").unwrap();
+    fipple_cluster::found(&directory.host(), name, "one").unwrap();
     let local = "127.0.0.1:0".parse().unwrap();
     let config = Config { listen: local, api: local, ..Config::default() };
     let host = directory.host();
@@ -151,7 +150,7 @@ async fn the_router_has_every_route_and_protects_it() {
         ("POST", "/v2/accounts/{account_id}/call_buttons/{id}/visit", 404),
     ]
     .into();
-    for (method, path) in in_table() {
+    for (method, path) in operations() {
         let expected = open.iter().find(|(open, at, _)| *open == method && *at == path);
         let expected = expected.map_or(401, |(_, _, status)| *status);
         let path = path.replace(['{', '}'], "");

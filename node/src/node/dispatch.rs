@@ -1,13 +1,12 @@
 //! Hands what other nodes send to the module that it concerns.
 
 use async_trait::async_trait;
+use fipple_base::topic::Topic;
+use fipple_cluster::Handler;
+use fipple_pbx::Pbx;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Request, Response};
-
-use crate::base::topic::Topic;
-use crate::cluster::Handler;
-use crate::pbx::Pbx;
-use crate::services::Inboxes;
+use fipple_services::Inboxes;
 
 pub(super) struct Dispatch {
     pub(super) pbx: Pbx,

@@ -1,11 +1,11 @@
 //! A member that sends damaged messages harms no node.
 
+use fipple_base::testing::TestDirectory;
 use fipple_crdt::{Edit, Write};
+use fipple_store::journal::Search;
 use serde_json::Map;
 
 use super::*;
-use crate::base::testing::TestDirectory;
-use crate::store::journal::Search;
 
 /// Copies of a message that are cut off, or have one wrong byte: mostly a length or a type.
 fn damaged(valid: &[u8]) -> impl Iterator<Item = Vec<u8>> {
@@ -20,15 +20,15 @@ fn damaged(valid: &[u8]) -> impl Iterator<Item = Vec<u8>> {
 #[tokio::test]
 async fn damaged_messages_of_members_harm_nothing() {
     let directory = TestDirectory::new("damaged");
-    crate::cluster::found(&directory.host(), "lab", "one").unwrap();
+    fipple_cluster::found(&directory.host(), "lab", "one").unwrap();
     let local = "127.0.0.1:0".parse().unwrap();
     let config = Config { listen: local, api: local, ..Config::default() };
     let node = Node::start(directory.host(), config).await.unwrap();
     let examples = [
-        crate::store::documents::examples(),
-        crate::pbx::events::examples(),
-        crate::store::journal::examples(),
-        crate::pbx::media::examples(),
+        fipple_store::documents::examples(),
+        fipple_pbx::events::examples(),
+        fipple_store::journal::examples(),
+        fipple_pbx::media::examples(),
     ];
     for (number, valid) in examples.iter().flatten().enumerate() {
         for bytes in damaged(valid) {

@@ -1,7 +1,7 @@
 //! The empty twin of `simulated.rs`.
 
-use crate::pbx::events::Events;
-use crate::store::journal::Log;
+use fipple_pbx::events::Events;
+use fipple_store::journal::Log;
 
 /// Shows nothing.
 pub struct Inspector;

@@ -2,13 +2,12 @@
 
 use std::sync::Mutex;
 
+use fipple_cluster::net::Locked;
+use fipple_pbx::events::{Events, Filter, Listening, LiveEvent};
+use fipple_pbx::records::Record;
+use fipple_store::journal::{Log, News, Search};
 use futures_util::FutureExt;
 use serde_json::Value;
-
-use crate::net::Locked;
-use crate::pbx::events::{Events, Filter, Listening, LiveEvent};
-use crate::pbx::records::Record;
-use crate::store::journal::{Log, News, Search};
 
 /// Shows the simulator a node's events and records.
 pub struct Inspector {

@@ -4,14 +4,15 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 
+use fipple_base::error::start_command;
+use fipple_cluster::Identity;
+use fipple_cluster::net::Host;
+
 use super::restore::Plan;
 use super::settings;
-use crate::base::error::start_command;
 use crate::cli::client::Client;
 use crate::cli::setup;
-use crate::cluster::Identity;
 use crate::config::{Config, Settings};
-use crate::net::Host;
 use crate::{Error, Node, Surroundings};
 
 /// This file exists until the restore is complete.

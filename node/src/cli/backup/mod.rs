@@ -18,17 +18,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use fipple_services::backup::{Source, Summary, check};
+use fipple_store::journal::time_text;
+use place::Place;
+pub(super) use restore::Restore;
+pub use sending::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 use serde_json::{Value, json};
 
 use super::client::Client;
 use super::output::{print, print_json};
 use crate::Error;
-use crate::services::backup::{Source, Summary, check};
-use crate::store::journal::time_text;
-use place::Place;
-
-pub(super) use restore::Restore;
-pub use sending::{RESTORED_BYTES, RESTORED_DOCUMENTS};
 
 pub(super) const BACKUP_HELP: &str = "\
 Saves the whole cluster's documents, audio, faxes, CDRs, ledger, balances and switch settings while
@@ -144,7 +143,7 @@ async fn list(target: &Path, key_file: &Path, json: bool) -> Result<(), Error> {
         return print_json(&json!(snapshots));
     }
     let mut table = super::table::Table::new(["SNAPSHOT", "STATE", "ADDED", "CONTENTS"]);
-    for crate::services::backup::Snapshot { id, added_bytes, summary, .. } in snapshots {
+    for fipple_services::backup::Snapshot { id, added_bytes, summary, .. } in snapshots {
         let state = if summary.is_complete() { "complete" } else { "incomplete" };
         let added = format!("{:.1} MB", added_bytes as f64 / 1e6);
         table.row([id, state.into(), added, summary.to_string()]);

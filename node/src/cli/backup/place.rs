@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use clap::Args;
+#[cfg(feature = "server")]
+use fipple_cluster::net::Host;
+#[cfg(feature = "server")]
+use fipple_services::backup::target::open_target;
+use fipple_services::backup::{Input, Reader};
+#[cfg(feature = "server")]
+use fipple_services::backup::{RecoveryKey, Repository};
 
 use crate::Error;
 use crate::cli::files;
-#[cfg(feature = "server")]
-use crate::net::Host;
-#[cfg(feature = "server")]
-use crate::services::backup::target::open_target;
-use crate::services::backup::{Input, Reader};
-#[cfg(feature = "server")]
-use crate::services::backup::{RecoveryKey, Repository};
 
 const READ_BYTES: usize = 256 * 1024;
 

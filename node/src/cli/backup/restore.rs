@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use fipple_rest::operator::RestoreDestination;
 use fipple_rest::read;
+use fipple_services::backup::{Head, Item, Machine, Source, Summary, Tally, check};
+use fipple_store::documents::BackupKeys;
+use fipple_store::journal::{day_of, time_text};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -20,9 +23,6 @@ use crate::cli::client::{Client, segment};
 use crate::cli::files;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::counted;
-use crate::services::backup::{Head, Item, Machine, Source, Summary, Tally, check};
-use crate::store::documents::BackupKeys;
-use crate::store::journal::{day_of, time_text};
 
 #[derive(Args)]
 pub(in crate::cli) struct Restore {

@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use fipple_rest::read;
+use fipple_services::backup::{
+    Audio, FileOutput, Input, Reader, Source, Summary, Tally, retrying, write,
+};
 use serde_json::json;
 
 use super::{incomplete, name_gaps, summary_json};
@@ -13,9 +16,6 @@ use crate::cli::belonging::write_secret;
 use crate::cli::client::{Client, Download, segment};
 use crate::cli::files::{self, Saving};
 use crate::cli::output::{print, print_json};
-use crate::services::backup::{
-    Audio, FileOutput, Input, Reader, Source, Summary, Tally, retrying, write,
-};
 
 const NEVER_SAVED: &str =
     "not in any backup: calls in progress, unsent webhooks and emails, and the nodes' own keys";
@@ -63,7 +63,7 @@ fn protect_keys(path: &Path, keys: &[String]) -> Result<(), Error> {
     let old: Vec<String> = serde_json::from_str(&text).unwrap_or_default();
     let has_others = old.iter().any(|key| !keys.contains(key));
     #[cfg(feature = "server")]
-    let has_others = has_others || crate::services::backup::RecoveryKey::parse(&text).is_some();
+    let has_others = has_others || fipple_services::backup::RecoveryKey::parse(&text).is_some();
     if has_others {
         let name = path.display();
         return Err(Error::Usage(format!("{name} has keys for other backups: name another file")));
@@ -134,10 +134,10 @@ pub(super) async fn to_repository(
     key_file: &Path,
     json: bool,
 ) -> Result<(), Error> {
-    use crate::services::backup::Repository;
+    use fipple_services::backup::Repository;
 
-    let host = crate::net::Host::without_data().map_err(Error::io("start"))?;
-    let store = crate::services::backup::target::open_target(&target.to_string_lossy(), &host)?;
+    let host = fipple_cluster::net::Host::without_data().map_err(Error::io("start"))?;
+    let store = fipple_services::backup::target::open_target(&target.to_string_lossy(), &host)?;
     super::schedule::check_owner(&client, &*store).await?;
     if !key_file.exists() && !Repository::exists(&*store).await? {
         create_key(key_file)?;
@@ -159,9 +159,9 @@ pub(super) async fn to_repository(
 
 #[cfg(feature = "server")]
 pub(super) fn create_key(key_file: &Path) -> Result<(), Error> {
-    use crate::services::backup::RecoveryKey;
+    use fipple_services::backup::RecoveryKey;
 
-    let host = crate::net::Host::without_data().map_err(Error::io("start"))?;
+    let host = fipple_cluster::net::Host::without_data().map_err(Error::io("start"))?;
     write_secret(key_file, format!("{}\n", RecoveryKey::generate(&host)?.text()).as_bytes())?;
     eprintln!(
         "Created the recovery key {}. Keep a copy off this machine: nobody can restore these \

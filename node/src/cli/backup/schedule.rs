@@ -6,6 +6,9 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use fipple_rest::operator::{BackupHealth, BackupSchedule, BackupStatus};
 use fipple_rest::read;
+use fipple_services::backup::target::{Credentials, is_claimed, is_folder};
+use fipple_services::backup::{ObjectStore, Summary};
+use fipple_services::backup_schedule::Setup;
 use hyper::Method;
 use serde_json::{Value, json};
 use tokio::time::sleep;
@@ -14,9 +17,6 @@ use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{counted, moment};
-use crate::services::backup::target::{Credentials, is_claimed, is_folder};
-use crate::services::backup::{ObjectStore, Summary};
-use crate::services::backup_schedule::Setup;
 
 const SCHEDULE: &str = "/v2/backup/schedule";
 

@@ -1,8 +1,12 @@
 //! Sends a backup to a node, in requests of the largest size that it accepts.
 
 use axum::body::Bytes;
+use fipple_api::http::body::API_BODY_MAX_BYTES;
 use fipple_rest::operator::{RestoredDocument, RestoredLog, WantedAudio};
 use fipple_rest::read;
+use fipple_services::backup::policy::goes_first;
+use fipple_services::backup::{Audio, Item, Reader, Source, Summary, Tally, retrying};
+use fipple_store::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -10,11 +14,7 @@ use serde_json::{Value, json};
 use super::outcome::Outcome;
 use super::place::Found;
 use crate::Error;
-use crate::api::http::body::API_BODY_MAX_BYTES;
 use crate::cli::client::{Client, segment};
-use crate::services::backup::policy::goes_first;
-use crate::services::backup::{Audio, Item, Reader, Source, Summary, Tally, retrying};
-use crate::store::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
 
 /// Bytes of a backup in one request: with its envelope fewer than `API_BODY_MAX_BYTES`.
 pub const RESTORED_BYTES: usize = API_BODY_MAX_BYTES / 2;

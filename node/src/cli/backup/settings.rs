@@ -3,6 +3,8 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
+use fipple_cluster::net::Host;
+use fipple_services::backup::machines::Files;
 use serde_json::json;
 
 use super::restore::Plan;
@@ -10,15 +12,15 @@ use crate::Error;
 use crate::cli::config_file::{with_setting, without_setting};
 use crate::cli::setup;
 use crate::config::{CONFIG_FILE, Settings};
-use crate::net::Host;
-use crate::services::backup::machines::Files;
 
 /// The file as it was, for the operator to compare.
 const ORIGINAL: &str = "fipple.toml.restored";
 
 pub(super) fn is_local(ip: IpAddr) -> bool {
     #[cfg(unix)]
-    if crate::net::interface_addresses().is_ok_and(|all| all.iter().any(|own| own.ip == ip)) {
+    if fipple_cluster::net::interface_addresses()
+        .is_ok_and(|all| all.iter().any(|own| own.ip == ip))
+    {
         return true;
     }
     ip.is_unspecified() || ip.is_loopback()

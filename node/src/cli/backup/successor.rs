@@ -5,6 +5,11 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
 
+use fipple_cluster::net::Host;
+use fipple_services::backup::retrying;
+use fipple_services::managed::folder::{Desired, Folder};
+use fipple_services::managed::operator_files;
+use fipple_services::managed::settings::Settings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -14,11 +19,6 @@ use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::listings::all_switches;
 use crate::cli::{credit, files, setup, switch_settings};
-use crate::net::Host;
-use crate::services::backup::retrying;
-use crate::services::managed::folder::{Desired, Folder};
-use crate::services::managed::operator_files;
-use crate::services::managed::settings::Settings;
 
 /// Where `fipple restore` leaves the inheritance for `fipple up`.
 const PENDING: &str = "restored-switch.json";

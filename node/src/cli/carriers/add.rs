@@ -4,9 +4,11 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use clap::Args;
+use fipple_cluster::net::Host;
 use fipple_model::{
     Callflow, Document, Fields, IdentityHeader, Party, Summary, Transport, Trunk, no_fields,
 };
+use fipple_pbx::carriers::{ADDRESSES, GatewayPosition, Network, Server, presets, problem};
 use fipple_rest::account::TrunkPreset;
 use hyper::Method;
 use serde_json::{Value, json};
@@ -17,8 +19,6 @@ use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::lookup::find_account;
 use crate::cli::output::{print, print_json};
-use crate::net::Host;
-use crate::pbx::carriers::{ADDRESSES, GatewayPosition, Network, Server, presets, problem};
 
 /// How long `carrier add` waits for a new gateway to come up, and how often it looks.
 const STATE_PAUSE: Duration = Duration::from_millis(500);

@@ -3,10 +3,16 @@
 mod add;
 
 use clap::Subcommand;
+use fipple_cluster::net::Host;
 use fipple_model::Summary;
+use fipple_pbx::carriers::presets;
+use fipple_pbx::carriers::state::{
+    FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
+};
 use fipple_rest::account::{GatewayState, TrunkTestStep};
 use fipple_rest::operator::{ManagedSwitch, Switch, SwitchApiResult};
 use fipple_rest::read;
+use fipple_store::documents::database_of;
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -16,12 +22,6 @@ use super::lookup::{ListedAccount, find_account, list_accounts, quoted};
 use super::output::{print, print_json};
 use super::table::{Table, cell, or_dash};
 use crate::Error;
-use crate::net::Host;
-use crate::pbx::carriers::presets;
-use crate::pbx::carriers::state::{
-    FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
-};
-use crate::store::documents::database_of;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

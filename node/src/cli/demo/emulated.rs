@@ -3,6 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use fipple_cluster::net::{Host, Listener};
 use fipple_emulator::dialplan::{Action, Dialplan};
 use fipple_emulator::ledger::CallRecord;
 use fipple_emulator::{
@@ -13,7 +14,6 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::Error;
-use crate::net::{Host, Listener};
 
 /// The flow of the test calls, and the number that they dial.
 const FLOW: &str = "welcome";

@@ -18,12 +18,12 @@ mod verdict;
 use std::time::Duration;
 
 use clap::Args;
+use nodes::Nodes;
+use screen::Screen;
 
 use crate::Error;
 use crate::cli::terminal::output::{print, print_json};
 use crate::cli::terminal::signals::StopSignals;
-use nodes::Nodes;
-use screen::Screen;
 
 /// The options of `fipple demo`.
 #[derive(Args, Clone, Debug)]

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use fipple_cluster::net::Host;
 use fipple_rest::operator::Member;
 use fipple_rest::read;
 use serde::Serialize;
@@ -15,7 +16,6 @@ use tokio::time::{Instant, sleep};
 use crate::Error;
 use crate::cli::demo::show::DEMO_START_TIMEOUT;
 use crate::cli::terminal::client::Client;
-use crate::net::Host;
 
 /// How long the demo waits for an answer from a node.
 pub const DEMO_POLL_TIMEOUT: Duration = Duration::from_secs(3);

@@ -8,12 +8,13 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::str::FromStr;
 
+use fipple_base::stun;
+use fipple_cluster::net::Host;
+
 use super::disk::{Disk, read};
 use super::files::VARS;
 use super::marks::{ADDED, DIRECTIVE, removed, undo};
 use crate::Error;
-use crate::base::stun;
-use crate::net::Host;
 
 const VARIABLES: [&str; 2] = ["external_rtp_ip", "external_sip_ip"];
 

@@ -1,7 +1,9 @@
 //! The files that `fipple switch install` writes. `deploy/freeswitch/README.md` describes them.
 
-use crate::base::embedded::{Packed, packed};
-use crate::control::switch::files::{FRAGMENTS, SITE};
+use fipple_base::embedded::Packed;
+use fipple_control::switch::files::{
+    FLOWS_XML, FRAGMENTS, JSON_CDR_XML, SITE, SITE_XML, STEP_XML, XML_CURL_XML,
+};
 
 /// What happens to a file that is already there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,10 +22,8 @@ pub(super) const FLOWS: &str = "default/00_fipple.xml";
 
 /// What runs the steps of calls on a switch without mod_lua, and the extension that sends calls to
 /// fipple. They are relative to the dialplan directory.
-pub(super) const DIALPLAN: [(&str, Present, Packed); 2] = [
-    ("fipple.xml", Present::Replace, packed!("fipple_step.xml")),
-    (FLOWS, Present::Keep, packed!("fipple.xml")),
-];
+pub(super) const DIALPLAN: [(&str, Present, Packed); 2] =
+    [("fipple.xml", Present::Replace, STEP_XML), (FLOWS, Present::Keep, FLOWS_XML)];
 
 /// The name of the file with the global variables.
 pub(super) const VARS: &str = "vars.xml";
@@ -37,9 +37,9 @@ pub(super) const PROXIES: &str = "sip_profiles/fipple/proxies.xml";
 /// What phones need. The files are relative to the configuration directory.
 pub(super) fn for_phones() -> impl Iterator<Item = (&'static str, Present, Packed)> {
     let own = [
-        (SITE, Present::Keep, packed!("site.xml")),
-        ("autoload_configs/json_cdr.conf.xml", Present::Save, packed!("json_cdr.conf.xml")),
-        (NODES, Present::Save, packed!("xml_curl.conf.xml")),
+        (SITE, Present::Keep, SITE_XML),
+        ("autoload_configs/json_cdr.conf.xml", Present::Save, JSON_CDR_XML),
+        (NODES, Present::Save, XML_CURL_XML),
     ];
     own.into_iter().chain(FRAGMENTS.map(|(name, file)| (name, Present::Replace, file)))
 }

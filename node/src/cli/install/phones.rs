@@ -3,15 +3,16 @@
 use std::net::IpAddr;
 use std::path::Path;
 
+use fipple_cluster::net::Random;
+use fipple_control::switch::Folders;
+use fipple_control::switch::files::{SCRIPTS, SITE};
+
 use super::disk::{Disk, read};
 use super::files::{DIALPLAN, FLOWS, NODES, PROXIES, Present, VARS, for_phones};
 use super::marks::{undo, without_comments};
 use super::samples;
 use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, without_tuned};
 use crate::Error;
-use crate::control::switch::Folders;
-use crate::control::switch::files::{SCRIPTS, SITE};
-use crate::net::Random;
 
 /// The node on the switch's machine, as it is in the template.
 const LOCAL_NODE: &str = "http://127.0.0.1:8000";

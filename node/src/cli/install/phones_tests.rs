@@ -1,8 +1,9 @@
 use std::fs;
 use std::path::PathBuf;
 
+use fipple_base::testing::TestDirectory;
+
 use super::*;
-use crate::base::testing::TestDirectory;
 
 /// The parts of FreeSWITCH's configuration that are changed.
 const STOCK: [(&str, &str); 7] = [

@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use fipple_base::hex::to_hex;
+use fipple_cluster::net::Random;
+
 use super::disk::{Disk, read, saved};
 use super::files::VARS;
 use super::marks::{remove_lines, undo, without_comments};
 use crate::Error;
-use crate::base::hex::to_hex;
-use crate::net::Random;
 
 /// Files with one sample each, and what shows that it is still the sample.
 const PASSWORDLESS_USERS: [(&str, &str); 2] = [

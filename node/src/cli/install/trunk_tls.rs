@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
+use fipple_control::switch::trunk_tls::{AUTHORITIES, Check, FRAGMENT, authorities, fragment};
+
 use super::disk::{Disk, read};
 use super::files::Present;
 use crate::Error;
-use crate::control::switch::trunk_tls::{AUTHORITIES, Check, FRAGMENT, authorities, fragment};
 
 /// Without a `choice` the check stays as it is, and only the authorities are brought up to date.
 pub(super) fn install(conf: &Path, choice: Option<&str>) -> Result<Vec<String>, Error> {

@@ -3,14 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use fipple_api::check_certificate;
+use fipple_control::switch::files::{VISITORS_XML, VISITS};
 
 use super::disk::Disk;
 use super::files::Present;
 use crate::Error;
-use crate::api::check_certificate;
-use crate::base::embedded::packed;
 use crate::config::TlsSettings;
-use crate::control::switch::files::VISITS;
 
 /// The SIP profile, relative to the configuration directory.
 const PROFILE: &str = "sip_profiles/fipple_visitors.xml";
@@ -42,7 +41,7 @@ pub(super) struct Checked {
 impl Web {
     pub(super) fn check(self) -> Result<Checked, Error> {
         let Self { web_name: name, web_certificate: certificate, web_key: key } = self;
-        if let Some(name) = name.as_ref().filter(|name| !crate::base::address::is_web_name(name)) {
+        if let Some(name) = name.as_ref().filter(|name| !fipple_base::address::is_web_name(name)) {
             return Err(Error::Usage(format!(
                 "--web-name: {name:?} is not a name such as {EXAMPLE_NAME}"
             )));
@@ -69,7 +68,7 @@ pub(super) fn install(conf: &Path, web: &Checked) -> Result<Vec<String>, Error> 
         None => {}
         Some("none") => disk.report.extend(remove(conf)?),
         Some(name) => {
-            let profile = packed!("visitors.xml").text().replace(EXAMPLE_NAME, name);
+            let profile = VISITORS_XML.text().replace(EXAMPLE_NAME, name);
             disk.put(&conf.join(VISITS.0), Present::Replace, &VISITS.1.text(), None)?;
             disk.put(&conf.join(PROFILE), Present::Replace, &profile, None)?;
             disk.report.push(format!("Browsers connect to {name} on TCP ports 7443 and 7444."));

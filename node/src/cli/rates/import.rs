@@ -3,6 +3,7 @@
 use clap::Args;
 use fipple_rest::account::{RateChange, RatedeckImport, RatedeckSample};
 use fipple_rest::read;
+use fipple_store::journal::time_text;
 
 use super::{Seller, Users, rate_text};
 use crate::Error;
@@ -10,7 +11,6 @@ use crate::cli::client::segment;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::spreadsheets::{self, Spreadsheet};
 use crate::cli::table::{Table, cell, or_dash};
-use crate::store::journal::time_text;
 
 #[derive(Args)]
 pub(super) struct Options {

@@ -4,8 +4,10 @@ mod import;
 
 use clap::{Args, Subcommand};
 use fipple_model::Summary;
+use fipple_pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
 use fipple_rest::account::{Rate, RatedeckUser, Tariff};
 use fipple_rest::read;
+use fipple_store::journal::time_text;
 use hyper::Method;
 use serde_json::{Value, json};
 
@@ -14,8 +16,6 @@ use super::lookup::{ListedAccount, find_account, list_accounts};
 use super::output::{print, print_json};
 use super::table::{Table, cell, or_dash};
 use crate::Error;
-use crate::pbx::rates::{RATEDECK_ID, SMS_RATEDECK_ID};
-use crate::store::journal::time_text;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_pbx::records::csv;
+use fipple_pbx::records::export::{COLUMNS, csv_line};
 
 use super::ledger::{Batch, Receiver};
 use crate::Error;
-use crate::pbx::records::csv;
-use crate::pbx::records::export::{COLUMNS, csv_line};
 
 pub(super) struct Files {
     folder: PathBuf,

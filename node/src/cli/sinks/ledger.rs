@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_rest::read;
+use fipple_store::journal::{FeedPosition, time_text};
 use redb::{Database, ReadableDatabase, TableDefinition};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{INTERVAL, Sink, failure};
 use crate::Error;
-use crate::store::journal::{FeedPosition, time_text};
 
 /// The records that the sink has had, by when they ended and by their UUIDs.
 const SEEN: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("seen");

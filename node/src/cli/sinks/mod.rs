@@ -15,12 +15,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_cluster::net::Host;
+use ledger::Ledger;
 use serde_json::Value;
 use tokio::time::timeout;
 
 use crate::Error;
-use crate::net::Host;
-use ledger::Ledger;
 
 /// How often a sink gets new records. A node gets them from its switch every five seconds.
 const INTERVAL: Duration = Duration::from_secs(2);

@@ -3,6 +3,8 @@
 //! All statements are unnamed, because PgBouncer gives each transaction another connection.
 
 use async_trait::async_trait;
+use fipple_cluster::net::Host;
+use fipple_pbx::records::export::with_times;
 use serde_json::Value;
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
@@ -10,8 +12,6 @@ use tokio_postgres::types::Type;
 use super::postgres_server::Server;
 use super::{Problem, Sink, at_server};
 use crate::Error;
-use crate::net::Host;
-use crate::pbx::records::export::with_times;
 
 const USUAL_TABLE: &str = "fipple_records";
 

@@ -7,6 +7,8 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use fipple_base::external::{configuration, connect, trusting};
+use fipple_cluster::net::{BoxStream, Host};
 use futures_util::future::BoxFuture;
 use percent_encoding::percent_decode_str;
 use ring::digest::{SHA256, SHA384, SHA512, digest};
@@ -25,8 +27,6 @@ use x509_parser::oid_registry::{
 
 use super::Problem;
 use crate::Error;
-use crate::base::external::{configuration, connect, trusting};
-use crate::net::{BoxStream, Host};
 
 const USUAL_PORT: u16 = 5432;
 
@@ -118,7 +118,7 @@ impl Server {
         let connecting: BoxFuture<'_, _> = Box::pin(config.connect_raw(stream, tls));
         let (client, connection) = connecting.await?;
         // It ends when the server or the client does.
-        crate::spawn(connection);
+        fipple_cluster::spawn(connection);
         Ok(client)
     }
 }

@@ -1,18 +1,17 @@
 //! Sends each batch to a web server, in the manner of a webhook.
 
 use async_trait::async_trait;
+use fipple_base::external::{connect, encrypt};
+use fipple_base::http_client::send_once;
+use fipple_cluster::net::Host;
 use fipple_model::Webhook;
+use fipple_services::webhooks::request::{Secrets, Target, request, target};
 use hyper::Uri;
 use serde_json::{Map, json};
 
 use super::ledger::{Batch, Receiver};
 use super::{Problem, at_server};
 use crate::Error;
-use crate::base::external::connect;
-use crate::base::external::encrypt;
-use crate::base::http_client::send_once;
-use crate::net::Host;
-use crate::services::webhooks::request::{Secrets, Target, request, target};
 
 pub(super) struct Web {
     host: Host,

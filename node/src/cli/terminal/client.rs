@@ -1,10 +1,19 @@
 //! Talks to a node over REST, with the admin key from its data directory.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
 use axum::body::Bytes;
+use fipple_api::http::body::API_BODY_MAX_BYTES;
+use fipple_api::{
+    CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
+};
+use fipple_base::address::reachable;
+use fipple_base::http_client::{Body, Connection, ResponseBody};
+pub(crate) use fipple_base::percent::encoded as segment;
+use fipple_base::pinned;
+use fipple_cluster::net::{BoxStream, Host};
 use fipple_protocol::peer::IdempotencyKey;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
 use hyper::http::request;
@@ -12,16 +21,8 @@ use hyper::{Method, Request};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use super::pinned;
 use super::wording::for_the_command_line;
 use crate::Error;
-use crate::api::http::body::API_BODY_MAX_BYTES;
-use crate::api::{
-    CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
-};
-use crate::base::http_client::{Body, Connection, ResponseBody};
-pub(crate) use crate::base::percent::encoded as segment;
-use crate::net::{BoxStream, Host};
 
 /// How long the command line waits for a connection to the node of its data directory, mostly on
 /// loopback.
@@ -400,16 +401,6 @@ fn problems(data: &Value) -> Option<String> {
     };
     let problems: Vec<String> = rules.filter_map(problem).collect();
     (!problems.is_empty()).then(|| problems.join("; "))
-}
-
-/// Where to reach a node: one that listens on all addresses is on loopback too.
-pub(crate) fn reachable(address: SocketAddr) -> SocketAddr {
-    let ip = match address.ip() {
-        IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
-        IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
-        ip => ip,
-    };
-    SocketAddr::new(ip, address.port())
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 
 pub(crate) mod client;
 pub(crate) mod output;
-pub(crate) mod pinned;
 pub(crate) mod signals;
 pub(crate) mod table;
 mod wording;

@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::time::Duration;
 
+use fipple_cluster::net::Host;
+use fipple_cluster::{Identity, IfTaken, JoinToken, Role, Standing, read_registry};
 use tokio::time::timeout;
 
 use super::{Up, failed};
 use crate::Error;
 use crate::cli::{arguments, logging, setup};
-use crate::cluster::{Identity, IfTaken, JoinToken, Role, Standing, read_registry};
 use crate::config::{Config, Settings};
-use crate::net::Host;
 
 /// How long the seeds are tried: three attempts, each with its diagnosis.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(25);

@@ -10,7 +10,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use fipple_cluster::JoinToken;
+use fipple_cluster::net::{Host, process};
+use fipple_keeper::freeswitch::Control;
 use fipple_rest::operator::Switch;
+use fipple_services::managed::folder::{Desired, Folder, Machine, Process};
+use fipple_services::managed::pair::Role;
+use processes::Processes;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
 
@@ -24,14 +30,7 @@ use super::switch_settings::{self, Flags};
 use super::table::counted;
 use super::{console, logging};
 use crate::Error;
-use crate::cli::keeper;
-use crate::cli::keeper::freeswitch::Control;
-use crate::cluster::JoinToken;
 use crate::config::{Config, Settings};
-use crate::net::{Host, process};
-use crate::services::managed::folder::{Desired, Folder, Machine, Process};
-use crate::services::managed::pair::Role;
-use processes::Processes;
 
 pub(super) const HELP: &str = "\
 Examples:
@@ -315,6 +314,6 @@ pub(super) async fn run_keeper(data_dir: &Path, Run { folder }: Run) -> Result<(
     tokio::select! {
         biased;
         () = stop.next() => Ok(()),
-        failed = Box::pin(keeper::run(&folder, node)) => match failed? {},
+        failed = Box::pin(fipple_keeper::run(&folder, node)) => match failed? {},
     }
 }

@@ -3,21 +3,21 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use fipple_cluster::net::Host;
+use fipple_cluster::net::process::user_id;
+use fipple_keeper::addresses::Interfaces;
+use fipple_keeper::freeswitch::Control;
 use fipple_rest::operator::{Readiness, Switch};
+use fipple_services::managed::folder::{Desired, Folder, Machine, Process};
 use tokio::time::{Instant, sleep};
 
 use super::{POLL, Up, failed};
 use crate::Error;
 use crate::cli::client::Client;
-use crate::cli::keeper::addresses::Interfaces;
-use crate::cli::keeper::freeswitch::Control;
 use crate::cli::listings::all_switches;
 use crate::cli::switch_settings;
 use crate::cli::vrrp::find_keepalived;
 use crate::cli::vrrp::network::Segment;
-use crate::net::Host;
-use crate::net::process::user_id;
-use crate::services::managed::folder::{Desired, Folder, Machine, Process};
 
 /// How long a machine may take to become active, or to copy its partner's files.
 const ROLE_TIMEOUT: Duration = Duration::from_secs(30);

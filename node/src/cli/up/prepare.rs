@@ -6,6 +6,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Parser;
+use fipple_base::hex::to_hex;
+use fipple_cluster::net::Host;
+use fipple_cluster::net::process::Lock;
+use fipple_keeper::addresses::Interfaces;
+use fipple_keeper::installation::{self, Installation, check_path, check_sounds};
+use fipple_keeper::{plan, ports};
+use fipple_services::managed::folder::{Desired, Machine, Process};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
@@ -13,16 +20,9 @@ use super::membership::{Member, Step, is_edge};
 use super::processes::Processes;
 use super::{POLL, Up, failed};
 use crate::Error;
-use crate::base::hex::to_hex;
 use crate::cli::client::Client;
-use crate::cli::keeper::addresses::Interfaces;
-use crate::cli::keeper::installation::{self, Installation, check_path, check_sounds};
-use crate::cli::keeper::{plan, ports};
 use crate::cli::{arguments, config_file, setup};
 use crate::config::{CONFIG_FILE, Config, Settings};
-use crate::net::Host;
-use crate::net::process::Lock;
-use crate::services::managed::folder::{Desired, Machine, Process};
 
 /// The Event Socket and the directory relay take the first free ports here, on loopback. Nobody
 /// has to know which. 8021 is left to a FreeSWITCH that runs as its own service.

@@ -9,19 +9,19 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use fipple_base::error::has_unit;
+use fipple_cluster::net::process::{Lock, open_log, user_id};
+use fipple_cluster::net::{DataDirectory, Disk};
+use fipple_keeper::installation::stamp;
+use fipple_keeper::{LOG_FILE, is_systemd_running};
+use fipple_services::managed::folder::{Folder, Machine, Process};
+use fipple_services::managed::problem::Problem;
+use fipple_services::managed::report::Report;
 use tokio::time::{sleep, timeout};
 
 use super::prepare::Prepared;
 use super::{POLL, failed};
 use crate::Error;
-use crate::base::error::has_unit;
-use crate::cli::keeper::installation::stamp;
-use crate::cli::keeper::{LOG_FILE, is_systemd_running};
-use crate::net::process::{Lock, open_log, user_id};
-use crate::net::{DataDirectory, Disk};
-use crate::services::managed::folder::{Folder, Machine, Process};
-use crate::services::managed::problem::Problem;
-use crate::services::managed::report::Report;
 
 const NODE_UNIT: &str = "fipple.service";
 const KEEPER_UNIT: &str = "fipple-switch.service";

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use fipple_cluster::net::{Disk, process};
 use fipple_protocol::pair::Rank;
+use fipple_services::managed::folder::Folder;
 use tokio::time::{sleep, timeout};
 
 use super::network::{Segment, system_tool};
 use crate::Error;
-use crate::net::{Disk, process};
-use crate::services::managed::folder::Folder;
 
 const FILES: [&str; 4] = ["keepalived.conf", "rank", "parent.pid", "vrrp.pid"];
 

@@ -12,23 +12,22 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use announcing::Announcing;
 use clap::Args;
+use fipple_cluster::net::{Host, process, takeover};
+use fipple_keeper::addresses::Interfaces;
 use fipple_protocol::pair::{Address, Rank};
+use fipple_services::managed::folder::{Folder, Process};
+use fipple_services::managed::pair::{Datagram, Role, Vrrp};
+use keepalived::Keepalived;
+pub(super) use keepalived::find as find_keepalived;
+use network::Segment;
 use tokio::time::{Instant, sleep};
 
-use super::keeper::addresses::Interfaces;
 use super::logging;
 use super::signals::StopSignals;
 use crate::Error;
 use crate::config::Config;
-use crate::net::{Host, process, takeover};
-use crate::services::managed::folder::{Folder, Process};
-use crate::services::managed::pair::{Datagram, Role, Vrrp};
-use announcing::Announcing;
-use keepalived::Keepalived;
-use network::Segment;
-
-pub(super) use keepalived::find as find_keepalived;
 
 /// Each of these delays a takeover.
 const ROUND: Duration = Duration::from_millis(40);

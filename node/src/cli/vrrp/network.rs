@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use fipple_base::udp::Socket;
+use fipple_cluster::net::{Host, takeover};
+use fipple_keeper::addresses::Interfaces;
 use serde::Deserialize;
 use tokio::time::{sleep, timeout};
 
 use crate::Error;
-use crate::base::udp::Socket;
-use crate::cli::keeper::addresses::Interfaces;
-use crate::net::{Host, takeover};
 
 /// A neighbor answers ARP within milliseconds.
 const ARP_TIMEOUT: Duration = Duration::from_millis(400);

@@ -12,11 +12,15 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::http::header::{HOST, ORIGIN};
+use controls::Order;
+use fipple_api::http::server::API_ACCEPT_RETRY;
+use fipple_cluster::net::{Host, Listener};
 use fipple_rest::operator::Invitation;
 use fipple_rest::read;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use proxy::Proxy;
 use serde_json::json;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -25,11 +29,7 @@ use tokio::time::sleep;
 use super::emulated::EmulatedSwitch;
 use super::nodes::Nodes;
 use crate::Error;
-use crate::api::http::server::API_ACCEPT_RETRY;
 use crate::cli::terminal::client::Client;
-use crate::net::{Host, Listener};
-use controls::Order;
-use proxy::Proxy;
 
 /// Open connections. A browser has six, and each needs a second file descriptor toward a node.
 const CONNECTIONS_MAX: usize = 100;
@@ -78,7 +78,7 @@ impl Console {
     pub(super) async fn invite(&self, client: &Client) -> Result<String, Error> {
         let Invitation { code, .. } =
             read(&client.post("/v2/operators/invitation", json!({})).await?)?;
-        let password = crate::base::passwords::password(&*self.proxy.host.random, PASSWORD_LENGTH)?;
+        let password = fipple_base::passwords::password(&*self.proxy.host.random, PASSWORD_LENGTH)?;
         let login = json!({ "data": { "name": "demo", "password": password, "code": code } });
         let origin = format!("http://{}", self.address);
         let failed = |why: String| Error::Demo(format!("cannot create the console's login: {why}"));

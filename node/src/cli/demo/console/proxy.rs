@@ -5,13 +5,13 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_base::http_client::send_once;
+use fipple_cluster::net::Host;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::base::http_client::send_once;
 use crate::cli::demo::nodes::{NodeState, NodeStatus};
 use crate::cli::terminal::client::CLIENT_ANSWER_TIMEOUT;
-use crate::net::Host;
 
 #[derive(Clone)]
 pub(super) struct Proxy {

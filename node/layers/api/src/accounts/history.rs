@@ -1,0 +1,51 @@
+//! `GET /v2/accounts/{account_id}/history`: who has changed which documents, by whatever way.
+
+use axum::http::Method;
+use axum::response::Response;
+use fipple_pbx::changes::of_document;
+use fipple_store::journal::{Entry, Kind, Search, Term};
+use serde_json::Value;
+
+use super::request::AccountRequest;
+use crate::http::outcome::Failure;
+use crate::http::paging::{log_page, page_size, place};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::List;
+use crate::http::route::{Route, account_route};
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/history",
+            AccountAdmin,
+            list,
+            "List all changes of the account's documents, the latest first",
+        )
+        .describe("`document=ID` selects those of one document.")
+        .parameters(&["PageSize", "StartKey"])
+        .returns(List("HistoryEntry")),
+    ]
+}
+
+/// Lists the changes of an account, the latest first.
+pub(crate) async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let document = request.parameter("document").map(|id| vec![Term::whole(of_document(id))]);
+    let search = Search {
+        kind: Some(Kind::Change.name().to_owned()),
+        terms: document.into_iter().collect(),
+        before: place("start_key", request.parameter("start_key"))?,
+        limit: page_size(&request)?,
+        ..Search::all(Some(request.account().to_owned()))
+    };
+    let page = request.state.log.page(search).await?;
+    let shown = |entry: Entry| {
+        let mut change = Value::Object(entry.content);
+        change["id"] = entry.id.into();
+        change["at_ms"] = entry.at_ms.into();
+        change["node"] = entry.node.into();
+        change
+    };
+    let changes: Vec<_> = page.entries().map(shown).collect();
+    log_page(&request, &changes, page.next, &page.unanswered)
+}

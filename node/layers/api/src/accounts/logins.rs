@@ -1,0 +1,117 @@
+//! Logging in and out, as in Kazoo's Crossbar.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_model::{Account, Party, User};
+use fipple_pbx::accounts::{Caller, Login, Session, UserLogin};
+use fipple_store::documents::database_of;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::{LoggedIn, Open};
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+use crate::state::ApiState;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        account_route(Method::PUT, "/v2/user_auth", Open, log_in, "Log in as a user")
+            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
+            .takes("UserLogin")
+            .creates("Session"),
+        account_route(Method::PUT, "/v2/api_auth", Open, log_in_with_key, "Log in with an API key")
+            .describe("Next to `data`, the response has the `auth_token` for X-Auth-Token.")
+            .takes("KeyLogin")
+            .creates("Session"),
+        account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
+            .returns(Data("Session")),
+        account_route(Method::DELETE, "/v2/token_auth", LoggedIn, log_out, "Log out on all nodes")
+            .returns(Data("Empty")),
+    ]
+}
+
+/// The field in which clients of Kazoo send a code.
+#[derive(Deserialize)]
+pub(crate) struct SecondFactor {
+    #[serde(default, rename = "multi_factor_response")]
+    pub(crate) code: String,
+}
+
+/// `PUT /v2/user_auth`
+async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
+    let login: UserLogin = request.data()?;
+    let (accounts, SecondFactor { code }) = (&request.state.accounts, request.data()?);
+    let login = accounts.log_in_with_code(&login, &code, &request.address).await?;
+    logged_in(&request.state, login).await
+}
+
+/// `PUT /v2/api_auth`
+async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
+    #[derive(Deserialize)]
+    struct KeyLogin {
+        api_key: String,
+    }
+    let KeyLogin { api_key } = request.data()?;
+    let login = request.state.accounts.log_in_by_key(&api_key, &request.address).await?;
+    logged_in(&request.state, login).await
+}
+
+pub(crate) async fn logged_in(state: &ApiState, login: Login) -> Result<Response, Failure> {
+    let Login { token, session, .. } = login;
+    let success = Success::ok(&described(state, &session).await?)?;
+    Ok(success.with("auth_token", token).status(StatusCode::CREATED).into_response())
+}
+
+/// A session with everything that clients of Kazoo want to know about it.
+pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Value, Failure> {
+    let account = state.accounts.account(&session.account).await?;
+    let account = account.map(|entry| entry.fields()).unwrap_or_default();
+    let database = database_of(&session.account);
+    let user = state.documents.get(&database, &session.subject).await?;
+    let user = user.map(|entry| entry.fields()).unwrap_or_default();
+    let (account, user) =
+        (Account::new(&session.account, &account), User::new(&session.subject, &user));
+    let language = Party { device: None, user: Some(user), account }.language();
+    Ok(json!({
+        "account_id": session.account,
+        "account_name": account.name(),
+        "owner_id": session.subject,
+        "is_admin": session.is_admin,
+        "expires_at_s": session.expires_s,
+        "language": language.unwrap_or("en-US"),
+        "apps": [],
+        // Every account can have others below it.
+        "is_reseller": session.is_admin,
+        "reseller_id": account.reseller_id(),
+        "is_master_account": false,
+        "capabilities": {
+            "voicemail": { "transcription": { "available": false, "default": false } },
+        },
+    }))
+}
+
+/// `GET /v2/token_auth`
+async fn session(request: AccountRequest) -> Result<Response, Failure> {
+    let data = match request.caller()? {
+        Caller::Operator => json!({ "method": "admin_key" }),
+        Caller::Member(session) => json!({
+            "account_id": session.account,
+            "owner_id": session.subject,
+            "is_admin": session.is_admin,
+            "expires_at_s": session.expires_s,
+        }),
+    };
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// `DELETE /v2/token_auth`
+async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
+    let Caller::Member(session) = request.caller()? else {
+        let message = "The admin key has no session to end.";
+        return Err(Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message));
+    };
+    request.state.accounts.log_out(session).await?;
+    Ok(Success::ok(&json!({}))?.into_response())
+}

@@ -1,0 +1,63 @@
+//! Users who change their own password or email address. Either lets whoever has their session
+//! keep the login, so the console's routes ask for the password. Kazoo's clients cannot send it:
+//! there, the old address is told.
+
+use fipple_model::{Fields, User};
+use fipple_pbx::accounts::types::USER;
+use fipple_pbx::accounts::{Caller, Edit, Place, Rights, Session};
+use fipple_store::documents::HIDDEN;
+use fipple_store::journal::{Entry, Kind};
+
+use super::request::AccountRequest;
+use crate::http::outcome::Failure;
+
+/// A request that changes its sender's login.
+pub(crate) struct LoginChange<'a> {
+    pub(crate) session: &'a Session,
+    old_address: Option<String>,
+    /// What it changes, for the email.
+    what: &'static str,
+}
+
+impl<'a> LoginChange<'a> {
+    /// None if the request leaves the login as it is, or is about somebody else.
+    pub(crate) async fn of(
+        request: &'a AccountRequest,
+        place: Place<'_>,
+        edit: Edit,
+    ) -> Result<Option<Self>, Failure> {
+        let Caller::Member(session) = request.caller()? else { return Ok(None) };
+        if (place.kind.name, place.account, place.id) != (USER, &session.account, &session.subject)
+        {
+            return Ok(None);
+        }
+        let stored = request.state.accounts.stored(&Rights::All, place).await?;
+        let sent = request.fields()?;
+        let (old, new) = (User::new(place.id, &stored), User::new(place.id, &sent));
+        let is_new_address =
+            (edit == Edit::Replace || new.has_email_field()) && new.email() != old.email();
+        let what = match (new.password().is_some_and(|it| it != HIDDEN), is_new_address) {
+            (true, true) => "password and email address",
+            (true, false) => "password",
+            (false, true) => "email address",
+            (false, false) => return Ok(None),
+        };
+        Ok(Some(Self { session, old_address: old.email().map(str::to_owned), what }))
+    }
+
+    /// Emails the old address, once the change is made.
+    pub(super) async fn report(self, request: &AccountRequest) -> Result<(), Failure> {
+        let Self { session, old_address: Some(to), what } = self else { return Ok(()) };
+        let text = format!(
+            "Somebody who was logged in to the phone system as {} has changed that login's {what}, \
+             from the address {}.\n\nIf it was not you, tell your administrator at once.\n",
+            session.name, request.address
+        );
+        let subject = format!("New {what} for your phone system login");
+        let content = [("to", to), ("subject", subject), ("text", text)];
+        let content = Fields::from_iter(content.map(|(name, it)| (name.to_owned(), it.into())));
+        let (log, now_ms) = (&request.state.log, request.state.log.now_ms());
+        let id = format!("login-{}-{now_ms}", session.subject);
+        Ok(log.send(&[Entry::new(&session.account, Kind::Mail, id, now_ms, content)]).await?)
+    }
+}

@@ -1,0 +1,387 @@
+//! A request to an account route: what the client sent, and who the client is.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::extract::{Query as Pairs, RawPathParams, Request};
+use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG};
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use fipple_base::fair_share::Who;
+use fipple_cluster::net::Locked;
+use fipple_crdt::Revision;
+use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
+use fipple_pbx::accounts::types::{Naming, Type};
+use fipple_pbx::accounts::{
+    Caller, Page, Place, Query, Rejection, Requester, Rights, Shown, operator_in,
+};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+
+use crate::http::admin_key::TOKEN_HEADER;
+use crate::http::body::{self, API_BODY_MAX_BYTES};
+use crate::http::capacity::API_TURN_TIMEOUT;
+use crate::http::cookie::Browser;
+use crate::http::envelope::RequestId;
+use crate::http::headers::{credentials, expected, has_cached};
+use crate::http::outcome::{Failure, Success};
+use crate::http::server::Peer;
+use crate::http::slot::{Slot, wait};
+use crate::state::ApiState;
+
+/// The routes that anyone can use, because they check a password or a key.
+const LOGINS: [&str; 3] = ["user_auth", "api_auth", "session"];
+
+/// The most JSON objects in a request. Even a short one takes hundreds of bytes of memory.
+const OBJECTS_MAX: usize = 32_768;
+
+/// The longest body of a login, in bytes. Names and digests take a few hundred.
+const LOGIN_MAX_BYTES: usize = 4 * 1024;
+
+/// How the paths end that take a file instead of JSON.
+const FILES: [&str; 5] = ["raw", "photo", "logo", "icon", "welcome"];
+
+/// How long an upload may take: 32 MB over a link of 2 Mbit/s.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(150);
+
+/// A request to an account route.
+pub(crate) struct AccountRequest {
+    pub(crate) state: Arc<ApiState>,
+    pub(crate) method: Method,
+    /// The parts of the path after `/v2`.
+    pub(crate) path: Vec<String>,
+    /// The query parameters.
+    pairs: Vec<(String, String)>,
+    pub(crate) headers: HeaderMap,
+    /// `data` from the body, as JSON. Only a client with an account can make the node parse it all.
+    data: Option<Bytes>,
+    /// A request that uploads a file. It is only read for clients that may send it.
+    upload: Mutex<Option<Request>>,
+    /// The token, for clients that send it in the body.
+    body_token: Option<String>,
+    request_id: String,
+    /// The client's IP address.
+    pub(crate) address: String,
+    is_encrypted: bool,
+    pub(crate) slot: Slot,
+    /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
+    caller: Option<Caller>,
+    /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
+    rights: Option<Rights>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Body<'a> {
+    #[serde(borrow)]
+    data: Option<&'a RawValue>,
+    /// The method, for clients that can only send GET and POST.
+    verb: Option<String>,
+    auth_token: Option<String>,
+}
+
+impl AccountRequest {
+    /// Reads the whole request. Nothing is authenticated yet.
+    pub(crate) async fn read(
+        state: Arc<ApiState>,
+        parameters: &RawPathParams,
+        request: Request,
+    ) -> Result<Self, Failure> {
+        let first = request.uri().path().split('/').nth(2).unwrap_or_default().to_owned();
+        let rest = parameters
+            .iter()
+            .flat_map(|(_, value)| value.split('/'))
+            .filter(|part| !part.is_empty());
+        let path = std::iter::once(first.clone()).chain(rest.map(str::to_owned)).collect();
+        let pairs = Pairs::<Vec<(String, String)>>::try_from_uri(request.uri());
+        let Pairs(pairs) = pairs.map_err(|error| malformed(&error.body_text()))?;
+        let (headers, mut method) = (request.headers().clone(), request.method().clone());
+        let extensions = request.extensions();
+        let request_id = extensions.get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default();
+        let (peer, slot) = (extensions.get::<Peer>(), extensions.get::<Slot>().cloned());
+        let slot = slot.ok_or_else(|| malformed("it did not come over a connection"))?;
+        let address = peer.map(|peer| peer.address.ip().to_string()).unwrap_or_default();
+        let is_encrypted = peer.is_some_and(|peer| peer.is_encrypted);
+        let max_bytes =
+            if LOGINS.contains(&&*first) { LOGIN_MAX_BYTES } else { API_BODY_MAX_BYTES };
+        let last = request.uri().path().rsplit('/').next().unwrap_or_default();
+        let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        let is_csv = content_type.is_some_and(|content_type| content_type.starts_with("text/csv"));
+        let is_upload = is_csv || (method == Method::POST && FILES.contains(&last));
+        let (upload, bytes) = if is_upload {
+            (Some(request), Bytes::new())
+        } else {
+            let bytes = body::read_up_to(max_bytes, request).await?;
+            (None, Bytes::from(body::text(&bytes)?))
+        };
+        let body: Body<'_> = if bytes.is_empty() {
+            Body::default()
+        } else {
+            serde_json::from_slice(&bytes).map_err(|error| malformed(&error.to_string()))?
+        };
+        if method == Method::POST {
+            let in_query = pairs.iter().find(|(name, _)| name == "verb").map(|(_, verb)| verb);
+            if let Some(verb) = in_query.or(body.verb.as_ref()) {
+                method = Method::from_bytes(verb.to_ascii_uppercase().as_bytes())
+                    .map_err(|_| malformed("verb must be an HTTP method"))?;
+            }
+        } else if method == Method::HEAD {
+            method = Method::GET;
+        }
+        Ok(Self {
+            state,
+            method,
+            path,
+            pairs,
+            headers,
+            data: body.data.map(|data| bytes.slice_ref(data.get().as_bytes())),
+            upload: Mutex::new(upload),
+            body_token: body.auth_token,
+            request_id,
+            address,
+            is_encrypted,
+            slot,
+            caller: None,
+            rights: None,
+        })
+    }
+
+    /// Finds out who sends the request. From then on it counts for the caller's account.
+    pub(crate) async fn authenticate(&mut self) -> Result<(), Failure> {
+        let accounts = &self.state.accounts;
+        self.caller = Some(match (basic_login(&self.headers), self.credential()) {
+            (Some((account, credentials)), _) => {
+                accounts.authenticate_basic(&account, &credentials, &self.address).await?
+            }
+            (None, None) => return Err(Rejection::NotAuthenticated.into()),
+            (None, Some(key)) if self.state.admin_key.matches(key.as_bytes()) => Caller::Operator,
+            (None, Some(token)) => accounts.authenticate(token).await?,
+        });
+        if !self.slot.pass_to(self.who()) {
+            self.slot.hold(wait(&self.state.places.requests, self.who(), API_TURN_TIMEOUT).await?);
+        }
+        Ok(())
+    }
+
+    /// Whose share of the node the request uses. What visitors of a web site ask for counts for the
+    /// account in the path.
+    pub(crate) fn who(&self) -> Who {
+        self.caller.as_ref().map_or_else(|| Who::Account(self.account().to_owned()), Caller::who)
+    }
+
+    /// Finds out which rights the caller has in the account. These roles have all, for this
+    /// request.
+    pub(crate) async fn authorize(&mut self, roles: &[fipple_model::Role]) -> Result<(), Failure> {
+        let accounts = &self.state.accounts;
+        let rights = accounts.rights(self.caller()?, self.account()).await?;
+        let has_role = matches!(
+            self.caller()?,
+            Caller::Member(session) if session.role.is_some_and(|role| roles.contains(&role))
+        );
+        self.rights = Some(if has_role { Rights::All } else { rights });
+        if let [_, account, collection, number, ..] = &mut self.path[..]
+            && collection == "phone_numbers"
+        {
+            *number = accounts.number_meant(account, number).await?;
+        }
+        Ok(())
+    }
+
+    /// The session token or admin key that the client sent.
+    pub(crate) fn token(&self) -> Option<&str> {
+        let text = |name: &'static str| self.headers.get(name)?.to_str().ok();
+        let bearer = || credentials(&self.headers, "Bearer");
+        // A browser can put it only into the URL of a sound.
+        let in_query = || self.parameter("auth_token");
+        text(TOKEN_HEADER).or_else(bearer).or(self.body_token.as_deref()).or_else(in_query)
+    }
+
+    /// The same, or else the token in the console's cookie, which no response may repeat.
+    pub(crate) fn credential(&self) -> Option<&str> {
+        self.token().or_else(|| self.browser().token())
+    }
+
+    pub(crate) fn browser(&self) -> Browser<'_> {
+        Browser { headers: &self.headers, is_encrypted: self.is_encrypted }
+    }
+
+    /// Who sends the request.
+    pub(crate) fn caller(&self) -> Result<&Caller, Failure> {
+        Ok(self.caller.as_ref().ok_or(Rejection::NotAuthenticated)?)
+    }
+
+    /// The caller's rights in the account.
+    pub(crate) fn rights(&self) -> Result<&Rights, Failure> {
+        Ok(self.rights.as_ref().ok_or(Rejection::Forbidden)?)
+    }
+
+    /// What the audit log says about the request.
+    pub(crate) fn requester(&self) -> Result<Requester, Failure> {
+        Ok(Requester {
+            caller: self.caller()?.clone(),
+            operator: self.credential().and_then(operator_in),
+            request_id: self.request_id.clone(),
+            address: self.address.clone(),
+        })
+    }
+
+    /// The account's ID, from the path.
+    pub(crate) fn account(&self) -> &str {
+        self.path.get(1).map_or("", String::as_str)
+    }
+
+    /// The document that the path names.
+    pub(crate) fn place(&self, kind: &'static Type) -> Place<'_> {
+        let id = match kind.naming {
+            Naming::Single(id) => id,
+            _ => self.path.get(3).map_or("", String::as_str),
+        };
+        Place { account: self.account(), kind, id }
+    }
+
+    /// `data` from the body.
+    pub(crate) fn fields(&self) -> Result<Map<String, Value>, Failure> {
+        self.data()
+    }
+
+    /// `data` from the body, which may be missing.
+    pub(crate) fn optional_fields(&self) -> Result<Map<String, Value>, Failure> {
+        if self.data.is_none() { Ok(Map::new()) } else { self.fields() }
+    }
+
+    /// `data` from the body, as a `T`.
+    pub(crate) fn data<T: DeserializeOwned>(&self) -> Result<T, Failure> {
+        self.data_in("{", r#"the body must have the form {"data": {...}}"#)
+    }
+
+    /// `data` from the body, which is a list.
+    pub(crate) fn list<T: DeserializeOwned>(&self) -> Result<Vec<T>, Failure> {
+        self.data_in("[", r#"the body must have the form {"data": [...]}"#)
+    }
+
+    fn data_in<T: DeserializeOwned>(&self, start: &str, form: &str) -> Result<T, Failure> {
+        let data = self.data.as_ref().filter(|data| data.starts_with(start.as_bytes()));
+        let data = data.ok_or_else(|| malformed(form))?;
+        if data.iter().filter(|byte| **byte == b'{').count() > OBJECTS_MAX {
+            return Err(malformed(&format!("it has more than {OBJECTS_MAX} objects: send fewer")));
+        }
+        serde_json::from_slice(data).map_err(|error| malformed(&error.to_string()))
+    }
+
+    /// Whether the client sends a file instead of JSON.
+    #[cfg(feature = "server")]
+    pub(crate) fn is_upload(&self) -> bool {
+        self.upload.locked().is_some()
+    }
+
+    /// The file that the client sends, as it is or in base64.
+    pub(crate) async fn upload(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
+        let file = self.upload_as_sent(max_bytes).await?;
+        if self.headers.get(CONTENT_TYPE).is_none_or(|kind| kind != "application/x-base64") {
+            return Ok(file);
+        }
+        // Programs for Kazoo send `data:audio/wav;base64,...`, or only the last part. PyKazoo puts
+        // it in quotes.
+        let file = serde_json::from_slice(&file).map_or(file, String::into_bytes);
+        let text = file.rsplit(|byte| *byte == b',').next().unwrap_or_default();
+        STANDARD.decode(text.trim_ascii()).map_err(|_| malformed("the body must be in base64"))
+    }
+
+    /// The body of an upload. Accounts take turns, also if the operator uploads for them.
+    pub(crate) async fn upload_as_sent(&self, max_bytes: usize) -> Result<Vec<u8>, Failure> {
+        let request = self.upload.locked().take();
+        let request = request.ok_or_else(|| malformed("the body must be a file"))?;
+        let who = match self.who() {
+            Who::Operator => Who::Account(self.account().to_owned()),
+            who => who,
+        };
+        self.slot.hold(wait(&self.state.places.uploads, who, UPLOAD_TIMEOUT).await?);
+        body::read_file(UPLOAD_TIMEOUT, max_bytes, request, || self.slot.is_wanted()).await
+    }
+
+    /// The revision that the document must have, from the header `If-Match`.
+    pub(crate) fn expected(&self) -> Result<Option<Revision>, Failure> {
+        let wrong = || malformed("If-Match must contain a revision");
+        expected(&self.headers).map(|revision| revision.ok_or_else(wrong)).transpose()
+    }
+
+    /// A query parameter.
+    pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
+        self.pairs.iter().find(|(present, _)| present == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Whether the client asks for a spreadsheet, in a header or in the query.
+    pub(crate) fn wants_csv(&self) -> bool {
+        let accepted = self.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
+        self.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv"))
+    }
+
+    /// A query parameter that is `true` or `false`.
+    #[cfg(feature = "server")]
+    pub(crate) fn is_on(&self, name: &str) -> Result<bool, Failure> {
+        let wrong = || fipple_pbx::accounts::Problems::one(name, "type", "must be true or false");
+        let value = self.parameter(name).unwrap_or("false").parse();
+        Ok(value.map_err(|_| Rejection::Invalid(wrong()))?)
+    }
+
+    /// The query parameters that select documents of a list.
+    pub(crate) fn query(&self) -> Result<Query, Failure> {
+        Ok(Query::read(&self.pairs)?)
+    }
+
+    /// Responds with a document, or with 304 if the client already has this revision.
+    pub(crate) fn document(&self, shown: Shown) -> Result<Response, Failure> {
+        let tag = format!("\"{}\"", shown.revision);
+        if self.method == Method::GET && has_cached(&self.headers, &tag) {
+            return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
+        }
+        Ok(Success::ok(&shown.data)?.revision(shown.revision).into_response())
+    }
+
+    /// Responds with a page of a list.
+    pub(crate) fn page(&self, page: &Page) -> Result<Response, Failure> {
+        self.page_with(page, &page.entries)
+    }
+
+    /// Responds with a page in another form.
+    pub(crate) fn page_with(
+        &self,
+        page: &Page,
+        data: &impl Serialize,
+    ) -> Result<Response, Failure> {
+        if page.next_start_key.is_some() && self.parameter("paginate") == Some("false") {
+            let message = format!(
+                "there are more than {UNPAGED_ROWS_MAX}: leave out paginate=false, and ask for \
+                 the next page with start_key"
+            );
+            return Err(Failure::new(StatusCode::RANGE_NOT_SATISFIABLE, "too_many", message));
+        }
+        let mut success = Success::ok(data)?.with("page_size", page.entries.len());
+        if let Some(start) = self.parameter("start_key") {
+            success = success.with("start_key", start);
+        }
+        if let Some(next) = &page.next_start_key {
+            success = success.with("next_start_key", next.as_str());
+        }
+        Ok(success.into_response())
+    }
+}
+
+/// The account's ID and the credentials, for clients that send them with each request.
+pub(crate) fn basic_login(headers: &HeaderMap) -> Option<(String, String)> {
+    let encoded = credentials(headers, "Basic")?;
+    let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
+    let (account, credentials) = decoded.split_once(':')?;
+    Some((account.to_owned(), credentials.to_owned()))
+}
+
+/// The error for a request that cannot be parsed.
+pub(crate) fn malformed(why: &str) -> Failure {
+    let message = format!("The request is malformed: {why}.");
+    Failure::new(StatusCode::BAD_REQUEST, "parse_error", message)
+}

@@ -1,0 +1,54 @@
+//! `/v2/accounts/{account_id}/fraud`: the account's fraud alarm.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::FRAUD_ALARM;
+use fipple_rest::account::FraudAlarm;
+use fipple_store::documents::database_of;
+
+use super::ledgers::check_above;
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/fraud";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, get, "Get the fraud alarm")
+            .returns(Data("FraudAlarm")),
+        account_route(Method::DELETE, path, AccountAdmin, clear, "Clear the fraud alarm")
+            .describe("Only an operator or a parent account can clear an alarm that blocks calls.")
+            .returns(Data("FraudAlarm")),
+    ]
+}
+
+async fn alarm(request: &AccountRequest) -> Result<FraudAlarm, Failure> {
+    let database = database_of(request.account());
+    let found = request.state.documents.get(&database, FRAUD_ALARM).await?;
+    let fields = found.map(|alarm| alarm.fields()).unwrap_or_default();
+    let alarm = fipple_model::FraudAlarm(&fields);
+    Ok(FraudAlarm {
+        is_raised: alarm.reason().is_some(),
+        reason: alarm.reason().map(str::to_owned),
+        stops: alarm.written_stops(),
+        since_ms: alarm.since_ms(),
+    })
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&alarm(&request).await?)?.into_response())
+}
+
+async fn clear(request: AccountRequest) -> Result<Response, Failure> {
+    let alarm = alarm(&request).await?;
+    if alarm.stops.is_some() {
+        // The thief may have an admin's password, too.
+        check_above(&request)?;
+    }
+    if alarm.is_raised {
+        request.state.notices.clear_fraud(request.account()).await?;
+    }
+    get(request).await
+}

@@ -1,0 +1,193 @@
+//! `/v2/accounts/{account_id}/ledgers` and `credit`: prepaid credit.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_model::Limits;
+use fipple_pbx::accounts::{Caller, Rejection};
+use fipple_rates::Money;
+use fipple_rest::account::LedgerAccount;
+use fipple_services::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
+use fipple_store::documents::database_of;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use crate::accounts::request::AccountRequest;
+use crate::calls::history::{search_of, until_ms};
+use crate::http::outcome::{Failure, Success};
+use crate::http::paging::{invalid, log_page};
+use crate::http::refusal::{conflict, sentence, try_again};
+use crate::http::route::Access::{AccountAdmin, Operator};
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+
+/// The largest payment, in millionths: a hundred million of the currency.
+const AMOUNT_MAX: u64 = 100_000_000_000_000;
+
+/// The longest source and description, and all other details together, in bytes. A node reads all
+/// payments of an account whenever it moves its money.
+const TEXT_MAX_BYTES: usize = 256;
+const DETAILS_MAX_BYTES: usize = 1_024;
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = |rest: &str| format!("/v2/accounts/{{account_id}}/{rest}");
+    let get = |rest: &str, summary| (Method::GET, path(rest), summary);
+    let pages = &["PageSize", "StartKey", "CreatedFrom"];
+    let list = |(method, path, summary): (Method, String, &str)| {
+        account_route(method, &path, AccountAdmin, list, summary)
+            .parameters(pages)
+            .returns(List("LedgerEntry"))
+    };
+    let record = |rest: &str, summary: &str, description| {
+        account_route(Method::PUT, &path(rest), AccountAdmin, record, summary)
+            .describe(description)
+            .takes("NewLedgerEntry")
+            .creates("LedgerEntry")
+    };
+    vec![
+        list(get("ledgers", "List payments, and what calls and messages have cost")),
+        list(get("ledgers/{service}", "List the entries of one source.service")),
+        account_route(Method::GET, &path("ledgers/total"), AccountAdmin, total, "Get the balance")
+            .returns(Data("LedgerTotal")),
+        account_route(
+            Method::GET,
+            &path("ledgers/available"),
+            AccountAdmin,
+            available,
+            "List the billed services",
+        )
+        .returns(List("LedgerService")),
+        record(
+            "ledgers/credit",
+            "Top up",
+            "For operators and parent accounts. A repeated source counts once.",
+        ),
+        record(
+            "ledgers/debit",
+            "Take credit back",
+            "For operators and parent accounts. Debits at most the unreserved balance.",
+        ),
+        account_route(Method::GET, &path("credit"), AccountAdmin, credit, "Get the credit's pots")
+            .returns(Data("Credit")),
+        account_route(
+            Method::DELETE,
+            &path("credit/{switch}"),
+            Operator,
+            write_off,
+            "Write off a switch that will never come back",
+        )
+        .describe("Needs the admin key. Another switch gets the money of its last copy.")
+        .returns(Data("Credit")),
+    ]
+}
+
+impl From<Refused> for Failure {
+    fn from(refused: Refused) -> Self {
+        let message = sentence(&refused);
+        match refused {
+            Refused::NoCredit => Self::new(StatusCode::PAYMENT_REQUIRED, "no_credit", message),
+            Refused::Conflict(_) => conflict("conflict", message),
+            Refused::Unavailable(_) => try_again("credit_unavailable", message),
+            Refused::Node(error) => error.into(),
+        }
+    }
+}
+
+/// Checks that the caller is above the account.
+pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
+    match request.caller()? {
+        Caller::Member(session) if session.account == request.account() => {
+            Err(Rejection::ForAccountAbove.into())
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let service = request.path.get(3).map(String::as_str);
+    let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
+    let page = request.state.credit.ledger(search, service, until_ms).await?;
+    let (mut entries, next, unanswered) = page;
+    for entry in &mut entries {
+        entry.account = Some(LedgerAccount { id: request.account().to_owned() });
+    }
+    log_page(&request, &entries, next, &unanswered)
+}
+
+async fn total(request: AccountRequest) -> Result<Response, Failure> {
+    let balance = request.state.credit.balance(request.account()).await?.balance;
+    Ok(Success::ok(&json!({ "amount": balance.to_number() }))?.into_response())
+}
+
+async fn available(_: AccountRequest) -> Result<Response, Failure> {
+    let services = [(CALLS_SERVICE, "Calls"), (SMS_SERVICE, "Text messages")];
+    let services = services.map(|(name, label)| json!({ "name": name, "friendly_name": label }));
+    Ok(Success::ok(&services)?.into_response())
+}
+
+async fn is_prepaid(request: &AccountRequest) -> Result<bool, Failure> {
+    let database = database_of(request.account());
+    let limits = request.state.documents.get(&database, Limits::ID).await?;
+    Ok(limits.is_some_and(|limits| Limits(&limits.fields()).is_prepaid()))
+}
+
+async fn credit(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let balance = state.credit.balance(account).await?;
+    let credit = balance.shown(is_prepaid(&request).await?, state.rates.currency(account).await?);
+    Ok(Success::ok(&credit)?.into_response())
+}
+
+async fn write_off(request: AccountRequest) -> Result<Response, Failure> {
+    let switch = request.path.get(3).map_or("", String::as_str);
+    request.state.credit.write_off(request.account(), switch).await?;
+    credit(request).await
+}
+
+/// `PUT` on `credit` and `debit`
+async fn record(request: AccountRequest) -> Result<Response, Failure> {
+    #[derive(Deserialize)]
+    struct Given {
+        #[serde(default)]
+        amount: Value,
+        #[serde(default)]
+        source: Value,
+        #[serde(default)]
+        description: String,
+        switch: Option<String>,
+        #[serde(flatten)]
+        details: Map<String, Value>,
+    }
+    check_above(&request)?;
+    let Given { amount, source, description, switch, mut details } = request.data()?;
+    let is_debit = request.path.last().is_some_and(|last| last == "debit");
+    let amount = match &amount {
+        Value::String(text) => text.parse().ok(),
+        other => other.as_f64().map(Money::from_number),
+    };
+    let amount = amount.filter(|amount| (1..=AMOUNT_MAX).contains(&amount.0));
+    let amount = amount.ok_or_else(|| invalid("amount", "must be above 0, such as 12.50"))?;
+    let text = |name: &str| {
+        let text = source[name].as_str().filter(|text| (1..=TEXT_MAX_BYTES).contains(&text.len()));
+        let missing = || invalid(&format!("source.{name}"), "must be a text of up to 256 bytes");
+        text.map(str::to_owned).ok_or_else(missing)
+    };
+    let source = Source { service: text("service")?, id: text("id")? };
+    details.retain(|name, value| {
+        ["usage", "period", "metadata"].contains(&&**name) && value.is_object()
+    });
+    if description.len() > TEXT_MAX_BYTES || json!(details).to_string().len() > DETAILS_MAX_BYTES {
+        return Err(invalid("description", "may have 256 bytes, and the other details 1,024"));
+    }
+    if is_debit && switch.is_some() {
+        return Err(invalid("switch", "only a payment can name a switch"));
+    }
+    if !is_debit && !is_prepaid(&request).await? {
+        let message = "The account is not prepaid: set `prepaid` in its limits, or run \
+                       `fipple credit enable`.";
+        return Err(conflict("not_prepaid", message.to_owned()));
+    }
+    let payment = Payment { amount, is_debit, source, description, switch, at_ms: 0, details };
+    let requester = request.requester()?.describe();
+    let recorded = request.state.credit.record(request.account(), payment, requester).await?;
+    Ok(Success::ok(&recorded.shown())?.status(StatusCode::CREATED).into_response())
+}

@@ -1,0 +1,138 @@
+//! `/v2/accounts/{account_id}/statements/{month}`: what an account has been charged in one month.
+
+use std::collections::BTreeMap;
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_pbx::records::closed::Amounts;
+use fipple_rates::Money;
+use fipple_store::journal::{Key, Search};
+use jiff::civil::Date;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::charges::{add_up, field};
+use crate::accounts::request::AccountRequest;
+use crate::console::period::Period;
+use crate::console::spreadsheet;
+use crate::http::outcome::{Failure, Success};
+use crate::http::paging::{check_whole, invalid};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+/// The columns of a spreadsheet, by their fields.
+const COLUMNS: [(&str, &str); 7] = [
+    ("item", "Item"),
+    ("account", "Account"),
+    ("quantity", "Quantity"),
+    ("billed_minutes", "Billed minutes"),
+    ("price", "Price"),
+    ("tax", "Tax"),
+    ("currency", "Currency"),
+];
+
+pub(crate) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/statements/{month}";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, statement, "Get a month's statement")
+            .describe(
+                "Write the month as 2026-12. With `accept=csv`, the response is a spreadsheet.",
+            )
+            .parameters(&["Partial"])
+            .returns(Data("Statement"))
+            .errors(&[400, 503]),
+    ]
+}
+
+/// The kind of item, the account that has used it, and the currency.
+type Heading = (&'static str, String, String);
+
+#[derive(Default, Serialize)]
+struct Line {
+    quantity: u64,
+    billed_seconds: u64,
+    price: Money,
+    tax: Money,
+}
+
+impl Line {
+    fn add(&mut self, more: &Self) {
+        self.quantity += more.quantity;
+        self.billed_seconds += more.billed_seconds;
+        (self.price, self.tax) = (self.price + more.price, self.tax + more.tax);
+    }
+
+    fn shown(&self, (item, account_id, currency): &Heading) -> Value {
+        let (mut shown, hundredths) = (json!(self), (self.billed_seconds * 100 + 30) / 60);
+        shown["billed_minutes"] = format!("{}.{:02}", hundredths / 100, hundredths % 100).into();
+        shown["account_id"] = account_id.as_str().into();
+        shown["item"] = (*item).into();
+        shown["currency"] = currency.as_str().into();
+        shown
+    }
+}
+
+async fn statement(request: AccountRequest) -> Result<Response, Failure> {
+    let (own, month) = (request.account(), request.path.get(3).map_or("", String::as_str));
+    let first = format!("{month}-01").parse::<Date>();
+    let first = first.map_err(|_| invalid("month", "must be a month, such as 2026-12"))?;
+    let period = Period::of(&request, Some(first), Some(first.last_of_month())).await?;
+    let (mut lines, mut totals) = (Vec::new(), BTreeMap::<Heading, Line>::new());
+    for (heading, line) in lines_of(&request, &period).await? {
+        totals.entry(("total", String::new(), heading.2.clone())).or_default().add(&line);
+        let mut shown = line.shown(&heading);
+        shown["account"] = field(&request, &heading.1, &heading.1, "name").await;
+        lines.push(shown);
+    }
+    let totals: Vec<_> = totals.iter().map(|(heading, line)| line.shown(heading)).collect();
+    if request.wants_csv() {
+        let name = format!("statement-{month}");
+        return spreadsheet::respond(&request, &name, &COLUMNS, &[lines, totals].concat()).await;
+    }
+    let statement = json!({
+        "month": month,
+        "account": field(&request, own, own, "name").await,
+        "is_final": period.times.end <= request.state.host.clock.unix_ms(),
+        "lines": lines,
+        "totals": totals,
+        "payments": request.state.credit.payments_in(own, &period.times).await?,
+    });
+    Ok(Success::ok(&statement)?.into_response())
+}
+
+/// Fails if a node does not answer: a statement that lacked something would be paid as it is.
+async fn lines_of(
+    request: &AccountRequest,
+    period: &Period,
+) -> Result<BTreeMap<Heading, Line>, Failure> {
+    let (state, own, times) = (&request.state, request.account(), period.times.clone());
+    let before = Key { at_ms: times.end, id: String::new() };
+    let search = Search { since_ms: times.start, before, ..Search::all(Some(own.to_owned())) };
+    let mut lines = BTreeMap::<Heading, Line>::new();
+    let calls = add_up(request, search.clone(), times, usize::MAX).await?;
+    check_whole(request, &calls.unanswered)?;
+    for (group, total) in calls.totals.0 {
+        // The seller's own calls may have only a cost.
+        if group.account_id == own && (total.charged_seconds > 0 || total.price > Money(0)) {
+            let caller = Some(group.calling_account_id).filter(|id| !id.is_empty());
+            let heading = ("calls", caller.unwrap_or(group.account_id), group.currency);
+            let (quantity, billed_seconds) = (total.calls, total.charged_seconds);
+            let line = Line { quantity, billed_seconds, price: total.price, tax: total.tax };
+            lines.entry(heading).or_default().add(&line);
+        }
+    }
+    let (booked, unanswered) = state.credit.booked_without_cdrs(search.clone()).await?;
+    check_whole(request, &unanswered)?;
+    let currency = state.rates.currency(own).await?;
+    for (item, Amounts([quantity, billed_seconds, price, ..])) in booked {
+        let line = Line { quantity, billed_seconds, price: Money(price), tax: Money(0) };
+        lines.entry((item, own.to_owned(), currency.clone())).or_default().add(&line);
+    }
+    let unpaid = |currency: &str, price| {
+        let heading = ("sms", own.to_owned(), currency.to_owned());
+        lines.entry(heading).or_default().add(&Line { quantity: 1, price, ..Line::default() });
+    };
+    check_whole(request, &state.sms.each_postpaid(search, unpaid).await?)?;
+    Ok(lines)
+}

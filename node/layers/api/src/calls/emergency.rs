@@ -1,0 +1,85 @@
+//! An account's emergency calls, and whether the next one would work.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_pbx::accounts::Rights;
+use fipple_pbx::carriers::emergency::standard_test_number;
+use fipple_pbx::emergency_numbers::country;
+use fipple_rest::account::{EmergencyStatus, EmergencySwitch, PhoneLocation};
+use fipple_services::emergency_alerts::Office;
+
+use crate::accounts::request::{AccountRequest, malformed};
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::{AccountAdmin, AccountUser};
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/emergency",
+            AccountAdmin,
+            status,
+            "Check the routes, addresses and alerts of emergency calls",
+        )
+        .returns(Data("EmergencyStatus")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/emergency_calls",
+            AccountUser,
+            calls,
+            "List the latest 100 emergency calls",
+        )
+        .describe("The list is empty for a user who is not in the account's `emergency_alerts`.")
+        .parameters(&["AlertDays"])
+        .returns(List("EmergencyCall")),
+    ]
+}
+
+async fn status(request: AccountRequest) -> Result<Response, Failure> {
+    let (notices, account) = (&request.state.notices, request.account());
+    let office = Office::read(&notices.documents, account).await?;
+    let phones = notices.alerts.phones(account).await?;
+    let surveyed = notices.survey(Some(account)).await;
+    let problems = notices.emergency_problems(&office, &phones, &surveyed).await?;
+    let emails = office.emails(&phones).await?;
+    let standard = match standard_test_number(&country(&office.fields)) {
+        Some(number) if !notices.accounts.has_callflow(account, number).await? => Some(number),
+        _ => None,
+    };
+    let switches = surveyed.iter().map(|switch| EmergencySwitch {
+        name: switch.name.clone(),
+        test_number: switch.site.test_number.as_deref().or(standard).map(str::to_owned),
+    });
+    let phones = phones.iter().cloned().map(|phone| PhoneLocation {
+        id: phone.id,
+        name: phone.name,
+        user_name: phone.user_name,
+        site: phone.location.site,
+        address: phone.location.address,
+        callback_number: phone.location.callback_number,
+    });
+    let status = EmergencyStatus {
+        problems,
+        switches: switches.collect(),
+        phones: phones.collect(),
+        emails: emails.into_iter().collect(),
+    };
+    Ok(Success::ok(&status)?.into_response())
+}
+
+async fn calls(request: AccountRequest) -> Result<Response, Failure> {
+    let (notices, account) = (&request.state.notices, request.account());
+    let days = request.parameter("days").map_or(Ok(30), str::parse::<u16>);
+    let days = days.map_err(|_| malformed("days must be a number from 0 to 65535"))?;
+    let may_see = match request.rights()? {
+        Rights::All => true,
+        Rights::Own(user) => {
+            Office::read(&notices.documents, account).await?.users().await?.contains_key(user)
+        }
+    };
+    let age_ms = u64::from(days) * 86_400_000;
+    let calls = if may_see { notices.alerts.list(account, age_ms).await? } else { Vec::new() };
+    Ok(Success::ok(&calls)?.into_response())
+}

@@ -1,0 +1,428 @@
+//! Call records: `/v2/records` for the operator, and the `cdrs` of accounts in the form of Kazoo's
+//! Crossbar.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::Method;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::GREGORIAN_1970_S;
+use fipple_pbx::accounts::filters::LIST_ROWS_DEFAULT;
+use fipple_pbx::accounts::{Rejection, Rights};
+use fipple_pbx::history::{History, Owners, Query, user_of};
+use fipple_pbx::records::{Record, csv};
+use fipple_rates::Money;
+use fipple_rest::account::RecordNews;
+use fipple_store::journal::{Key, News, PAGE_MAX, Search, time_text};
+use futures_util::{StreamExt, stream};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
+use crate::accounts::request::AccountRequest;
+use crate::data::documents::Parameters;
+use crate::http::outcome::{Failure, Gaps, Success};
+use crate::http::paging::{check_export, check_whole, invalid, log_page, place};
+use crate::http::route::Access::{AccountAdmin, AccountUser};
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{LIST, Route, account_route, route};
+use crate::state::ApiState;
+
+/// The parameters of lists of call records.
+const CDRS: &[&str] = &[
+    "PageSize",
+    "StartKey",
+    "CreatedFrom",
+    "RecordNumber",
+    "RecordText",
+    "RecordCall",
+    "RecordUser",
+    "RecordMissed",
+    "Partial",
+];
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2/records", list, "List the call records of all accounts")
+            .parameters(&[
+                "RecordAccount",
+                "RecordSince",
+                "RecordUntil",
+                "RecordAfter",
+                "RecordLimit",
+                "RecordNumber",
+                "RecordText",
+                "RecordCall",
+                "RecordUser",
+                "RecordMissed",
+                "RecordCallsOnly",
+            ])
+            .returns(List("CallRecord")),
+        route(Method::GET, "/v2/records/new", follow, "Get new call records")
+            .describe("`after` is `next` of the previous response, or 0.")
+            .parameters(&["RecordAccount", "RecordAfter", "RecordSeen"])
+            .returns(List("CallRecord")),
+        #[cfg(feature = "server")]
+        route(Method::GET, "/v2/records/feed", feed, "Get every call record, page by page")
+            .describe(
+                "`after` is `next` of the previous response, or a time in Unix milliseconds. No \
+                 record is skipped, whichever node was down. Most come twice.",
+            )
+            .parameters(&["RecordAccount", "RecordAfter"])
+            .returns(crate::http::route::Content::ListWithGaps("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs",
+            AccountAdmin,
+            of_account,
+            "List the account's call records",
+        )
+        .describe("Sends CSV if the request accepts `text/csv`.")
+        .parameters(CDRS)
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/interaction",
+            AccountAdmin,
+            interactions,
+            "List the account's calls, each once",
+        )
+        .parameters(CDRS)
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/legs/{interaction_id}",
+            AccountAdmin,
+            legs,
+            "List the legs of a call",
+        )
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/users/{id}/cdrs",
+            AccountUser,
+            of_user,
+            "List the call records of a user",
+        )
+        .parameters(LIST)
+        .returns(List("CallRecord")),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/cdrs/{id}",
+            AccountAdmin,
+            get,
+            "Get a call record",
+        )
+        .returns(Data("CallRecord")),
+    ]
+}
+
+/// The fields of a record in Crossbar, in the order of its CSV.
+const COLUMNS: [&str; 32] = [
+    "id",
+    "call_id",
+    "caller_id_number",
+    "caller_id_name",
+    "callee_id_number",
+    "callee_id_name",
+    "duration_seconds",
+    "billing_seconds",
+    "timestamp",
+    "hangup_cause",
+    "other_leg_call_id",
+    "owner_id",
+    "to",
+    "from",
+    "direction",
+    "request",
+    "authorizing_id",
+    "cost",
+    "dialed_number",
+    "calling_from",
+    "datetime",
+    "unix_timestamp",
+    "iso_8601",
+    "call_type",
+    "rate",
+    "rate_name",
+    "bridge_id",
+    "recording_url",
+    "media_server",
+    "interaction_id",
+    "ringing_seconds",
+    "disposition",
+];
+
+/// Selects records.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RecordFilter {
+    /// The account's ID.
+    account: Option<String>,
+    /// Only legs that ended at this time or later.
+    #[serde(default)]
+    since_ms: u64,
+    /// Only legs that ended before this time.
+    until_ms: Option<u64>,
+    /// `next` of the previous page.
+    after: Option<String>,
+    #[serde(default = "default_rows")]
+    limit: u32,
+    /// Only calls from or to this number.
+    number: Option<String>,
+    /// Only those with these names, or with a number that ends with these digits.
+    text: Option<String>,
+    /// Only the legs of this call.
+    call: Option<String>,
+    /// Only the legs of this user's phones. It needs `account`.
+    user: Option<String>,
+    /// Only calls that nobody took.
+    #[serde(default)]
+    missed: bool,
+    /// Only the first leg of each call.
+    #[serde(default)]
+    calls_only: bool,
+}
+
+const fn default_rows() -> u32 {
+    LIST_ROWS_DEFAULT as u32
+}
+
+/// `GET /v2/records`
+pub(crate) async fn list(
+    State(state): State<Arc<ApiState>>,
+    Parameters(wanted): Parameters<RecordFilter>,
+) -> Result<Success, Failure> {
+    let owners = match (&wanted.user, &wanted.account) {
+        (Some(_), Some(account)) => owners_in(&state, &Rights::All, account).await?,
+        (Some(_), None) => return Err(invalid("user", "needs `account`")),
+        (None, _) => Owners::new(),
+    };
+    let terms = terms(wanted.number.as_deref(), wanted.text.as_deref());
+    let before = place("after", wanted.after.as_deref())?;
+    let before = wanted.until_ms.map_or(before.clone(), |until_ms| before.min(end_at(until_ms)));
+    let RecordFilter { account, since_ms, limit, calls_only, call, user, missed, .. } = wanted;
+    let search = Search { since_ms, before, limit, calls_only, terms, ..Search::all(account) };
+    let query = Query { search, call, user, is_missed: missed, owners };
+    let page = History(&state.records).legs(&query).await?;
+    let gaps = Gaps { unanswered: state.with_names(&page.unanswered), truncated: false };
+    let next = page.next.map(|next| next.to_string());
+    Ok(Success::ok(&with_sound(&page.records))?.gaps(gaps).next(next))
+}
+
+/// Records with the word for their sound beside the numbers.
+fn with_sound(records: &[Record]) -> impl Serialize {
+    #[derive(Serialize)]
+    struct Shown<'a> {
+        #[serde(flatten)]
+        record: &'a Record,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        sound: Option<&'static str>,
+    }
+    records.iter().map(|record| Shown { record, sound: record.sound() }).collect::<Vec<_>>()
+}
+
+/// Selects new records.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WantedNews {
+    account: Option<String>,
+    /// `next` of the previous response.
+    after: u64,
+    /// `seen` of the previous response, if it had one.
+    seen: Option<u64>,
+}
+
+/// `GET /v2/records/new`
+async fn follow(
+    State(state): State<Arc<ApiState>>,
+    Parameters(WantedNews { account, after, seen }): Parameters<WantedNews>,
+) -> Result<Success, Failure> {
+    let seen_ms = seen.unwrap_or(after);
+    let latest = state.records.follow(News { account, after_ms: after }, seen_ms).await?;
+    let page = Success::ok(&with_sound(&latest.records))?.next(Some(latest.after_ms.to_string()));
+    Ok(page.beside(json!(RecordNews { seen: latest.has_more.then_some(seen_ms) })))
+}
+
+/// Selects the next records of a feed.
+#[cfg(feature = "server")]
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WantedFeed {
+    account: Option<String>,
+    /// `next` of the previous response, or the time at which to begin.
+    after: Option<String>,
+}
+
+/// `GET /v2/records/feed`
+#[cfg(feature = "server")]
+async fn feed(
+    State(state): State<Arc<ApiState>>,
+    Parameters(WantedFeed { account, after }): Parameters<WantedFeed>,
+) -> Result<Success, Failure> {
+    let position = after.as_deref().unwrap_or("0").parse();
+    let mut position =
+        position.map_err(|()| invalid("after", "must come from the previous page"))?;
+    let (records, unanswered, truncated) = state.records.feed(account, &mut position).await?;
+    position.follow_members(state.cluster.members().borrow().all.keys().copied());
+    let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated };
+    Ok(Success::ok(&with_sound(&records))?.gaps(gaps).next(Some(position.to_string())))
+}
+
+/// `GET /v2/accounts/{account_id}/cdrs`
+async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
+    respond(request, false).await
+}
+
+/// `GET /v2/accounts/{account_id}/cdrs/interaction`
+async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
+    respond(request, true).await
+}
+
+async fn respond(request: AccountRequest, calls_only: bool) -> Result<Response, Failure> {
+    let mut query = with_owners(&request).await?;
+    query.search.calls_only = calls_only;
+    if request.wants_csv() {
+        check_export(&request, &query.search).await?;
+        return Ok(as_csv(request, query));
+    }
+    page(&request, query).await
+}
+
+async fn page(request: &AccountRequest, query: Query) -> Result<Response, Failure> {
+    let page = History(&request.state.records).legs(&query).await?;
+    let cdrs: Vec<_> = page.records.iter().map(|record| cdr(record, &query.owners)).collect();
+    log_page(request, &cdrs, page.next, &page.unanswered)
+}
+
+/// `GET /v2/accounts/{account_id}/users/{id}/cdrs`
+async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
+    let user = request.path.get(3).cloned();
+    if matches!(request.rights()?, Rights::Own(own) if Some(own) != user.as_ref()) {
+        return log_page(&request, &Vec::<Value>::new(), None, &[]);
+    }
+    page(&request, Query { user, ..with_owners(&request).await? }).await
+}
+
+/// A query whose CDRs all get an `owner_id`.
+async fn with_owners(request: &AccountRequest) -> Result<Query, Failure> {
+    let mut query = query_of(request).await?;
+    if query.user.is_none() {
+        query.owners = owners(request).await?;
+    }
+    Ok(query)
+}
+
+/// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`. The ID of any leg does too.
+async fn legs(request: AccountRequest) -> Result<Response, Failure> {
+    let id = request.path.get(4).map_or("", String::as_str);
+    let call = record(&request, id).await?.map_or_else(|| id.to_owned(), |leg| leg.uuid);
+    page(&request, Query { call: Some(call), ..with_owners(&request).await? }).await
+}
+
+/// `GET /v2/accounts/{account_id}/cdrs/{id}`
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let id = request.path.get(3).map_or("", String::as_str);
+    let unknown = || Rejection::Unknown(format!("call record {id:?}"));
+    let record = record(&request, id).await?.ok_or_else(unknown)?;
+    Ok(Success::ok(&cdr(&record, &owners(&request).await?))?.into_response())
+}
+
+/// The account's record with this ID.
+async fn record(request: &AccountRequest, id: &str) -> Result<Option<Record>, Failure> {
+    let Ok(key) = id.parse::<Key>() else { return Ok(None) };
+    // The place right after it in the list.
+    let before = Key { id: format!("{}\0", key.id), ..key.clone() };
+    let search = Search { before, limit: 1, since_ms: key.at_ms, ..search_of(request)? };
+    let page = request.state.records.page(search).await?;
+    Ok(page.records.into_iter().next().filter(|record| record.key() == key))
+}
+
+/// A record as Crossbar shows it.
+fn cdr(record: &Record, owners: &Owners) -> Value {
+    let start_s = record.created_at_ms / 1_000;
+    let time = time_text(record.created_at_ms);
+    let amount = |money: Option<Money>| money.map_or(json!(0), |money| json!(money.to_number()));
+    let mut cdr = json!({
+        "id": record.key().to_string(),
+        "call_id": record.uuid,
+        "caller_id_number": record.caller_id_number,
+        "caller_id_name": record.caller_id_name,
+        "callee_id_number": record.callee_id_number,
+        "callee_id_name": record.callee_id_name,
+        "duration_seconds": record.duration_seconds,
+        "billing_seconds": record.billing_seconds,
+        "timestamp": start_s + GREGORIAN_1970_S,
+        "hangup_cause": record.hangup_cause,
+        "other_leg_call_id": record.other_leg,
+        "owner_id": user_of(record, owners).unwrap_or_default(),
+        "to": record.to,
+        "from": record.from,
+        "direction": record.direction,
+        "request": record.request,
+        "authorizing_id": record.device,
+        "cost": amount(record.price),
+        "dialed_number": record.destination_number,
+        "calling_from": record.caller_id_number,
+        "datetime": time.replace('T', " ").trim_end_matches('Z'),
+        "unix_timestamp": start_s,
+        "iso_8601": time.split('T').next(),
+        "call_type": "",
+        "rate": amount(record.rate),
+        "rate_name": record.rate_name,
+        "bridge_id": record.call,
+        "recording_url": "",
+        "media_server": record.switch,
+        "interaction_id": record.call,
+        "ringing_seconds": record.ringing_seconds,
+        "disposition": record.disposition,
+        "hung_up_by": record.hung_up_by,
+        "ack_timeout": record.ack_timeout,
+        "sound": record.sound(),
+        "lost_percent": record.lost_percent,
+        "jitter_ms": record.jitter_ms,
+        "mos": record.mos,
+    });
+    if record.price.is_some() {
+        cdr["currency"] = json!(record.currency);
+        cdr["charged_seconds"] = json!(record.charged_seconds);
+        cdr["taxes"] = json!(record.taxes);
+    }
+    cdr
+}
+
+/// Sends all records that a search finds, page by page.
+fn as_csv(request: AccountRequest, mut query: Query) -> Response {
+    let heading = stream::iter([Ok(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS)))]);
+    query.search.limit = PAGE_MAX;
+    let pages = stream::try_unfold((request, Some(query)), async |state| {
+        let (request, Some(query)) = state else { return Ok(None) };
+        let page = History(&request.state.records).legs(&query).await?;
+        check_whole(&request, &page.unanswered)?;
+        let line = |record| csv::line(&cdr(record, &query.owners), &COLUMNS);
+        let text: String = page.records.iter().map(line).collect();
+        Ok::<_, Failure>(Some((text, (request, page.next.map(|next| query.after(next))))))
+    });
+    let pages = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, "attachment; filename=\"cdrs.csv\""),
+    ];
+    (headers, Body::from_stream(pages)).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_column_is_a_field() {
+        let record = Record { created_at_ms: 1_797_764_083_885, ..Record::default() };
+        let cdr = cdr(&record, &Owners::new());
+        assert!(COLUMNS.iter().all(|column| !cdr[*column].is_null()));
+        assert_eq!(cdr["datetime"], "2026-12-20 10:54:43");
+        assert_eq!(cdr["timestamp"], 63_964_983_283_u64);
+    }
+}

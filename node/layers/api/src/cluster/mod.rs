@@ -1,0 +1,11 @@
+//! Routes for members, zones and monitoring.
+
+pub(crate) mod clock;
+pub(super) mod conflicts;
+pub mod join_commands;
+pub(super) mod leaving;
+pub mod membership;
+pub(super) mod monitoring;
+pub(super) mod notices;
+pub(super) mod overview;
+pub(super) mod zones;

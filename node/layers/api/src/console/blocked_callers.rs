@@ -1,0 +1,35 @@
+//! `/v2/accounts/{account_id}/blocked_callers`: single numbers on the account's blacklists.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::List;
+use crate::http::route::{RECEPTION, Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let all = "/v2/accounts/{account_id}/blocked_callers";
+    let one = &format!("{all}/{{number}}");
+    let routes = [
+        account_route(Method::GET, all, AccountAdmin, list, "List the blocked callers"),
+        account_route(Method::PUT, one, AccountAdmin, |it| set(it, true), "Block a caller")
+            .describe("The number `anonymous` stands for all who withhold theirs.")
+            .errors(&[400]),
+        account_route(Method::DELETE, one, AccountAdmin, |it| set(it, false), "Unblock a caller"),
+    ];
+    routes.map(|route| route.returns(List("BlockedCaller")).also_for(RECEPTION)).into()
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let all = request.state.accounts.blocked_callers(request.account()).await?;
+    Ok(Success::ok(&all)?.into_response())
+}
+
+async fn set(request: AccountRequest, is_blocked: bool) -> Result<Response, Failure> {
+    let (requester, number) =
+        (request.requester()?, request.path.get(3).map_or("", String::as_str));
+    request.state.accounts.block(&requester, request.account(), (number, is_blocked)).await?;
+    list(request).await
+}

@@ -1,0 +1,218 @@
+//! `/v2/accounts/{account_id}/calls`: one entry for each call, with the names of its parties. Users
+//! without a role see their own calls.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use axum::body::Body;
+use axum::http::Method;
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
+use fipple_model::{Callflow, Device, Party, no_fields};
+use fipple_pbx::accounts::{Rejection, Rights};
+use fipple_pbx::history::{self, History, Query};
+use fipple_protocol::NodeId;
+use fipple_store::documents::database_of;
+use fipple_store::journal::PAGE_MAX;
+use futures_util::{StreamExt, stream};
+use serde_json::json;
+
+use super::legs::{Call, live_calls};
+use super::period::Period;
+use super::spreadsheet::Spreadsheet;
+use super::timezone;
+use crate::accounts::request::AccountRequest;
+use crate::calls::history::query_of;
+use crate::http::outcome::{Failure, Success};
+use crate::http::paging::{check_export, check_whole, log_page};
+use crate::http::route::Access::AccountUser;
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{BOTH_ROLES, Route, account_route};
+
+const ALL: &str = "/v2/accounts/{account_id}/calls";
+
+/// The most calls on a page. Each needs the documents of its parties.
+const PAGE_CALLS: u32 = 100;
+
+/// How many pages the chart of a day reads. Home asks for it every minute.
+const TODAY_PAGES_MAX: usize = 10;
+
+pub(super) fn routes() -> Vec<Route> {
+    let get = Method::GET;
+    vec![
+        account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
+            .describe("With `accept=csv`, the response is a spreadsheet with all calls that fit.")
+            .parameters(&[
+                "PageSize",
+                "StartKey",
+                "RecordText",
+                "RecordUser",
+                "RecordMissed",
+                "CreatedFrom",
+                "Partial",
+            ])
+            .returns(List("Call"))
+            .also_for(BOTH_ROLES),
+        account_route(
+            get.clone(),
+            &format!("{ALL}/live"),
+            AccountUser,
+            live,
+            "List the calls that are up",
+        )
+        .returns(List("Call"))
+        .also_for(BOTH_ROLES),
+        account_route(
+            get.clone(),
+            &format!("{ALL}/today"),
+            AccountUser,
+            today,
+            "Count today's calls by hour",
+        )
+        .returns(Data("CallsToday"))
+        .also_for(BOTH_ROLES),
+        account_route(
+            get,
+            &format!("{ALL}/{{uuid}}"),
+            AccountUser,
+            one,
+            "Get a call that has ended",
+        )
+        .returns(Data("Call"))
+        .also_for(BOTH_ROLES),
+    ]
+}
+
+/// `GET /v2/accounts/{account_id}/calls`
+async fn past(request: AccountRequest) -> Result<Response, Failure> {
+    let mut query = query_of(&request).await?;
+    if request.parameter("accept") == Some("csv") {
+        query.search.limit = PAGE_CALLS;
+        return spreadsheet(request, query).await;
+    }
+    query.search.limit = query.search.limit.min(PAGE_CALLS);
+    let page = History(&request.state.records).calls(&query).await?;
+    let mut calls = entries(&request, &query, &page.records).await?;
+    calls.sort_by_key(|call| Reverse(call.legs.first().map(|caller| caller.started_at_ms)));
+    log_page(&request, &calls, page.next, &page.unanswered)
+}
+
+async fn entries(
+    request: &AccountRequest,
+    query: &Query,
+    calls: &[history::Call],
+) -> Result<Vec<Call>, Failure> {
+    named(request, calls.iter().filter_map(|call| Call::of(call, &query.owners)).collect()).await
+}
+
+/// Sends all calls that a search finds, page by page.
+async fn spreadsheet(request: AccountRequest, query: Query) -> Result<Response, Failure> {
+    check_export(&request, &query.search).await?;
+    let country = request.state.accounts.country(request.account()).await?;
+    let sheet = Spreadsheet::new(&country, timezone(&request).await?);
+    let heading = stream::iter([Ok(sheet.heading())]);
+    let pages = stream::try_unfold((request, sheet, Some(query)), async |state| {
+        let (request, sheet, Some(query)) = state else { return Ok(None) };
+        let page = History(&request.state.records).calls(&query).await?;
+        check_whole(&request, &page.unanswered)?;
+        let calls = entries(&request, &query, &page.records).await?;
+        let rows: String = calls.iter().map(|call| sheet.row(call)).collect();
+        Ok::<_, Failure>(Some((rows, (request, sheet, page.next.map(|next| query.after(next))))))
+    });
+    let body = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, "attachment; filename=\"calls.csv\""),
+    ];
+    Ok((headers, Body::from_stream(body)).into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/calls/today`
+async fn today(request: AccountRequest) -> Result<Response, Failure> {
+    let (period, mut query) = (Period::today(&request).await?, query_of(&request).await?);
+    (query.search.since_ms, query.search.limit) = (period.times.start, PAGE_MAX);
+    let (mut answered, mut missed, mut is_complete) = ([0_u32; 24], [0_u32; 24], true);
+    for pages in 1..=TODAY_PAGES_MAX {
+        let page = History(&request.state.records).calls(&query).await?;
+        for call in page.records.iter().filter_map(|call| Call::of(call, &query.owners)) {
+            let started_at_ms = call.legs.first().map_or(0, |caller| caller.started_at_ms);
+            let hour = period.local(started_at_ms.max(period.times.start)).hour().unsigned_abs();
+            let counts = if call.result() == "answered" { &mut answered } else { &mut missed };
+            counts[usize::from(hour)] += 1;
+        }
+        is_complete &=
+            page.unanswered.is_empty() && (page.next.is_none() || pages < TODAY_PAGES_MAX);
+        let Some(next) = page.next else { break };
+        query = query.after(next);
+    }
+    let counts = json!({ "answered": answered, "unanswered": missed, "is_complete": is_complete });
+    Ok(Success::ok(&counts)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/calls/{uuid}`
+async fn one(request: AccountRequest) -> Result<Response, Failure> {
+    let id = request.path.get(3).map_or("", String::as_str);
+    let query = query_of(&request).await?;
+    let (call, _) = History(&request.state.records).call(Some(request.account()), id).await?;
+    let call = call.filter(|call| call.has_caller() && query.accepts(call));
+    let call = entries(&request, &query, call.as_slice()).await?.pop();
+    let call = call.ok_or_else(|| Rejection::Unknown(format!("call {id:?}")))?;
+    Ok(Success::ok(&call)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/calls/live`
+async fn live(request: AccountRequest) -> Result<Response, Failure> {
+    let (mut calls, unanswered) = calls_up(&request).await?;
+    if let Rights::Own(user) = request.rights()? {
+        calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
+    }
+    log_page(&request, &calls, None, &unanswered)
+}
+
+/// All calls of the account that are up, and the nodes that did not answer.
+pub(super) async fn calls_up(
+    request: &AccountRequest,
+) -> Result<(Vec<Call>, Vec<NodeId>), Failure> {
+    let listing = request.state.ask_calls(|calls| async move { calls.list().await }).await;
+    let account = Some(request.account());
+    let own = listing.channels.iter().filter(|channel| channel.account.as_deref() == account);
+    let ids = own.flat_map(|channel| [Some(&channel.uuid), channel.bridged_to.as_ref()]);
+    let ids: BTreeSet<_> = ids.flatten().cloned().collect();
+    // A leg to a carrier has no account, but its call has.
+    let legs = listing.channels.into_iter().filter(|channel| match channel.account.as_deref() {
+        None => ids.contains(&channel.uuid) || ids.contains(&channel.call),
+        other => other == account,
+    });
+    let calls = live_calls(&legs.collect::<Vec<_>>(), request.state.host.clock.unix_ms());
+    Ok((named(request, calls).await?, listing.unanswered))
+}
+
+/// Gives calls the names that the account has for their parties.
+async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Call>, Failure> {
+    let (documents, database) = (&request.state.documents, database_of(request.account()));
+    // What was deleted since keeps the name in the record.
+    let read = async |id: &str| {
+        let entry = if id.is_empty() { None } else { documents.get(&database, id).await.ok()? };
+        entry.map(|entry| entry.fields())
+    };
+    for call in &mut calls {
+        for leg in &mut call.legs {
+            let Some(device) = read(&leg.device_id).await else { continue };
+            let device = Device::new("", &device);
+            if !leg.has_facts {
+                leg.user_id = device.user_id().unwrap_or_default().to_owned();
+            }
+            let user = read(&leg.user_id).await;
+            if user.is_none() && !leg.user_id.is_empty() {
+                continue;
+            }
+            let party = Party::of(device.fields, user.as_ref(), no_fields());
+            leg.number = party.presence_id().or(device.sip_username()).unwrap_or("").to_owned();
+            leg.name = party.display_name();
+        }
+        let callflows = documents.find_entries(&database, "number", &call.dialled, None, 1).await?;
+        let name = callflows.first().map(|entry| Callflow(&entry.fields()).name().to_owned());
+        call.dialled_name = name.unwrap_or_default();
+    }
+    Ok(calls)
+}

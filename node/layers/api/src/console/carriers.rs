@@ -1,0 +1,71 @@
+//! Whether an account's carriers are up, and presets for new ones.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_model::Account;
+use fipple_pbx::accounts::{Place, Rights};
+use fipple_pbx::carriers::presets;
+use fipple_pbx::carriers::state::{
+    FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
+};
+
+use super::all_of;
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::List;
+use crate::http::route::{Route, account_route};
+use crate::switches::broadcast::{ask_all, ask_attached};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/resources/status";
+    let presets = "/v2/accounts/{account_id}/resources/presets";
+    vec![
+        account_route(Method::GET, path, AccountAdmin, status, "List the states of the gateways")
+            .returns(List("GatewayState"))
+            .errors(&[503]),
+        account_route(Method::GET, presets, AccountAdmin, list_presets, "List carrier presets")
+            .returns(List("TrunkPreset")),
+    ]
+}
+
+async fn list_presets(_: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&presets::all())?.into_response())
+}
+
+/// The account's gateways on each attached switch that may serve it.
+pub(super) async fn switches_of(request: &AccountRequest) -> Result<Switches, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let mut switches = Switches::new();
+    let mut failures = ask_all(state, FAILURES).await;
+    for (switch, answer) in ask_attached(state, GATEWAYS).await? {
+        if !state.notices.catalog.may_serve(&switch, account) {
+            continue;
+        }
+        let failures = failures.remove(&switch).flatten().and_then(Result::ok);
+        let mut gateways = running(&answer, &failures.unwrap_or_default());
+        gateways.retain(|name, _| name.starts_with(account));
+        for (command, gateway) in reason_commands(&mut gateways) {
+            let answer = ask_all(state, &command).await.remove(&switch).flatten();
+            gateway.explain(&answer.and_then(Result::ok).unwrap_or_default());
+        }
+        switches.insert(switch, gateways);
+    }
+    Ok(switches)
+}
+
+async fn status(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, account) = (&request.state, request.account());
+    let switches = switches_of(&request).await?;
+    let fields = state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
+    let emergency = Account::new(account, &fields).emergency_gateway();
+    let mut states = Vec::new();
+    for (id, carrier) in all_of(&request, "resources").await? {
+        for mut state in states_of_carrier((account, &id), &carrier, &switches) {
+            state.is_for_emergencies = Some(emergency == Some(&state.gateway));
+            state.resource_id = Some(id.clone());
+            states.push(state);
+        }
+    }
+    Ok(Success::ok(&states)?.into_response())
+}

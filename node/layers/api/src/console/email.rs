@@ -1,0 +1,40 @@
+//! Tests the mail server.
+
+use std::time::Duration;
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_base::external::Problem;
+use fipple_services::notifications::Mailer;
+use serde::Deserialize;
+use serde_json::json;
+use tokio::time::timeout;
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::Operator;
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+/// Somebody is waiting, and the wrong kind of encryption is never answered.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        account_route(Method::POST, "/v2/email/test", Operator, test, "Send a test email")
+            .takes("EmailTest")
+            .returns(Data("EmailTestResult")),
+    ]
+}
+
+async fn test(request: AccountRequest) -> Result<Response, Failure> {
+    #[derive(Deserialize)]
+    struct Wish {
+        to: String,
+    }
+    let (Wish { to }, state) = (request.data()?, &request.state);
+    let mailer = Mailer::new(super::outbox(state), state.sounds.clone());
+    let sent = timeout(PATIENCE, Box::pin(mailer.test(to.trim(), &state.accounts.new_id()?))).await;
+    let problem = sent.unwrap_or(Err(Problem::TimedOut)).err().map(|problem| problem.to_string());
+    Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())
+}

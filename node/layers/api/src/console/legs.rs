@@ -1,0 +1,164 @@
+//! Calls as the console and spreadsheets show them, whether they are up or have ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fipple_pbx::history::{self, Outcome, Owners, assemble, user_of};
+use fipple_pbx::records::Record;
+use fipple_protocol::peer::ChannelInfo;
+use fipple_rates::Money;
+use serde::Serialize;
+
+/// One party of a call.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Leg {
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) number: String,
+    pub(super) device_id: String,
+    pub(super) user_id: String,
+    pub(super) started_at_ms: u64,
+    pub(super) answered_at_ms: Option<u64>,
+    pub(super) ended_at_ms: Option<u64>,
+    /// Whether it was connected with another party. A cell phone's voicemail only answers.
+    pub(super) has_talked: bool,
+    /// How this party sounded to the others.
+    pub(super) sound: Option<&'static str>,
+    /// Whether the switch dropped it for lack of an ACK.
+    pub(super) ack_timeout: bool,
+    /// The carrier's STIR/SHAKEN result for an outside caller, and the attestation.
+    pub(super) verstat: Option<String>,
+    pub(super) attestation: Option<String>,
+    /// What the switch runs on a leg that is up.
+    pub(super) application: Option<String>,
+    /// Whether `user_id` is who used the phone at that time, and not its present owner.
+    #[serde(skip)]
+    pub(super) has_facts: bool,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Call {
+    pub(super) id: String,
+    /// The other values of `call` in its records and recordings, such as a consultation's.
+    pub(super) aliases: BTreeSet<String>,
+    /// The number that the caller has dialed, and the name of its callflow.
+    pub(super) dialled: String,
+    pub(super) dialled_name: String,
+    /// None while it is up.
+    pub(super) outcome: Option<Outcome>,
+    pub(super) is_missed: bool,
+    /// The IDs of the users who have missed it.
+    pub(super) missed_by: Vec<String>,
+    /// Whether legs have no record yet.
+    pub(super) is_partial: bool,
+    pub(super) talk_ms: u64,
+    /// What its legs to carriers cost the account, and in which currency.
+    #[serde(skip)]
+    pub(super) price: Option<(Money, String)>,
+    /// The caller first, then the others in the order in which they were called.
+    pub(super) legs: Vec<Leg>,
+}
+
+impl Leg {
+    fn of(record: &Record, call: &history::Call, owners: &Owners) -> Self {
+        let (name, number) = (record.party().0, record.party_number());
+        let facts = record.facts.clone().unwrap_or_default();
+        Self {
+            id: record.uuid.clone(),
+            name: name.to_owned(),
+            number: number.to_owned(),
+            device_id: record.device.clone(),
+            user_id: user_of(record, owners).unwrap_or_default().to_owned(),
+            started_at_ms: record.created_at_ms,
+            answered_at_ms: record.answered_at_ms,
+            ended_at_ms: Some(record.ended_at_ms),
+            has_talked: call.has_talked(record),
+            sound: record.sound(),
+            ack_timeout: record.ack_timeout,
+            verstat: Some(facts.verstat).filter(|it| !it.is_empty()),
+            attestation: Some(facts.attestation).filter(|it| !it.is_empty()),
+            application: None,
+            has_facts: record.facts.is_some(),
+        }
+    }
+}
+
+impl Call {
+    pub(super) fn result(&self) -> &'static str {
+        match self.outcome {
+            _ if self.is_missed => "missed",
+            Some(history::Outcome::Abandoned | history::Outcome::Failed) => "not answered",
+            _ => "answered",
+        }
+    }
+
+    /// None if a queue or an application has only rung a phone, and nobody answered.
+    pub(super) fn of(call: &history::Call, owners: &Owners) -> Option<Self> {
+        let first = call.first();
+        if first.is_outbound() && first.answered_at_ms.is_none() {
+            return None;
+        }
+        let dialed =
+            if first.is_outbound() { &first.caller_id_number } else { &first.destination_number };
+        let parties = call.parties().into_iter().enumerate();
+        // Whoever consults already has a leg in the call.
+        let parties = parties.filter(|(index, leg)| *index == 0 || !call.is_consultation(leg));
+        let priced = call.legs.iter().filter_map(|leg| Some((leg.price?, leg.currency.clone())));
+        let aliases = call.legs.iter().map(|leg| leg.call.clone()).filter(|id| id != call.id());
+        Some(Self {
+            id: call.id().to_owned(),
+            aliases: aliases.collect(),
+            dialled: dialed.clone(),
+            dialled_name: String::new(),
+            outcome: Some(call.outcome()),
+            is_missed: call.is_missed(),
+            missed_by: call.missed_by(owners).into_iter().map(str::to_owned).collect(),
+            is_partial: !call.missing.is_empty(),
+            talk_ms: call.talk_ms(),
+            price: priced.reduce(|(sum, currency), (more, _)| (sum + more, currency)),
+            legs: parties.map(|(_, leg)| Leg::of(leg, call, owners)).collect(),
+        })
+    }
+}
+
+/// Leaves out the two legs that carry a call to its home switch, and joins what they connect.
+fn without_links(channels: &[ChannelInfo]) -> Vec<ChannelInfo> {
+    // See `fipple_home.lua`.
+    let label = |leg: &'_ ChannelInfo| {
+        Some(leg.destination_number.split_once("fipple~home")?.1.split('@').next()?.to_owned())
+    };
+    let (links, mut rest): (Vec<_>, Vec<_>) =
+        channels.iter().cloned().partition(|leg| label(leg).is_some());
+    let (sent, hosted): (Vec<_>, Vec<_>) = links.iter().partition(|it| it.direction == "outbound");
+    for near in sent {
+        let far = hosted.iter().find(|far| label(far) == label(near));
+        for leg in &mut rest {
+            if leg.bridged_to.as_ref() == Some(&near.uuid) {
+                leg.bridged_to = far.and_then(|far| far.bridged_to.clone());
+                leg.application = far.and_then(|far| far.application.clone());
+            } else if far.is_some_and(|far| leg.bridged_to.as_ref() == Some(&far.uuid)) {
+                leg.bridged_to.clone_from(&near.bridged_to);
+            }
+            if far.is_some_and(|far| leg.call == far.uuid) {
+                leg.call.clone_from(&near.call);
+            }
+        }
+    }
+    rest
+}
+
+/// The calls of channels that are up, the latest first.
+pub(super) fn live_calls(channels: &[ChannelInfo], now_ms: u64) -> Vec<Call> {
+    let channels = without_links(channels);
+    let by_uuid: BTreeMap<_, _> = channels.iter().map(|it| (&it.uuid, it)).collect();
+    let legs = channels.iter().map(|channel| Record::of_channel(channel, now_ms));
+    let calls = assemble(legs.collect());
+    let calls = calls.iter().filter(|call| call.has_caller());
+    let live = |Call { id, dialled, mut legs, .. }| {
+        for leg in &mut legs {
+            leg.ended_at_ms = None;
+            leg.application = by_uuid.get(&leg.id).and_then(|it| it.application.clone());
+        }
+        Call { id, dialled, legs, ..Call::default() }
+    };
+    calls.filter_map(|call| Call::of(call, &Owners::new())).map(live).collect()
+}

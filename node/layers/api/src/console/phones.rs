@@ -1,0 +1,73 @@
+//! Phones that the account does not know: desk phones that wait to be accepted, and logins that a
+//! switch has refused.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_model::Device;
+use fipple_pbx::accounts::{Caller, Rejection};
+use fipple_pbx::provisioning::mac_address;
+use serde_json::json;
+
+use super::all_of;
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+use crate::phones::states::unknown_logins;
+
+const NEW: &str = "/v2/accounts/{account_id}/devices/new";
+
+pub(super) fn routes() -> Vec<Route> {
+    let (one, logins) = (format!("{NEW}/{{mac}}"), "/v2/accounts/{account_id}/devices/refused");
+    vec![
+        account_route(Method::GET, NEW, AccountAdmin, waiting, "List the desk phones that wait")
+            .describe("To accept one, give a device its `mac_address`.")
+            .returns(List("NewPhone")),
+        account_route(
+            Method::DELETE,
+            &one,
+            AccountAdmin,
+            forget,
+            "Take a desk phone off that list",
+        )
+        .returns(Data("Empty")),
+        account_route(Method::GET, logins, AccountAdmin, refused, "List unknown logins of phones")
+            .describe("The operator also gets those with a realm that no account has.")
+            .returns(List("RefusedLogin")),
+    ]
+}
+
+async fn waiting(request: AccountRequest) -> Result<Response, Failure> {
+    let devices = all_of(&request, "devices").await?;
+    let waiting = request.state.phones.provisioning.waiting(request.account()).await?;
+    let shown = waiting.into_iter().filter_map(|(mac, mut phone)| {
+        let known = devices.iter().find(|(_, device)| mac_address(device).as_ref() == Some(&mac));
+        if let Some((id, device)) = known {
+            // Without a key of its own, it was accepted, and gets its configuration next time.
+            Device::new(id, device).provisioning_secret()?;
+            phone["device_id"] = id.as_str().into();
+        }
+        phone["mac_address"] = mac.into();
+        Some(phone)
+    });
+    Ok(Success::ok(&shown.collect::<Vec<_>>())?.into_response())
+}
+
+async fn forget(request: AccountRequest) -> Result<Response, Failure> {
+    let written = request.path.get(4).map_or("", String::as_str);
+    let mac = fipple_base::hex::mac(written).unwrap_or_default();
+    if !request.state.phones.provisioning.forget(request.account(), &mac).await? {
+        return Err(Rejection::Unknown(format!("waiting phone {written:?}")).into());
+    }
+    Ok(Success::ok(&json!({}))?.into_response())
+}
+
+async fn refused(request: AccountRequest) -> Result<Response, Failure> {
+    let mut all = unknown_logins(&request.state, Some(request.account())).await;
+    if *request.caller()? == Caller::Operator {
+        all.extend(unknown_logins(&request.state, None).await);
+    }
+    all.sort_by_key(|login| std::cmp::Reverse(login.at_ms));
+    Ok(Success::ok(&all)?.into_response())
+}

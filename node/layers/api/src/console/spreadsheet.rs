@@ -1,0 +1,142 @@
+//! Calls as a file that a spreadsheet opens by a double click: one row for each call, with names
+//! and local times.
+
+use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::{GREGORIAN_1970_S, local_time};
+use fipple_pbx::records::csv::{BYTE_ORDER_MARK, cell};
+use fipple_rates::Money;
+use serde_json::Value;
+
+use super::legs::{Call, Leg};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::Failure;
+
+const COLUMNS: [&str; 12] = [
+    "Time",
+    "From",
+    "From number",
+    "Dialled",
+    "Dialled number",
+    "Answered by",
+    "Result",
+    "Seconds",
+    "Seconds of talk",
+    "Call ID",
+    "Price",
+    "Currency",
+];
+
+/// Spreadsheets expect commas in these countries. Where a comma marks decimals, they expect
+/// semicolons.
+const WITH_COMMAS: &str = "AU CA CN GB HK IE IL IN JP KR MX MY NZ PH SG TH TW US";
+
+/// How an account's calls are written.
+pub(super) struct Spreadsheet {
+    separator: &'static str,
+    timezone: String,
+}
+
+impl Spreadsheet {
+    pub(super) fn new(country: &str, timezone: String) -> Self {
+        Self { separator: if WITH_COMMAS.contains(country) { "," } else { ";" }, timezone }
+    }
+
+    pub(super) fn heading(&self) -> String {
+        format!("{BYTE_ORDER_MARK}{}\r\n", COLUMNS.join(self.separator))
+    }
+
+    /// The row for an entry of `GET /v2/accounts/{account_id}/calls`.
+    pub(super) fn row(&self, call: &Call) -> String {
+        let nobody = Leg::default();
+        let (caller, others) = call.legs.split_first().unwrap_or((&nobody, &[]));
+        let ends = call.legs.iter().filter_map(|leg| leg.ended_at_ms);
+        let answered = others.iter().filter(|leg| leg.has_talked);
+        let mut names: Vec<_> = answered
+            .filter_map(|leg| [&*leg.name, &*leg.number].into_iter().find(|it| !it.is_empty()))
+            .collect();
+        // Whoever gets a failed transfer back has answered twice.
+        names.dedup();
+        let length_ms = ends.max().unwrap_or_default().saturating_sub(caller.started_at_ms);
+        let (price, currency) = call.price.as_ref().map(|it| (it.0.to_string(), &*it.1)).unzip();
+        let point = if self.separator == ";" { "," } else { "." };
+        let cells = [
+            local_time(caller.started_at_ms / 1_000 + GREGORIAN_1970_S, &self.timezone),
+            text(&caller.name),
+            text(&caller.number),
+            text(&call.dialled_name),
+            text(&call.dialled),
+            text(&names.join(" + ")),
+            call.result().to_owned(),
+            (length_ms / 1_000).to_string(),
+            (call.talk_ms / 1_000).to_string(),
+            text(&call.id),
+            price.unwrap_or_default().replace('.', point),
+            text(currency.unwrap_or_default()),
+        ];
+        cells.join(self.separator) + "\r\n"
+    }
+}
+
+/// A whole file of other rows. Each column is a field and its heading.
+pub(crate) async fn respond(
+    request: &AccountRequest,
+    name: &str,
+    columns: &[(&str, &str)],
+    rows: &[Value],
+) -> Result<Response, Failure> {
+    let country = request.state.accounts.country(request.account()).await?;
+    let separator = Spreadsheet::new(&country, String::new()).separator;
+    let shown = |value: &Value| match value.as_str().filter(|it| it.parse::<Money>().is_ok()) {
+        Some(decimal) if separator == ";" => decimal.replace('.', ","),
+        _ => cell(value),
+    };
+    let line = |cells: Vec<String>| cells.join(separator) + "\r\n";
+    let heading = line(columns.iter().map(|(_, heading)| (*heading).to_owned()).collect());
+    let rows = rows.iter().map(|row| line(columns.iter().map(|it| shown(&row[it.0])).collect()));
+    let text = format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>());
+    let disposition = format!("attachment; filename=\"{name}.csv\"");
+    let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &disposition)];
+    Ok((headers, text).into_response())
+}
+
+/// A phone number becomes a formula that gives it as text. Otherwise it would lose its `+` or `0`.
+fn text(text: &str) -> String {
+    let is_number = !text.is_empty()
+        && text.bytes().all(|byte| byte.is_ascii_digit() || b"+*#".contains(&byte));
+    if is_number { format!("\"=\"\"{text}\"\"\"") } else { cell(&text.into()) }
+}
+
+#[cfg(test)]
+mod tests {
+
+    use super::*;
+
+    #[test]
+    fn a_call_is_one_row_that_keeps_its_numbers_and_runs_no_formula() {
+        let start_ms = 1_798_761_600_000_u64;
+        let leg = |name: &str, has_talked| Leg {
+            name: name.into(),
+            number: "0301234567".into(),
+            started_at_ms: start_ms,
+            ended_at_ms: Some(start_ms + 70_000),
+            has_talked,
+            ..Leg::default()
+        };
+        let call = Call {
+            id: "6f0e".into(),
+            dialled: "+4930123456".into(),
+            dialled_name: "Müller; Söhne".into(),
+            talk_ms: 61_000,
+            price: Some((Money(125_000), "EUR".into())),
+            legs: vec![leg("=1+1", true), leg("Bob", false), leg("Ann", true)],
+            ..Call::default()
+        };
+        let sheet = Spreadsheet::new("DE", "Europe/Berlin".into());
+        assert!(sheet.heading().starts_with("\u{feff}Time;From;"));
+        let expected = "2027-01-01 01:00;'=1+1;\"=\"\"0301234567\"\"\";\"Müller; Söhne\";\
+                        \"=\"\"+4930123456\"\"\";Ann;answered;70;61;6f0e;0,125;EUR\r\n";
+        assert_eq!(sheet.row(&call), expected);
+        assert!(Spreadsheet::new("US", "UTC".into()).heading().contains("Time,From,"));
+    }
+}

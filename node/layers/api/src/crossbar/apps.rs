@@ -1,0 +1,68 @@
+//! Who sees which app of Monster UI.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_model::Account;
+use fipple_pbx::accounts::{Edit, Place};
+use serde_json::{Map, Value, json};
+
+use super::below;
+use super::monster_ui::{HIDDEN_APPS, app_named};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let permission_route = |method: Method, summary: &str| {
+        account_route(method, &below("apps_store/{id}"), AccountAdmin, permit, summary)
+            .returns(Data("AppPermission"))
+    };
+    let blacklist_route = |method: Method, summary: &str| {
+        account_route(method, &below("apps_store/blacklist"), AccountAdmin, blacklist, summary)
+            .returns(Data("AppBlacklist"))
+    };
+    vec![
+        blacklist_route(Method::GET, "List the apps that the accounts below do not see"),
+        blacklist_route(Method::POST, "Hide apps from the accounts below").takes("AppBlacklist"),
+        permission_route(Method::PUT, "Show an app to users").takes("AppPermission"),
+        permission_route(Method::POST, "Change which users see an app").takes("AppPermission"),
+        permission_route(Method::DELETE, "Hide an app from all users"),
+    ]
+}
+
+/// `PUT`, `POST` and `DELETE` on an app. The account has the permissions.
+async fn permit(request: AccountRequest) -> Result<Response, Failure> {
+    let id = app_named(&request).await?;
+    let permission = match request.method {
+        Method::DELETE => json!({ "allowed_users": "specific", "users": [] }),
+        _ => {
+            let mut fields = request.fields()?;
+            fields.retain(|name, _| ["allowed_users", "users"].contains(&name.as_str()));
+            fields.entry("users").or_insert_with(|| json!([]));
+            Value::Object(fields)
+        }
+    };
+    let change = json!({ "apps": { id: permission } });
+    let change: Map<String, Value> = change.as_object().cloned().unwrap_or_default();
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let place = Place::of_account(request.account());
+    accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
+    Ok(Success::ok(&permission)?.into_response())
+}
+
+/// `GET` and `POST` on the apps that accounts below do not see.
+async fn blacklist(request: AccountRequest) -> Result<Response, Failure> {
+    let (accounts, place) = (&request.state.accounts, Place::of_account(request.account()));
+    if request.method == Method::POST {
+        let hidden = request.fields()?.remove("blacklist").unwrap_or_default();
+        let change = Map::from_iter([(HIDDEN_APPS.to_owned(), hidden)]);
+        let (requester, rights) = (request.requester()?, request.rights()?);
+        accounts.change(&requester, rights, place, Edit::Patch, change, None).await?;
+    }
+    let shown = accounts.read(request.rights()?, place).await?;
+    let account = shown.data.as_object().map(|fields| Account::new(request.account(), fields));
+    let hidden: Vec<_> = account.into_iter().flat_map(Account::hidden_app_ids).collect();
+    Ok(Success::ok(&json!({ "blacklist": hidden }))?.into_response())
+}

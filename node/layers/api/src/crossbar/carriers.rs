@@ -1,0 +1,34 @@
+//! Several carriers at once.
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use serde_json::{Map, Value};
+
+use super::{below, kind};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::{Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = below("resources/collection");
+    vec![
+        account_route(Method::PUT, &path, AccountAdmin, create, "Create several carriers")
+            .describe("`data` is a list. If one carrier is invalid, those before it stay.")
+            .takes("Carriers")
+            .creates("Carriers"),
+    ]
+}
+
+/// `PUT /v2/accounts/{account_id}/resources/collection`
+async fn create(request: AccountRequest) -> Result<Response, Failure> {
+    let carriers: Vec<Map<String, Value>> = request.list()?;
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let (rights, account, kind) = (request.rights()?, request.account(), kind("resources")?);
+    let mut created = Vec::new();
+    for carrier in carriers {
+        let shown = accounts.create(&requester, rights, account, kind, None, carrier).await?;
+        created.push(shown.data);
+    }
+    Ok(Success::ok(&created)?.status(StatusCode::CREATED).into_response())
+}

@@ -1,0 +1,159 @@
+//! What an account's admin can do to a call that is up.
+
+use axum::http::StatusCode;
+use fipple_control::calls::Calls;
+use fipple_control::switch::commands::word;
+use fipple_model::{Fields, view};
+use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_pbx::directory::device_of_registration;
+use fipple_pbx::routing::Trial;
+use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
+
+use crate::calls::dry_run::authorize_transfer;
+#[cfg(feature = "server")]
+use crate::calls::streams::{self, Afterwards};
+use crate::http::outcome::Failure;
+use crate::state::ApiState;
+
+/// The dialplan context for the calls of phones.
+pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
+
+/// The device in whose name an application transfers a channel: see `fipple_arrival.lua`.
+const TRANSFEROR_VARIABLE: &str = "fipple_transferor";
+
+/// How many switches are asked for a call's recording. Each transfer to another site adds one.
+const RECORDING_HOPS_MAX: usize = 8;
+
+view! {
+    /// A command for a channel, or the object nested in its `data`.
+    struct Control {
+        action: &'a str = "action";
+        module: Option<&'a str> = "module";
+        data: Option<Control<'a>> = "data";
+        target: &'a str = "target";
+        leg: &'a str = "leg";
+    }
+}
+
+/// A channel, if it belongs to the account.
+pub(super) async fn channel(
+    state: &ApiState,
+    account: &str,
+    uuid: &str,
+) -> Result<ChannelInfo, Failure> {
+    let find = async |uuid: &str| {
+        let wanted = uuid.to_owned();
+        state.ask_calls(|calls: Calls| async move { calls.find(&wanted).await }).await.ok()
+    };
+    let unknown = || Rejection::Unknown(format!("channel {uuid:?}"));
+    let found = find(uuid).await.ok_or_else(unknown)?;
+    let owner = match (&found.account, &found.bridged_to) {
+        // A leg from another switch has no account until it is transferred.
+        (None, Some(peer)) if device_of_registration(&found.destination_number).is_some() => {
+            find(peer).await.and_then(|peer| peer.account)
+        }
+        (own, _) => own.clone(),
+    };
+    Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
+}
+
+/// Hangs up or transfers a channel of an account. Some clients of Kazoo have the action in
+/// `module`, below another `data`.
+pub(crate) async fn control_channel(
+    state: &ApiState,
+    account: &str,
+    uuid: &str,
+    fields: &Fields,
+) -> Result<(), Failure> {
+    let outer = Control(fields);
+    let inner = outer.data().filter(|inner| inner.module().is_some()).unwrap_or(outer);
+    let (action, settings) =
+        (inner.module().unwrap_or(inner.action()), inner.data().unwrap_or(inner));
+    #[cfg(feature = "server")]
+    if streams::is_action(action) {
+        let channel = channel(state, account, uuid).await?;
+        let started = streams::start(state, channel, (action, settings.0), None, Afterwards::Ends);
+        return started.await.map(drop);
+    }
+    let command = match action {
+        "hangup" => ChannelCommand::Hangup { cause: None },
+        "break" => ChannelCommand::Break,
+        "pause_recording" => return control_recording(state, account, uuid, "pause").await,
+        "resume_recording" => return control_recording(state, account, uuid, "resume").await,
+        "transfer" => ChannelCommand::Transfer {
+            extension: settings.target().to_owned(),
+            dialplan: None,
+            context: Some(PHONE_CONTEXT.to_owned()),
+        },
+        _ => {
+            let message = "must be hangup, transfer, break, stream, listen, pause_recording or \
+                           resume_recording";
+            return Err(Rejection::Invalid(Problems::one("action", "enum", message)).into());
+        }
+    };
+    let own = channel(state, account, uuid).await?;
+    let is_other = settings.leg() == "bleg";
+    let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
+    if let ChannelCommand::Transfer { extension, .. } = &command {
+        word("extension", extension)?;
+        if let Ok(leg) = channel(state, account, &uuid).await {
+            prepare_transfer(state, account, leg, extension).await?;
+        }
+    }
+    let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };
+    state.ask_calls(run).await?;
+    Ok(())
+}
+
+/// Fails if the outbound policy refuses a transfer. It is made in the name of the phone that the
+/// party talks to, if that may call the number, and so returns there if it fails.
+async fn prepare_transfer(
+    state: &ApiState,
+    account: &str,
+    leg: ChannelInfo,
+    number: &str,
+) -> Result<(), Failure> {
+    let caller_number = &*leg.caller_id_number;
+    let own = Trial { account, device: leg.device.as_deref(), caller_number, number };
+    let transferor = match &leg.bridged_to {
+        Some(peer) => channel(state, account, peer).await.ok().and_then(|peer| peer.device),
+        None => None,
+    };
+    let Some(device) = transferor else { return authorize_transfer(state, own, &leg.switch).await };
+    let by_phone = Trial { device: Some(&device), ..own };
+    if let Err(refusal) = authorize_transfer(state, by_phone, &leg.switch).await {
+        return authorize_transfer(state, own, &leg.switch).await.map_err(|_| refusal);
+    }
+    word("uuid", &leg.uuid).and(word("device", &device))?;
+    let command = format!("uuid_setvar {} {TRANSFEROR_VARIABLE} {device}", leg.uuid);
+    let run = |calls: Calls| async move { calls.switch_api(&leg.switch, &command).await };
+    state.ask_calls(run).await?;
+    Ok(())
+}
+
+/// Pauses or resumes the recording of a channel's call.
+async fn control_recording(
+    state: &ApiState,
+    account: &str,
+    uuid: &str,
+    verb: &str,
+) -> Result<(), Failure> {
+    let mut leg = uuid.to_owned();
+    for _ in 0..RECORDING_HOPS_MAX {
+        let ChannelInfo { uuid, switch, .. } = channel(state, account, &leg).await?;
+        word("uuid", &uuid)?;
+        let command = format!("lua fipple_record.lua {verb} {uuid}");
+        let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+        // The answer names a leg on another switch if that one records the call.
+        match state.ask_calls(run).await?.strip_prefix("+OK").map(str::trim) {
+            Some("") => return Ok(()),
+            Some(remote) => remote.clone_into(&mut leg),
+            None => break,
+        }
+    }
+    let message = format!(
+        "The switch did not {verb} the recording. The call may have ended or continue at another \
+         switch, or the switch's scripts are of an earlier release."
+    );
+    Err(Failure::new(StatusCode::CONFLICT, "conflict", message))
+}

@@ -1,0 +1,184 @@
+//! The words of the emails that an account sends.
+
+use axum::http::header::{ACCEPT, CONTENT_TYPE};
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_model::fields::at;
+use fipple_model::{Document, EmailTemplate, Fields};
+use fipple_pbx::accounts::{Edit, Place, Problems, Rejection};
+use serde_json::{Map, Value, json};
+
+use super::below;
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::{AccountAdmin, LoggedIn};
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+
+/// An email that accounts can change.
+struct Notification {
+    id: &'static str,
+    label: &'static str,
+    /// The field of the account with its own words.
+    field: &'static str,
+    /// What can be in braces.
+    words: &'static [&'static str],
+}
+
+impl Notification {
+    /// None if the account has not overridden the wording.
+    fn template<'a>(&self, account: &'a Fields) -> Option<EmailTemplate<'a>> {
+        at(account, self.field)
+    }
+}
+
+const NOTIFICATIONS: [Notification; 2] = [
+    Notification {
+        id: "voicemail_to_email",
+        label: "Voicemail to email",
+        field: "voicemail_email",
+        words: &["caller", "caller_name", "caller_number", "mailbox", "seconds", "time"],
+    },
+    Notification {
+        id: "password_recovery",
+        label: "Password recovery",
+        field: "recovery_email",
+        words: &["account", "link", "username"],
+    },
+];
+
+const GET: Method = Method::GET;
+const PUT: Method = Method::PUT;
+const POST: Method = Method::POST;
+const DELETE: Method = Method::DELETE;
+
+pub(super) fn routes() -> Vec<Route> {
+    let one = below("notifications/{id}");
+    vec![
+        account_route(GET, "/v2/notifications", LoggedIn, list, "List the emails of all accounts")
+            .returns(List("Notification")),
+        account_route(GET, "/v2/notifications/{id}", LoggedIn, get, "Get an email of all accounts")
+            .returns(Data("Notification")),
+        account_route(
+            GET,
+            &below("notifications"),
+            AccountAdmin,
+            list,
+            "List the emails whose words the account can change",
+        )
+        .returns(List("Notification")),
+        account_route(
+            PUT,
+            &below("notifications"),
+            AccountAdmin,
+            change,
+            "Change the text of the email that `id` names",
+        )
+        .takes("Notification")
+        .creates("Notification"),
+        account_route(
+            DELETE,
+            &below("notifications"),
+            AccountAdmin,
+            reset,
+            "Use the usual words in all emails again",
+        )
+        .returns(Data("Empty")),
+        account_route(GET, &one, AccountAdmin, get, "Get the text of an email")
+            .describe("Sends only the text if the request accepts `text/plain`.")
+            .returns(Data("Notification")),
+        account_route(POST, &one, AccountAdmin, change, "Change the text of an email")
+            .takes("Notification")
+            .returns(Data("Notification")),
+        account_route(DELETE, &one, AccountAdmin, reset, "Use the usual words in an email again")
+            .returns(Data("Empty")),
+    ]
+}
+
+fn named(id: &str) -> Result<&'static Notification, Rejection> {
+    let found = NOTIFICATIONS.iter().find(|notification| notification.id == id);
+    found.ok_or_else(|| Rejection::Unknown(format!("notification {id:?}")))
+}
+
+/// The account that the path names, if it does.
+async fn account(request: &AccountRequest) -> Result<Fields, Failure> {
+    if request.path.first().is_none_or(|first| first != "accounts") {
+        return Ok(Map::new());
+    }
+    let account = request.state.accounts.account(request.account()).await?;
+    Ok(account.map(|entry| entry.fields()).unwrap_or_default())
+}
+
+fn shown(notification: &Notification, account: &Fields) -> Value {
+    let own = notification.template(account);
+    let words = notification.words.iter();
+    let words: Map<_, _> =
+        words.map(|word| ((*word).to_owned(), json!({ "friendly_name": word }))).collect();
+    json!({
+        "id": notification.id,
+        "friendly_name": notification.label,
+        "category": "user",
+        "enabled": true,
+        "account_overridden": own.is_some(),
+        "subject": own.and_then(EmailTemplate::subject),
+        "plain": own.and_then(EmailTemplate::text),
+        "macros": words,
+    })
+}
+
+/// `GET /v2/accounts/{account_id}/notifications`
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let account = account(&request).await?;
+    let all: Vec<_> = NOTIFICATIONS.iter().map(|one| shown(one, &account)).collect();
+    Ok(Success::ok(&all)?.with("page_size", all.len()).into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/notifications/{id}`
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let notification = named(request.path.last().map_or("", String::as_str))?;
+    let account = account(&request).await?;
+    let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
+    if accepted.is_some_and(|accepted| accepted.starts_with("text/plain")) {
+        let text = notification.template(&account).and_then(EmailTemplate::text);
+        let text = text.unwrap_or_default().to_owned();
+        return Ok(([(CONTENT_TYPE, "text/plain; charset=utf-8")], text).into_response());
+    }
+    Ok(Success::ok(&shown(notification, &account))?.into_response())
+}
+
+/// `PUT` and `POST` on the words of an email.
+async fn change(request: AccountRequest) -> Result<Response, Failure> {
+    let fields = request.fields()?;
+    let id = request.path.get(3).map_or_else(|| Document(&fields).id(), String::as_str);
+    let notification = named(id)?;
+    let new = [("subject", "subject"), ("plain", "text")];
+    let words = new.iter().filter_map(|(sent, own)| {
+        Some(((*own).to_owned(), fields.get(*sent).filter(|value| value.is_string())?.clone()))
+    });
+    let words: Map<_, _> = words.collect();
+    if words.is_empty() {
+        let why = "send `subject` or `plain`, with the words that `macros` lists in braces";
+        return Err(Rejection::Invalid(Problems::one("subject", "required", why)).into());
+    }
+    write(&request, &[(notification.field, words.into())]).await?;
+    let success = Success::ok(&shown(notification, &account(&request).await?))?;
+    let status = if request.method == PUT { StatusCode::CREATED } else { StatusCode::OK };
+    Ok(success.status(status).into_response())
+}
+
+/// `DELETE` on the words of one email, or of all.
+async fn reset(request: AccountRequest) -> Result<Response, Failure> {
+    let wanted = request.path.get(3).map(|id| named(id)).transpose()?;
+    let all = NOTIFICATIONS.iter().filter(|one| wanted.is_none_or(|wanted| wanted.id == one.id));
+    let changes: Vec<_> = all.map(|one| (one.field, Value::Null)).collect();
+    write(&request, &changes).await?;
+    Ok(Success::ok(&json!({}))?.into_response())
+}
+
+async fn write(request: &AccountRequest, changes: &[(&str, Value)]) -> Result<(), Failure> {
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let changes = changes.iter().map(|(name, value)| ((*name).to_owned(), value.clone()));
+    let (place, changes) = (Place::of_account(request.account()), changes.collect());
+    accounts.change(&requester, request.rights()?, place, Edit::Patch, changes, None).await?;
+    Ok(())
+}

@@ -1,0 +1,302 @@
+//! The phone numbers of an account, in the form of Kazoo's Crossbar.
+
+use std::collections::BTreeSet;
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_base::Error;
+use fipple_callflow::number::{self, Class, Dialed};
+use fipple_model::{Callflow, Document, PhoneNumber};
+use fipple_pbx::accounts::types::Type;
+use fipple_pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
+use serde_json::{Map, Value, json};
+
+use super::{below, kind};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::{AccountAdmin, AccountUser};
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+/// How many numbers one request can add or remove.
+const COLLECTION_MAX: usize = 1_000;
+
+const GET: Method = Method::GET;
+const PUT: Method = Method::PUT;
+
+pub(super) fn routes() -> Vec<Route> {
+    let below = |rest: &str| below(&format!("phone_numbers/{rest}"));
+    let for_many = |method: Method, path: &str, summary: &str| {
+        account_route(method, &below(path), AccountAdmin, change_many, summary)
+            .takes("PhoneNumbers")
+            .returns(Data("ChangedPhoneNumbers"))
+    };
+    let state_route = |path: &str, summary: &str| {
+        account_route(PUT, &below(path), AccountAdmin, set_state, summary)
+            .creates("phone_numbers")
+            .errors(&[403, 409])
+    };
+    vec![
+        account_route(
+            GET,
+            &below("classifiers"),
+            AccountUser,
+            classifiers,
+            "List the classes of numbers that calls can be restricted to",
+        )
+        .returns(Data("Classifiers")),
+        account_route(
+            GET,
+            &below("classifiers/{number}"),
+            AccountUser,
+            classify,
+            "Get the class of a number",
+        )
+        .returns(Data("Classifier")),
+        account_route(
+            GET,
+            &below("carriers_info"),
+            AccountUser,
+            choices,
+            "List what can be chosen for a new number",
+        )
+        .returns(Data("Empty")),
+        account_route(
+            Method::POST,
+            &below("check"),
+            AccountAdmin,
+            check,
+            "Find out which phone numbers can be added",
+        )
+        .takes("PhoneNumbers")
+        .returns(Data("AvailableNumbers")),
+        account_route(
+            Method::POST,
+            &below("fix"),
+            AccountAdmin,
+            fix,
+            "Accept a request to synchronize the numbers, which are always current",
+        )
+        .accepts("Empty")
+        .returns(Data("Empty")),
+        for_many(PUT, "collection", "Add phone numbers"),
+        for_many(PUT, "collection/activate", "Add phone numbers, or move them here"),
+        for_many(Method::POST, "collection/activate", "Put phone numbers into service"),
+        for_many(Method::POST, "collection", "Change phone numbers of the account"),
+        for_many(Method::PATCH, "collection", "Change phone numbers of the account"),
+        for_many(Method::DELETE, "collection", "Delete phone numbers"),
+        state_route("{number}/activate", "Add a phone number, or move it here"),
+        state_route("{number}/reserve", "Reserve a phone number"),
+        account_route(
+            GET,
+            &below("{number}/identify"),
+            AccountAdmin,
+            identify,
+            "Get the account of a phone number",
+        )
+        .returns(Data("PhoneNumberOwner")),
+    ]
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers`
+pub(crate) async fn list(
+    request: AccountRequest,
+    kind_of_numbers: &'static Type,
+) -> Result<Response, Failure> {
+    // Somebody looks for numbers to buy. fipple sells none.
+    if request.parameter("prefix").is_some() {
+        return Ok(Success::ok(&json!([]))?.into_response());
+    }
+    let (accounts, account) = (&request.state.accounts, request.account());
+    let page =
+        accounts.list(request.rights()?, account, kind_of_numbers, &request.query()?).await?;
+    let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
+    let called: BTreeSet<_> = callflows.values().flat_map(|it| Callflow(it).numbers()).collect();
+    let shown = |entry: &Value| {
+        let (document, did) = (Document::of(entry), PhoneNumber::of(entry));
+        let id = document.id();
+        let used_by = Some("callflow").filter(|_| called.contains(id));
+        let mut number = json!({
+            "assigned_to": account,
+            "created": document.created(),
+            "updated": document.modified(),
+            "features": [],
+            "state": did.state(),
+        });
+        if let Some(used_by) = used_by.or(did.used_by()) {
+            number["used_by"] = used_by.into();
+        }
+        (id.to_owned(), number)
+    };
+    let numbers: Map<String, Value> = page.entries.iter().map(shown).collect();
+    request.page_with(&page, &json!({ "cascade_quantity": 0, "numbers": numbers }))
+}
+
+fn classifier(class: Class, country: &str) -> Value {
+    let name = match class {
+        Class::Internal => "Extensions",
+        Class::Emergency => "Emergency",
+        Class::TollFree => "Toll-free",
+        Class::Premium => "Premium rate",
+        Class::Satellite => "Satellite",
+        Class::International => "International",
+        Class::Mobile => "Mobile",
+        Class::National => "National",
+    };
+    json!({ "friendly_name": name, "regex": class.pattern(country) })
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers/classifiers`
+async fn classifiers(request: AccountRequest) -> Result<Response, Failure> {
+    let country = request.state.accounts.country(request.account()).await?;
+    let all = Class::ALL.map(|class| (class.name().to_owned(), classifier(class, &country)));
+    Ok(Success::ok(&Map::from_iter(all))?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers/classifiers/{number}`
+async fn classify(request: AccountRequest) -> Result<Response, Failure> {
+    let written = request.path.get(4).map_or("", String::as_str);
+    let (accounts, account) = (&request.state.accounts, request.account());
+    let number = accounts.number_meant(account, written).await?;
+    let country = accounts.country(account).await?;
+    let is_extension = !number.starts_with('+')
+        && !fipple_pbx::emergency_numbers::EVERYWHERE.contains(&number.as_str())
+        && accounts.has_callflow(account, &number).await?;
+    let (class, number) = match number::read(&number, &country) {
+        _ if is_extension => (Class::Internal, number),
+        Dialed::Public { e164, class } => (class, e164),
+        other => (other.class().unwrap_or_else(|| Class::of(&number, &country)), number),
+    };
+    let mut data = classifier(class, &country);
+    data["name"] = class.name().into();
+    data["number"] = written.into();
+    data["e164"] = number.into();
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers/carriers_info`. fipple buys numbers nowhere.
+async fn choices(_: AccountRequest) -> Result<Response, Failure> {
+    let data = json!({
+        "maximal_prefix_length": 0,
+        "usable_carriers": [],
+        "usable_creation_states": ["in_service"],
+    });
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// Adds a number, or changes it if the account has it.
+async fn put(
+    accounts: &Accounts,
+    requester: &Requester,
+    place: Place<'_>,
+    fields: Map<String, Value>,
+) -> Result<Shown, Error> {
+    let rights = &Rights::All;
+    if accounts.read(rights, place).await.is_ok() {
+        return accounts.change(requester, rights, place, Edit::Patch, fields, None).await;
+    }
+    let Place { account, kind, id } = place;
+    accounts.create(requester, rights, account, kind, Some(id), fields).await
+}
+
+/// The same, but a spare number of another account moves here if the caller may work in both.
+async fn activate(
+    accounts: &Accounts,
+    requester: &Requester,
+    place: Place<'_>,
+    fields: Map<String, Value>,
+) -> Result<Shown, Error> {
+    accounts.fetch_number(requester, place).await?;
+    put(accounts, requester, place, fields).await
+}
+
+/// `POST /v2/accounts/{account_id}/phone_numbers/fix`. The list works out who uses each number, so
+/// there is never anything to correct.
+async fn fix(_: AccountRequest) -> Result<Response, Failure> {
+    Ok(Success::ok(&json!({}))?.into_response())
+}
+
+/// `PUT` on `activate` and `reserve` of a number.
+async fn set_state(request: AccountRequest) -> Result<Response, Failure> {
+    let mut fields = request.optional_fields()?;
+    let is_reserved = request.path.get(4).is_some_and(|action| action == "reserve");
+    let state = if is_reserved { "reserved" } else { "in_service" };
+    fields.insert("state".to_owned(), state.into());
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let shown =
+        activate(accounts, &requester, request.place(kind("phone_numbers")?), fields).await?;
+    let success = Success::ok(&shown.data)?.revision(shown.revision);
+    Ok(success.status(StatusCode::CREATED).into_response())
+}
+
+/// The phone numbers in a request for several.
+fn numbers_in(fields: &mut Map<String, Value>) -> Result<Vec<Value>, Rejection> {
+    let numbers = fields.remove("numbers").and_then(|numbers| match numbers {
+        Value::Array(numbers) if numbers.len() <= COLLECTION_MAX => Some(numbers),
+        _ => None,
+    });
+    numbers.ok_or_else(|| {
+        let why = format!("must be a list of up to {COLLECTION_MAX} phone numbers");
+        Rejection::Invalid(Problems::one("numbers", "type", why))
+    })
+}
+
+/// `POST /v2/accounts/{account_id}/phone_numbers/check`
+async fn check(request: AccountRequest) -> Result<Response, Failure> {
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let mut available = Map::new();
+    for written in numbers_in(&mut request.fields()?)?.iter().filter_map(Value::as_str) {
+        let number = accounts.number_meant(request.account(), written).await?;
+        let is_free = accounts.is_free(&number).await?
+            || matches!(accounts.holder_of(&requester.caller, &number).await?, Some((_, true)));
+        available.insert(written.to_owned(), if is_free { "success" } else { "error" }.into());
+    }
+    Ok(Success::ok(&available)?.into_response())
+}
+
+/// `PUT` and `DELETE` on `collection`: each number for itself.
+async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
+    let mut fields = request.fields()?;
+    let numbers = numbers_in(&mut fields)?;
+    let is_activation = request.path.len() > 4;
+    if is_activation || request.method == PUT {
+        fields.entry("state").or_insert_with(|| "in_service".into());
+    }
+    let (mut done, mut failed) = (Map::new(), Map::new());
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    for written in numbers.iter().filter_map(Value::as_str) {
+        let number = accounts.number_meant(request.account(), written).await?;
+        let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: &number };
+        let changed = match request.method {
+            Method::DELETE => accounts.delete(&requester, &Rights::All, place, None).await,
+            Method::POST | Method::PATCH if !is_activation => {
+                let (edit, fields) = (Edit::Patch, fields.clone());
+                accounts.change(&requester, &Rights::All, place, edit, fields, None).await
+            }
+            _ if is_activation => activate(accounts, &requester, place, fields.clone()).await,
+            _ => put(accounts, &requester, place, fields.clone()).await,
+        };
+        match changed {
+            Ok(shown) => drop(done.insert(number, shown.data)),
+            Err(error) => {
+                let failure = Failure::from(error);
+                let reason = json!({ "message": failure.message, "error": failure.code });
+                failed.insert(number, reason);
+            }
+        }
+    }
+    let mut data = json!({ "success": done });
+    if !failed.is_empty() {
+        data["error"] = failed.into();
+    }
+    Ok(Success::ok(&data)?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/phone_numbers/{number}/identify`
+async fn identify(request: AccountRequest) -> Result<Response, Failure> {
+    let number = request.path.get(3).map_or("", String::as_str);
+    let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: number };
+    request.state.accounts.read(&Rights::All, place).await?;
+    let owner = json!({ "account_id": request.account(), "number": number });
+    Ok(Success::ok(&owner)?.into_response())
+}

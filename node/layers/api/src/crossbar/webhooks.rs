@@ -1,0 +1,236 @@
+//! What webhooks can be told, and why they were not, in the form of Kazoo's Crossbar.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled, view};
+use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
+use fipple_pbx::accounts::types::TYPES;
+use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
+use fipple_pbx::webhook_events::{ANSWERS, HOOKS, OBJECT, failures_of, sample};
+use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
+use serde_json::{Value, json};
+
+use super::{below, kind};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::paging::{log_page, place};
+use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+
+const GET: Method = Method::GET;
+
+view! {
+    /// A failed delivery in Crossbar's form, which releases without a log have also stored.
+    struct Attempt {
+        webhook_id: &'a str = "hook_id";
+        timestamp: u64 = "timestamp";
+        reason: &'a str = "reason";
+    }
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    let attempts_route = |path: &str, summary: &str| {
+        let path = below(&format!("webhooks/{path}"));
+        account_route(GET, &path, AccountAdmin, attempts, summary).returns(List("WebhookAttempt"))
+    };
+    let samples_route = |path: &str, access| {
+        account_route(GET, path, access, samples, "List the webhooks that have an example")
+            .returns(Data("Ids"))
+    };
+    let sample_route = |path: &str, access| {
+        account_route(GET, path, access, get_sample, "Get an example of what a webhook sends")
+            .returns(List("WebhookEvent"))
+    };
+    let enable_route = |path: &str, summary: &str| {
+        account_route(Method::PATCH, &below(path), AccountAdmin, enable, summary)
+            .describe("`data` is `{\"re-enable\": true}`.")
+            .takes("ReEnable")
+            .returns(Data("Ids"))
+    };
+    vec![
+        enable_route("webhooks", "Enable the webhooks that were disabled after failures"),
+        enable_route(
+            "descendants/webhooks",
+            "Enable such webhooks of the account and of all accounts below",
+        ),
+        account_route(GET, "/v2/webhooks", LoggedIn, hooks, "List what webhooks can be told")
+            .returns(List("Hook")),
+        samples_route("/v2/webhooks/samples", LoggedIn),
+        sample_route("/v2/webhooks/samples/{hook}", LoggedIn),
+        samples_route(&below("webhooks/samples"), AccountAdmin),
+        sample_route(&below("webhooks/samples/{hook}"), AccountAdmin),
+        account_route(GET, &below("webhooks/{id}"), AccountUser, get, "Get a webhook")
+            .describe("`last_problem` says why events do not arrive.")
+            .returns(Data("webhooks")),
+        attempts_route("attempts", "List the last failures of all webhooks"),
+        attempts_route("{id}/attempts", "List the last failures of a webhook"),
+    ]
+}
+
+/// `GET` on a webhook. Its problem is not in its document, which a failing server would make grow.
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let place = request.place(kind("webhooks")?);
+    let mut shown = request.state.accounts.read(request.rights()?, place).await?;
+    let progress = request.state.log.progress(&receiver_of(place.account, place.id)).await?;
+    if let (Some(progress), Some(fields)) = (progress, shown.data.as_object_mut()) {
+        match progress.problem {
+            Some(problem) => _ = fields.insert("last_problem".to_owned(), problem.into()),
+            None => fields.retain(|name, _| name != "last_problem" && name != "lost_events"),
+        }
+    }
+    request.document(shown)
+}
+
+/// `GET /v2/webhooks`
+async fn hooks(_: AccountRequest) -> Result<Response, Failure> {
+    let hooks = HOOKS.map(|(id, name, about)| {
+        let mut hook = json!({ "id": id, "name": name, "description": about });
+        if id == OBJECT {
+            hook["modifiers"] = modifiers();
+        }
+        hook
+    });
+    Ok(Success::ok(&hooks)?.into_response())
+}
+
+/// What `custom_data` can choose of the changed documents.
+fn modifiers() -> Value {
+    let kinds: Vec<_> = ["all"].into_iter().chain(TYPES.iter().map(|kind| kind.name)).collect();
+    let actions = ["all", "doc_created", "doc_edited", "doc_deleted"];
+    json!({
+        "type": { "type": "array", "description": "The kind of documents", "items": kinds },
+        "action": { "type": "array", "description": "What happens to them", "items": actions },
+    })
+}
+
+/// `GET` on `samples`
+async fn samples(request: AccountRequest) -> Result<Response, Failure> {
+    let now_ms = request.state.host.clock.unix_ms();
+    let hooks = HOOKS.iter().map(|(hook, ..)| *hook).filter(|hook| sample(hook, now_ms).is_some());
+    Ok(Success::ok(&hooks.collect::<Vec<_>>())?.into_response())
+}
+
+/// `GET` on a sample. Kazoo has `webhooks_` before the name.
+async fn get_sample(request: AccountRequest) -> Result<Response, Failure> {
+    let hook = request.path.last().map_or("", String::as_str);
+    let hook = hook.strip_prefix("webhooks_").unwrap_or(hook);
+    let found = sample(hook, request.state.host.clock.unix_ms());
+    let found = found.ok_or_else(|| Rejection::Unknown(format!("example for {hook:?}")))?;
+    Ok(Success::ok(&json!([found]))?.with("page_size", 1).into_response())
+}
+
+/// `PATCH` on all webhooks of an account, or also of those below it.
+async fn enable(request: AccountRequest) -> Result<Response, Failure> {
+    if request.fields()?.get("re-enable") != Some(&Value::Bool(true)) {
+        return Err(
+            Rejection::Invalid(Problems::one("re-enable", "required", "must be true")).into()
+        );
+    }
+    let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let mut all = vec![request.account().to_owned()];
+    if request.path.get(2).is_some_and(|part| part == "descendants") {
+        let below = Below::Descendants(request.account());
+        let mut query = Query::first(UNPAGED_ROWS_MAX);
+        loop {
+            let page = accounts.accounts(below, &query).await?;
+            all.extend(page.entries.iter().map(|one| Document::of(one).id().to_owned()));
+            query.start_key = page.next_start_key;
+            if query.start_key.is_none() {
+                break;
+            }
+        }
+    }
+    let kind = kind("webhooks")?;
+    let mut enabled = Vec::new();
+    for account in &all {
+        let webhooks = accounts.all_of(&Rights::All, account, kind).await?;
+        // Those that somebody has disabled on purpose have no problem.
+        let broken = webhooks.iter().filter(|(_, webhook)| {
+            !is_enabled(webhook) && Webhook(webhook).last_problem().is_some()
+        });
+        for (id, _) in broken {
+            let change = json!({ "enabled": true, "last_problem": null, "lost_events": 0 });
+            let change = change.as_object().cloned().unwrap_or_default();
+            let place = Place { account, kind, id };
+            accounts.change(&requester, &Rights::All, place, Edit::Patch, change, None).await?;
+            enabled.push(id.clone());
+        }
+    }
+    Ok(Success::ok(&enabled)?.into_response())
+}
+
+/// `GET` on the attempts of one webhook, or of all.
+async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
+    let kind = kind("webhooks")?;
+    let wanted = request.path.get(3).filter(|id| *id != "attempts");
+    let accounts = &request.state.accounts;
+    let webhooks = accounts.all_of(request.rights()?, request.account(), kind).await?;
+    if let Some(wanted) = wanted.filter(|wanted| !webhooks.contains_key(*wanted)) {
+        return Err(Rejection::Unknown(format!("webhook {wanted:?}")).into());
+    }
+    let search = Search {
+        kind: Some(Kind::Attempt.name().to_owned()),
+        terms: wanted.map(|id| vec![failures_of(id)]).into_iter().collect(),
+        before: place("start_key", request.parameter("start_key"))?,
+        ..Search::all(Some(request.account().to_owned()))
+    };
+    let page = request.state.log.page(search).await?;
+    let mut all: Vec<_> = page.entries().filter_map(|entry| shown(&entry)).collect();
+    let is_listed = |id: &String| page.next.is_none() && wanted.is_none_or(|wanted| wanted == id);
+    for (id, fields) in webhooks.iter().filter(|(id, _)| is_listed(id)) {
+        // What a release without a log has noted is older, so it is on the last page.
+        let failures = Webhook(fields).legacy_failures().cloned().map(Value::Object);
+        all.extend(failures.map(|mut failure| {
+            failure["hook_id"] = id.as_str().into();
+            failure
+        }));
+    }
+    for failure in &mut all {
+        let webhook = webhooks.get(Attempt::of(failure).webhook_id());
+        add_request(failure, webhook);
+    }
+    all.sort_by_key(|failure| std::cmp::Reverse(Attempt::of(failure).timestamp()));
+    log_page(&request, &all, page.next, &page.unanswered)
+}
+
+/// Adds what Monster UI shows of a failed request. The webhook may have been deleted.
+fn add_request(failure: &mut Value, webhook: Option<&Fields>) {
+    let webhook = webhook.map(Webhook).unwrap_or_default();
+    failure["method"] = webhook.method().word().into();
+    failure["uri"] = webhook.uri().into();
+    let status = Attempt::of(failure).reason().strip_prefix(ANSWERS);
+    if let Some(code) = status.and_then(|status| status.split(' ').next()) {
+        failure["resp_status_code"] = code.into();
+    }
+}
+
+/// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
+fn shown(attempt: &Entry) -> Option<Value> {
+    let failed = FailedDelivery(&attempt.content);
+    Some(json!({
+        "hook_id": failed.receiver().filter(|receiver| *receiver != MAIL)?,
+        "timestamp": attempt.at_ms / 1_000 + GREGORIAN_1970_S,
+        "hook_event": failed.hook(),
+        "event_id": failed.event_id(),
+        "result": "failure",
+        "reason": failed.reason(),
+        "given_up": failed.is_given_up(),
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_has_its_method_and_status_even_without_its_webhook() {
+        let mut failure = json!({ "reason": format!("{ANSWERS}502 Bad Gateway") });
+        add_request(&mut failure, json!({ "http_verb": "get" }).as_object());
+        assert!(failure["method"] == "get" && failure["resp_status_code"] == "502", "{failure}");
+        let mut failure = json!({ "reason": "timed out" });
+        add_request(&mut failure, None);
+        assert_eq!(failure, json!({ "reason": "timed out", "method": "post", "uri": "" }));
+    }
+}

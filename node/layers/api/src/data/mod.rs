@@ -1,0 +1,18 @@
+//! Routes for raw documents, backups, retention and erasure.
+
+pub(super) mod backup;
+#[cfg(feature = "server")]
+pub(super) mod backup_contents;
+#[cfg(feature = "server")]
+pub(super) mod backup_schedule;
+#[cfg(feature = "server")]
+pub(super) mod document_history;
+pub mod documents;
+#[cfg(feature = "server")]
+pub(super) mod erasure_status;
+#[cfg(feature = "server")]
+pub(super) mod erasures;
+pub mod formats;
+pub(super) mod restore;
+#[cfg(feature = "server")]
+pub(super) mod retention;

@@ -1,0 +1,29 @@
+//! Serves HTTP: connections, authentication, limits, and the form of requests and responses.
+
+pub(super) mod admin_key;
+pub(super) mod admission;
+pub(super) mod authentication;
+pub mod body;
+pub mod capacity;
+pub(super) mod cookie;
+pub(super) mod cors;
+pub(super) mod envelope;
+pub(super) mod headers;
+pub(super) mod idempotency;
+pub(super) mod idle;
+#[cfg(feature = "server")]
+mod messages;
+pub(super) mod metrics;
+pub(super) mod outcome;
+pub(super) mod paging;
+pub(super) mod path;
+pub(super) mod proxies;
+pub(super) mod published;
+pub(super) mod recheck;
+pub mod refusal;
+pub(super) mod route;
+pub(super) mod router;
+pub mod server;
+pub(super) mod slot;
+pub(super) mod stalled;
+pub(super) mod tls;

@@ -1,0 +1,151 @@
+//! What a handler returns: a [`Success`] or a [`Failure`]. `envelope` turns either into JSON.
+
+use axum::body::Body;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use fipple_rest::UnansweredNode;
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Map, Value};
+
+/// Continues if the client leaves, so that no half of a change remains.
+pub(crate) async fn to_the_end(
+    work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
+) -> Result<Response, Failure> {
+    let message = "The request has failed. Look at the result before you repeat it.";
+    let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
+    fipple_cluster::spawn(work).await.map_err(failed)?
+}
+
+/// The response to a request that was carried out.
+#[derive(Clone, Debug)]
+pub(crate) struct Success {
+    pub(crate) status: StatusCode,
+    pub(crate) data: Box<RawValue>,
+    pub(crate) gaps: Option<Gaps>,
+    pub(crate) revision: Option<String>,
+    pub(crate) next: Option<String>,
+    /// Further fields next to `data`.
+    pub(crate) extra: Map<String, Value>,
+}
+
+/// What may be missing from a list that other nodes contribute to.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Gaps {
+    /// Nodes whose entries are missing.
+    pub(crate) unanswered: Vec<UnansweredNode>,
+    /// Whether there are more entries than one response can hold.
+    pub(crate) truncated: bool,
+}
+
+impl Success {
+    /// 200 with `data`.
+    pub(crate) fn ok(data: &impl Serialize) -> Result<Self, Failure> {
+        let data = to_raw_value(data).map_err(|error| {
+            let message = format!("The response cannot be written as JSON: {error}.");
+            Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
+        })?;
+        let (status, extra) = (StatusCode::OK, Map::new());
+        Ok(Self { status, data, gaps: None, revision: None, next: None, extra })
+    }
+
+    /// Replaces the status 200.
+    pub(crate) fn status(self, status: StatusCode) -> Self {
+        Self { status, ..self }
+    }
+
+    /// Adds the revision of the document in `data`.
+    pub(crate) fn revision(self, revision: String) -> Self {
+        Self { revision: Some(revision), ..self }
+    }
+
+    /// Adds the name after which the next page of a list starts, if there may be one.
+    pub(crate) fn next(self, next: Option<String>) -> Self {
+        Self { next, ..self }
+    }
+
+    /// Adds a field next to `data`.
+    pub(crate) fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+        self.extra.insert(name.to_owned(), value.into());
+        self
+    }
+
+    /// Adds the fields of an object next to `data`.
+    pub(crate) fn beside(mut self, fields: Value) -> Self {
+        if let Value::Object(fields) = fields {
+            self.extra.extend(fields);
+        }
+        self
+    }
+
+    /// Says what is missing from a list.
+    pub(crate) fn gaps(self, gaps: Gaps) -> Self {
+        Self { gaps: Some(gaps), ..self }
+    }
+}
+
+/// The response to a request that was not carried out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    /// The HTTP status.
+    pub(crate) status: StatusCode,
+    /// A word for programs.
+    pub(crate) code: &'static str,
+    /// A sentence for people: what is wrong, and what to do about it.
+    pub(crate) message: String,
+    /// How long to wait before trying again, if that can help.
+    pub(crate) retry_after_seconds: Option<u32>,
+    /// Details for programs.
+    pub(crate) data: Option<Value>,
+    /// Whether the JSON has the form that Kazoo's Crossbar gives errors.
+    pub(crate) is_crossbar: bool,
+}
+
+impl Failure {
+    /// A failure that trying again does not fix.
+    pub(crate) fn new(status: StatusCode, code: &'static str, message: impl Into<String>) -> Self {
+        Self {
+            status,
+            code,
+            message: message.into(),
+            retry_after_seconds: None,
+            data: None,
+            is_crossbar: false,
+        }
+    }
+
+    /// Adds details for programs.
+    pub(crate) fn with(self, data: Value) -> Self {
+        Self { data: Some(data), ..self }
+    }
+
+    /// Tells the client to try again after this many seconds.
+    pub(crate) fn retry_after(self, seconds: u32) -> Self {
+        Self { retry_after_seconds: Some(seconds), ..self }
+    }
+}
+
+/// Travels through axum as an extension of an empty response.
+#[derive(Clone)]
+pub(crate) enum Outcome {
+    Success(Success),
+    Failure(Failure),
+}
+
+impl IntoResponse for Success {
+    fn into_response(self) -> Response {
+        carry(Outcome::Success(self))
+    }
+}
+
+impl IntoResponse for Failure {
+    fn into_response(self) -> Response {
+        carry(Outcome::Failure(self))
+    }
+}
+
+fn carry(outcome: Outcome) -> Response {
+    let mut response = Response::new(Body::empty());
+    response.extensions_mut().insert(outcome);
+    response
+}

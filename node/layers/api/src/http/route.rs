@@ -1,0 +1,192 @@
+//! The description of a route.
+
+use std::sync::Arc;
+
+use axum::handler::Handler as AxumHandler;
+use axum::http::Method;
+use axum::response::Response;
+use axum::routing::{MethodFilter, MethodRouter, on};
+use fipple_model::Role;
+use futures_util::future::BoxFuture;
+
+use super::outcome::Failure;
+use crate::accounts::request::AccountRequest;
+use crate::state::ApiState;
+
+/// The parameters of lists under `/v2/accounts`.
+pub(crate) const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom", "FullDocs"];
+
+pub(crate) const RECEPTION: &[Role] = &[Role::Receptionist];
+pub(crate) const SUPERVISORS: &[Role] = &[Role::Supervisor];
+pub(crate) const BOTH_ROLES: &[Role] = &[Role::Receptionist, Role::Supervisor];
+
+/// One route of the API.
+pub(crate) struct Route {
+    pub(crate) method: Method,
+    /// Names in braces match anything, as in `/v2/channels/{uuid}`.
+    pub(crate) path: String,
+    /// What the route does, in one line that starts with a verb.
+    pub(crate) summary: String,
+    pub(crate) access: Access,
+    /// Whom it serves like an admin, in their own account.
+    pub(crate) roles: &'static [Role],
+    pub(crate) handler: Handler,
+    /// What a client developer must know beyond the summary.
+    pub(crate) description: &'static str,
+    /// Query parameters and headers, by their names under `parameters` in openapi.json.
+    pub(crate) parameters: &'static [&'static str],
+    /// The schema of `data` in the request.
+    pub(crate) takes: Option<&'static str>,
+    /// The successful responses, by status.
+    pub(crate) returns: Vec<(u16, Content)>,
+    /// The errors that only some routes have, by status.
+    pub(crate) errors: &'static [u16],
+}
+
+/// Who may call a route.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// Anyone, without a key.
+    Open,
+    /// Only the operator, with the node's admin key.
+    Operator,
+    /// The operator and anyone who has logged in.
+    LoggedIn,
+    /// The operator, the account's admins, and its users for what belongs to them.
+    AccountUser,
+    /// The operator and the account's admins.
+    AccountAdmin,
+}
+
+/// The function that answers a request.
+pub(crate) enum Handler {
+    /// For axum, like most handlers.
+    Axum(Box<MethodRouter<Arc<ApiState>>>),
+    /// For accounts, which `router` handles as Kazoo's Crossbar does.
+    Account(AccountHandler),
+}
+
+pub(crate) type AccountHandler =
+    Box<dyn Fn(AccountRequest) -> BoxFuture<'static, Result<Response, Failure>> + Send + Sync>;
+
+/// What a successful response contains. Schemas are named as in openapi.json.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Content {
+    /// JSON with this schema in `data`.
+    Data(&'static str),
+    /// The same, or only an `id` if the document does not exist yet.
+    DataOrUnset(&'static str),
+    /// JSON with a list of these in `data`.
+    List(&'static str),
+    /// The same, but entries may be missing if a node does not answer.
+    ListWithGaps(&'static str),
+    /// Lines of JSON.
+    Lines,
+    /// A web page.
+    Html,
+    /// Anything else.
+    Other,
+}
+
+/// A route for the operator.
+pub(crate) fn route<H, T>(
+    method: Method,
+    path: &str,
+    handler: H,
+    summary: impl Into<String>,
+) -> Route
+where
+    H: AxumHandler<T, Arc<ApiState>>,
+    T: 'static,
+{
+    let filter = MethodFilter::try_from(method.clone());
+    let handler = filter.map(|filter| on(filter, handler)).unwrap_or_default();
+    Route::new(method, path, summary, Access::Operator, Handler::Axum(Box::new(handler)))
+}
+
+/// A route that users and admins of accounts may call.
+pub(crate) fn account_route<H, F>(
+    method: Method,
+    path: &str,
+    access: Access,
+    handler: H,
+    summary: impl Into<String>,
+) -> Route
+where
+    H: Fn(AccountRequest) -> F + Send + Sync + 'static,
+    F: Future<Output = Result<Response, Failure>> + Send + 'static,
+{
+    let handler: AccountHandler = Box::new(move |request| Box::pin(handler(request)));
+    Route::new(method, path, summary, access, Handler::Account(handler))
+}
+
+impl Route {
+    fn new(
+        method: Method,
+        path: &str,
+        summary: impl Into<String>,
+        access: Access,
+        handler: Handler,
+    ) -> Self {
+        Self {
+            method,
+            path: path.to_owned(),
+            summary: summary.into(),
+            access,
+            roles: &[],
+            handler,
+            description: "",
+            parameters: &[],
+            takes: None,
+            returns: Vec::new(),
+            errors: &[],
+        }
+    }
+
+    /// Lets anyone call it, without a key.
+    pub(crate) fn open(self) -> Self {
+        Self { access: Access::Open, ..self }
+    }
+
+    /// Serves users with these roles like an admin.
+    pub(crate) fn also_for(self, roles: &'static [Role]) -> Self {
+        Self { roles, ..self }
+    }
+
+    pub(crate) fn describe(self, description: &'static str) -> Self {
+        Self { description, ..self }
+    }
+
+    pub(crate) fn parameters(self, parameters: &'static [&'static str]) -> Self {
+        Self { parameters, ..self }
+    }
+
+    /// The request has a body with this schema in `data`.
+    pub(crate) fn takes(self, schema: &'static str) -> Self {
+        Self { takes: Some(schema), ..self }
+    }
+
+    /// Responds with 200.
+    pub(crate) fn returns(self, content: Content) -> Self {
+        self.returns_with(200, content)
+    }
+
+    /// Responds with 201.
+    pub(crate) fn creates(self, schema: &'static str) -> Self {
+        self.returns_with(201, Content::Data(schema))
+    }
+
+    /// Responds with 202: the work goes on.
+    pub(crate) fn accepts(self, schema: &'static str) -> Self {
+        self.returns_with(202, Content::Data(schema))
+    }
+
+    fn returns_with(mut self, status: u16, content: Content) -> Self {
+        self.returns.push((status, content));
+        self
+    }
+
+    pub(crate) fn errors(self, errors: &'static [u16]) -> Self {
+        Self { errors, ..self }
+    }
+}

@@ -1,0 +1,210 @@
+//! Sends each request to the handler that the table in `routes` names.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::rejection::RawPathParamsRejection;
+use axum::extract::{RawPathParams, Request, State};
+use axum::http::{Method, StatusCode};
+use axum::middleware::from_fn_with_state;
+use axum::response::Response;
+use axum::routing::any;
+use fipple_model::Role;
+use fipple_pbx::accounts::{Caller, Rejection, Rights};
+
+use super::idempotency::NoKey;
+use super::outcome::Failure;
+use super::route::{Access, AccountHandler, Handler, Route};
+use super::{admission, authentication, cors, envelope, proxies};
+use crate::accounts::request::{AccountRequest, malformed};
+#[cfg(feature = "server")]
+use crate::calls::websocket;
+use crate::state::ApiState;
+
+/// Builds the router for all routes.
+pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
+    let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
+    for Route { method, path, access, roles, handler, .. } in routes {
+        match handler {
+            Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
+            Handler::Axum(handler) => locked = locked.route(&path, *handler),
+            Handler::Account(handler) => {
+                accounts.push(AccountRoute { method, path, access, roles, handler });
+            }
+        }
+    }
+    let require_admin_key = from_fn_with_state(state.clone(), authentication::require_admin_key);
+    open.merge(locked.route_layer(require_admin_key))
+        .merge(account_router(accounts))
+        .fallback(without_route)
+        .method_not_allowed_fallback(wrong_method)
+        .layer(from_fn_with_state(state.clone(), admission::admit))
+        .layer(from_fn_with_state(state.clone(), envelope::wrap))
+        .layer(from_fn_with_state(state.clone(), cors::allow))
+        .layer(from_fn_with_state(state.clone(), proxies::look_behind))
+        .with_state(state)
+}
+
+/// What comes after `/v2/` in the paths that Kazoo does not have.
+const OWN_PATHS: [&str; 11] = [
+    "backup",
+    "calls",
+    "channels",
+    "cluster",
+    "databases",
+    "events",
+    "notices",
+    "phones",
+    "records",
+    "restore",
+    "support",
+];
+
+/// Answers with a WebSocket, with a file of the console, or with an error.
+async fn without_route(
+    State(state): State<Arc<ApiState>>,
+    request: Request,
+) -> Result<Response, Failure> {
+    #[cfg(feature = "server")]
+    if websocket::is_wanted(&request) {
+        return Ok(websocket::open(state, request).await);
+    }
+    let path = request.uri().path();
+    #[cfg(feature = "server")]
+    if let Some(file) = crate::console::files::serve(request.method(), path, request.headers()) {
+        return Ok(file);
+    }
+    let mut failure = unknown_path(path);
+    if path == "/" && !cfg!(feature = "server") {
+        let names = state.full_members().join(", ");
+        failure.message = format!("This build has no console. Open it at a full member: {names}.");
+    }
+    Err(failure)
+}
+
+fn unknown_path(path: &str) -> Failure {
+    let message = format!("There is no route {path}. GET /v2 lists all routes.");
+    let failure = Failure::new(StatusCode::NOT_FOUND, "unknown_path", message);
+    // Clients of Kazoo ask for features that fipple does not have.
+    let first = path.strip_prefix("/v2/").and_then(|rest| rest.split('/').next());
+    let is_crossbar = first.is_some_and(|first| !OWN_PATHS.contains(&first));
+    Failure { is_crossbar, ..failure }
+}
+
+async fn wrong_method(request: Request) -> Failure {
+    let (method, path) = (request.method(), request.uri().path());
+    let message = format!("{path} does not support {method}. GET /v2 lists all routes.");
+    Failure::new(StatusCode::METHOD_NOT_ALLOWED, "wrong_method", message)
+}
+
+struct AccountRoute {
+    method: Method,
+    path: String,
+    access: Access,
+    roles: &'static [Role],
+    handler: AccountHandler,
+}
+
+/// Takes over everything under `/v2/accounts` and its siblings from axum, which cannot do what
+/// clients of Kazoo's Crossbar expect: they may send the method and the token in the body.
+fn account_router(routes: Vec<AccountRoute>) -> Router<Arc<ApiState>> {
+    let first_parts: BTreeSet<String> =
+        routes.iter().filter_map(|route| route.path.split('/').nth(2)).map(str::to_owned).collect();
+    let routes: Arc<[AccountRoute]> = routes.into();
+    let handler = move |State(state): State<Arc<ApiState>>,
+                        parameters: Result<RawPathParams, RawPathParamsRejection>,
+                        key: Result<NoKey, Failure>,
+                        request: Request| {
+        let routes = routes.clone();
+        async move {
+            #[cfg(feature = "server")]
+            if websocket::is_wanted(&request) {
+                return Ok(websocket::open(state, request).await);
+            }
+            let answer = async {
+                key?;
+                let parameters = parameters.map_err(|error| malformed(&error.body_text()))?;
+                let request = AccountRequest::read(state.clone(), &parameters, request).await?;
+                // People paste responses into tickets, and the admin key never expires.
+                let token = request.token().filter(|it| !state.admin_key.matches(it.as_bytes()));
+                let token = token.map(str::to_owned);
+                let response = dispatch(&routes, request).await?;
+                Ok(envelope::as_in_crossbar(&state, token, response))
+            };
+            answer.await.map_err(|failure: Failure| Failure { is_crossbar: true, ..failure })
+        }
+    };
+    first_parts.into_iter().fold(Router::new(), |router, first| {
+        let (all, below) = (format!("/v2/{first}"), format!("/v2/{first}/{{*rest}}"));
+        router.route(&all, any(handler.clone())).route(&below, any(handler.clone()))
+    })
+}
+
+/// Finds the route, checks who sends the request, and calls the handler.
+async fn dispatch(
+    routes: &[AccountRoute],
+    mut request: AccountRequest,
+) -> Result<Response, Failure> {
+    let route = find(routes, &request.method, &request.path)?;
+    if route.access != Access::Open {
+        request.authenticate().await?;
+    }
+    let is_allowed = match route.access {
+        Access::Open | Access::LoggedIn => true,
+        Access::Operator => *request.caller()? == Caller::Operator,
+        Access::AccountUser | Access::AccountAdmin => {
+            request.authorize(route.roles).await?;
+            route.access == Access::AccountUser || *request.rights()? == Rights::All
+        }
+    };
+    if !is_allowed {
+        return Err(Rejection::Forbidden.into());
+    }
+    (route.handler)(request).await
+}
+
+fn find<'a>(
+    routes: &'a [AccountRoute],
+    method: &Method,
+    path: &[String],
+) -> Result<&'a AccountRoute, Failure> {
+    let at_path: Vec<_> = routes.iter().filter(|route| matches(&route.path, path)).collect();
+    let path_exists = !at_path.is_empty();
+    let fitting = at_path.into_iter().filter(|route| route.method == *method);
+    // `users/me` comes before `users/{id}`.
+    fitting.min_by_key(|route| route.path.matches('{').count()).ok_or_else(|| {
+        let path = path.join("/");
+        if path_exists {
+            let message =
+                format!("/v2/{path} does not support {method}. GET /v2 lists all routes.");
+            Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message)
+        } else {
+            let message = format!("There is no route /v2/{path}. GET /v2 lists all routes.");
+            Failure::new(StatusCode::NOT_FOUND, "faulty_request", message)
+        }
+    })
+}
+
+/// Whether a path such as `["accounts", "7"]` matches one of the table, such as
+/// `/v2/accounts/{account_id}`.
+fn matches(of_route: &str, path: &[String]) -> bool {
+    let parts = of_route.split('/').skip(2);
+    parts.clone().count() == path.len()
+        && parts.zip(path).all(|(part, given)| part.starts_with('{') || part == given)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_in_braces_match_anything() {
+        let path = |text: &str| text.split('/').map(str::to_owned).collect::<Vec<_>>();
+        let template = "/v2/accounts/{account_id}/users/{id}";
+        assert!(matches(template, &path("accounts/7/users/ada")));
+        for other in ["accounts/7/users", "accounts/7/devices/ada", "accounts/7/users/ada/x"] {
+            assert!(!matches(template, &path(other)), "{other}");
+        }
+    }
+}

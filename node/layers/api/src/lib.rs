@@ -1,0 +1,188 @@
+//! The REST API, which every node serves.
+//!
+//! Code belongs here if it turns HTTP into calls of the layers below, which hold the rules.
+//!
+//! Start with `routes`, which lists all handlers. In `http`, a request passes through `server`
+//! (connections), `envelope` (request IDs and the JSON of responses), `admission` (its turn),
+//! `router` and `authentication`. Each of the other folders has the handlers of one subject.
+
+#![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+
+mod accounts;
+mod billing;
+mod calls;
+pub mod cluster;
+#[cfg(feature = "server")]
+mod console;
+mod crossbar;
+pub mod data;
+pub mod http;
+mod messages;
+mod openapi;
+mod phones;
+mod routes;
+mod state;
+pub mod support;
+mod switches;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::{Arc, LazyLock};
+
+use fipple_base::Error;
+use fipple_base::tasks::Tasks;
+use fipple_cluster::net::Host;
+use fipple_pbx::Pbx;
+use fipple_pbx::directory_lookups::Lookups;
+use fipple_services::Services;
+#[cfg(feature = "server")]
+use fipple_services::what_if::Failover;
+pub use http::admin_key::{
+    AdminKey, CHALLENGE_HEADER, KeyDigest, PROOF, TOKEN_HEADER, ensure_admin_key, read_admin_key,
+};
+use http::capacity::Places;
+pub use http::idempotency::IDEMPOTENCY_KEY;
+use http::metrics::ApiMetrics;
+pub use http::published::PublishedApi;
+pub use http::server::Listening;
+use http::server::Server;
+pub use http::tls::TlsMaterial;
+#[cfg(feature = "server")]
+pub use http::tls::{ShownCertificate, acceptor};
+use phones::switch_login::Phones;
+use prometheus_client::registry::Registry;
+use state::ApiState;
+
+use crate::support::Support;
+
+/// The method and path of each route.
+pub fn operations() -> BTreeSet<(String, String)> {
+    routes::all().into_iter().map(|route| (route.method.to_string(), route.path)).collect()
+}
+
+/// Where an [`Api`] listens, and whom it serves.
+pub struct ApiSettings {
+    pub listening: Listening,
+    /// The key that gives full access.
+    pub admin_key: AdminKey,
+    /// What `GET /v2/support` returns.
+    pub support: Support,
+    /// The origins whose web pages may use the API; `*` for all.
+    pub cors: Vec<String>,
+    /// The proxies that say correctly for whom they ask.
+    pub proxies: Vec<IpAddr>,
+    /// The key that `GET /metrics` needs, if any.
+    pub metrics_key: Option<KeyDigest>,
+    /// Where it serves HTTPS with the certificate of the cluster.
+    #[cfg(feature = "server")]
+    pub https_address: SocketAddr,
+}
+
+/// Checks whether REST can use a certificate with its key.
+pub fn check_certificate(material: &TlsMaterial) -> Result<(), Error> {
+    http::tls::ShownCertificate::new(material).map(drop)
+}
+
+/// The REST server of a node.
+pub struct Api {
+    server: Server,
+    host: Host,
+}
+
+impl Api {
+    /// Starts to serve requests.
+    pub fn start(
+        pbx: Pbx,
+        lookups: Lookups,
+        services: Services,
+        settings: ApiSettings,
+        tasks: Tasks,
+        mut registry: Registry,
+    ) -> Self {
+        let Tasks { host, cluster, leaving, .. } = tasks;
+        let notices = services.notices;
+        let metrics = Arc::new(ApiMetrics::new());
+        metrics.register(&mut registry);
+        let routes = routes::all();
+        let state = Arc::new(ApiState {
+            host: host.clone(),
+            cluster,
+            leaving,
+            registry,
+            metrics: metrics.clone(),
+            admin_key: settings.admin_key,
+            support: settings.support,
+            cors: settings.cors,
+            proxies: settings.proxies,
+            metrics_key: settings.metrics_key,
+            #[cfg(feature = "server")]
+            https_address: settings.https_address,
+            documents: pbx.store.documents,
+            log: pbx.store.log,
+            #[cfg(feature = "server")]
+            retention: pbx.store.retention,
+            phones: Phones::new(lookups, pbx.provisioning, pbx.calls.clone()),
+            calls: pbx.calls,
+            accounts: pbx.accounts,
+            catalog: pbx.catalog,
+            router: pbx.router,
+            records: pbx.records,
+            events: pbx.events,
+            sounds: pbx.sounds,
+            #[cfg(feature = "server")]
+            rates: pbx.rates,
+            #[cfg(feature = "server")]
+            backup: services.backup,
+            #[cfg(feature = "server")]
+            purge: services.purge,
+            #[cfg(feature = "server")]
+            sms: services.sms,
+            #[cfg(feature = "server")]
+            faxes: services.faxes,
+            #[cfg(feature = "server")]
+            credit: notices.credit.clone(),
+            #[cfg(feature = "server")]
+            https: notices.https.clone(),
+            #[cfg(feature = "server")]
+            failover: Failover::new(notices.clone(), notices.credit.clone()),
+            notices,
+            places: Places::default(),
+            route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
+            openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
+        });
+        let router = http::router::router(state.clone(), routes);
+        #[cfg(feature = "server")]
+        host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
+        Self { server: settings.listening.serve(&host, router, metrics), host }
+    }
+
+    /// The address that it listens on.
+    pub fn address(&self) -> SocketAddr {
+        self.server.address()
+    }
+
+    /// Uses another TLS certificate for new connections.
+    ///
+    /// # Errors
+    /// If the certificate is invalid, or if this would turn TLS on or off. The old certificate then
+    /// stays in use.
+    pub fn renew_certificate(&self, material: Option<&TlsMaterial>) -> Result<(), Error> {
+        let (certificate, material) = match (self.server.certificate(), material) {
+            (None, None) => return Ok(()),
+            (Some(certificate), Some(material)) => (certificate, material),
+            _ => {
+                let detail = "restart the node to turn TLS for REST on or off".to_owned();
+                return Err(Error::Configuration { origin: "api_tls".into(), detail });
+            }
+        };
+        certificate.replace(material)?;
+        PublishedApi::of(self.address(), Some(material)).write(&self.host)
+    }
+
+    /// Stops accepting connections, and waits briefly for open requests.
+    pub async fn stop(self) {
+        self.server.stop().await;
+    }
+}

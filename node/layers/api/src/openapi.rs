@@ -1,0 +1,335 @@
+//! What the API says about itself: `/v2`, `/openapi.json` and `/docs`. All of it comes from the
+//! table in `routes`. The schemas and parameters that it refers to are generated from the structs
+//! in `fipple_rest`, or else written in openapi.json.
+
+use std::sync::Arc;
+
+use axum::body::Bytes;
+use axum::extract::State;
+use axum::http::{Method, header};
+use axum::response::{Html, IntoResponse};
+use fipple_base::embedded::Packed;
+use fipple_base::packed;
+use fipple_pbx::accounts::types::TYPES;
+use serde_json::{Map, Value, json};
+
+use super::http::outcome::{Failure, Success};
+use super::http::route::Content::{List, Other};
+use super::http::route::{Access, Content, Handler, Route, route};
+use super::state::ApiState;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route(Method::GET, "/v2", list, "List all routes").returns(List("Route")),
+        route(Method::GET, "/openapi.json", document, "Get the OpenAPI 3.1 description of the API")
+            .open()
+            .returns(Other),
+        route(Method::GET, "/docs", docs, "Read about the API and try it in a browser")
+            .open()
+            .returns(Content::Html),
+    ]
+}
+
+/// Everything in `/openapi.json` that does not follow from the table of routes.
+const SCHEMAS: Packed = packed!("openapi.json");
+
+/// The schemas of the structs in `fipple_rest`.
+const GENERATED: Packed = packed!("schemas.json");
+
+/// Shows `/openapi.json` in a browser. Loads nothing from other servers.
+const DOCS: Packed = packed!("docs.html");
+
+/// The errors of routes outside of accounts: the status, the name of the response in
+/// `/openapi.json`, and its description with the words for programs.
+const ERRORS: [(u16, &str, &str); 9] = [
+    (
+        400,
+        "Wrong",
+        "The request is malformed: invalid_json, invalid_request, invalid_argument, invalid_path, \
+         invalid_document, invalid_idempotency_key, body_incomplete",
+    ),
+    (401, "Unauthorized", "The key is missing or wrong: unauthorized"),
+    (
+        404,
+        "Unknown",
+        "There is no such thing: unknown_channel, unknown_call, unknown_switch, unknown_member, \
+         unknown_token, unknown_document, unknown_zone; or this node does not keep it: \
+         database_elsewhere",
+    ),
+    (408, "TooSlow", "The body took too long; nothing was done: body_too_slow"),
+    (
+        409,
+        "Refused",
+        "refused_by_switch: the command failed, and `message` has the switch's cause. Otherwise \
+         nothing was done. key_reused: the key was used for another command. document_exists, \
+         document_changed, value_taken, not_permitted: the document cannot be written like this. \
+         Others: the cluster cannot do this now; `message` says why",
+    ),
+    (413, "TooLarge", "The body is too long; nothing was done: body_too_large"),
+    (429, "Overloaded", "Too many requests are waiting; nothing was done: overloaded"),
+    (
+        503,
+        "NotNow",
+        "Nothing was done; try again. switch_unavailable, node_unreachable: the connection is \
+         down. owner_moved, fenced: another node is taking over the call. not_understood: a node \
+         on the way runs an older version. disk_failed, secrets_locked, not_ready: this node \
+         cannot do it now",
+    ),
+    (
+        504,
+        "TimedOut",
+        "There was no answer in time, and the command may have run: check the channel, or repeat \
+         the request with the same Idempotency-Key: timed_out",
+    ),
+];
+
+/// `GET /v2`
+pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    Success::ok(&*state.route_list)
+}
+
+/// `GET /openapi.json`. Has no envelope, because client generators expect the plain document.
+async fn document(State(state): State<Arc<ApiState>>) -> impl IntoResponse {
+    ([(header::CONTENT_TYPE, "application/json")], state.openapi.clone())
+}
+
+/// `GET /docs`
+async fn docs() -> impl IntoResponse {
+    let policy = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
+                  connect-src 'self'";
+    ([(header::CONTENT_SECURITY_POLICY, policy)], Html(DOCS.text()))
+}
+
+/// Builds the response of `GET /v2`.
+pub(super) fn list_of(routes: &[Route]) -> Value {
+    let entry = |route: &Route| {
+        let method = route.method.as_str();
+        json!({ "method": method, "path": route.path, "purpose": route.summary })
+    };
+    routes.iter().map(entry).collect()
+}
+
+/// Builds the response of `GET /openapi.json`.
+pub(super) fn document_of(routes: &[Route]) -> Bytes {
+    let mut document = parsed(SCHEMAS);
+    if let Value::Object(generated) = parsed(GENERATED) {
+        for (name, schema) in generated {
+            document["components"]["schemas"][name] = schema;
+        }
+    }
+    for kind in &TYPES {
+        let mut schema = kind.schema();
+        if let Some(schema) = schema.as_object_mut() {
+            schema.remove("$schema");
+        }
+        document["components"]["schemas"][kind.collection] = schema;
+    }
+    for (status, name, description) in ERRORS {
+        let mut response = json!({ "description": description, "content": json_of("Failure") });
+        if [429, 503].contains(&status) {
+            response["headers"]["Retry-After"] = reference("headers", "RetryAfter");
+        }
+        document["components"]["responses"][name] = response;
+    }
+    for route in routes {
+        let path = &mut document["paths"][&route.path];
+        if path.is_null() {
+            *path = with_path_parameters(&route.path);
+        }
+        path[route.method.as_str().to_lowercase()] = operation(route);
+    }
+    document.to_string().into()
+}
+
+fn parsed(file: Packed) -> Value {
+    // A test checks that it is JSON.
+    serde_json::from_str(&file.text()).unwrap_or_default()
+}
+
+fn reference(section: &str, name: &str) -> Value {
+    json!({ "$ref": format!("#/components/{section}/{name}") })
+}
+
+fn json_of(schema: &str) -> Value {
+    json!({ "application/json": { "schema": reference("schemas", schema) } })
+}
+
+/// The entry of a path: the parameters that all of its operations share.
+fn with_path_parameters(path: &str) -> Value {
+    let names = path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
+    let parameters: Vec<_> = names
+        .map(|name| {
+            let schema = json!({ "type": "string" });
+            json!({ "name": name, "in": "path", "required": true, "schema": schema })
+        })
+        .collect();
+    if parameters.is_empty() { json!({}) } else { json!({ "parameters": parameters }) }
+}
+
+fn operation(route: &Route) -> Value {
+    let mut operation = Map::from_iter([
+        ("summary".to_owned(), route.summary.as_str().into()),
+        ("responses".to_owned(), responses(route)),
+    ]);
+    if !route.description.is_empty() {
+        operation.insert("description".into(), route.description.into());
+    }
+    if !route.parameters.is_empty() {
+        let parameters = route.parameters.iter().map(|name| reference("parameters", name));
+        operation.insert("parameters".into(), parameters.collect());
+    }
+    if let Some(schema) = route.takes {
+        let schema = json!({
+            "type": "object",
+            "required": ["data"],
+            "properties": { "data": reference("schemas", schema) },
+        });
+        let content = json!({ "application/json": { "schema": schema } });
+        operation.insert("requestBody".into(), json!({ "required": true, "content": content }));
+    }
+    operation.insert("x-access".into(), access(route));
+    if route.access == Access::Open {
+        operation.insert("security".into(), json!([]));
+    }
+    if let Handler::Account(_) = route.handler {
+        operation.insert("tags".into(), json!(["accounts"]));
+    }
+    Value::Object(operation)
+}
+
+/// Who may call a route. An `owner` is any user, for what belongs to them.
+fn access(route: &Route) -> Value {
+    let all = match route.access {
+        Access::Open => "anybody",
+        Access::LoggedIn => "any_login",
+        Access::Operator => "operator",
+        Access::AccountAdmin => "operator admin",
+        Access::AccountUser => "operator admin owner",
+    };
+    all.split(' ').chain(route.roles.iter().map(|role| role.name())).collect()
+}
+
+fn responses(route: &Route) -> Value {
+    let mut responses = Map::new();
+    for (status, content) in &route.returns {
+        let mut response = json!({ "description": "Success" });
+        if let Some(content) = success(*content) {
+            response["content"] = content;
+        }
+        responses.insert(status.to_string(), response);
+    }
+    if let Handler::Account(_) = route.handler {
+        let error = json!({ "description": "Error", "content": json_of("CrossbarFailure") });
+        responses.insert("default".into(), error);
+        return Value::Object(responses);
+    }
+    let of_key: &[u16] = if route.access == Access::Open { &[] } else { &[401] };
+    let of_body: &[u16] = if route.takes.is_some() { &[400, 408, 413] } else { &[] };
+    let statuses = [of_key, of_body, route.errors].concat();
+    for (status, name, _) in ERRORS.iter().filter(|(status, ..)| statuses.contains(status)) {
+        responses.insert(status.to_string(), reference("responses", name));
+    }
+    Value::Object(responses)
+}
+
+fn success(content: Content) -> Option<Value> {
+    let of = |schema| reference("schemas", schema);
+    let (envelope, data) = match content {
+        Content::Data(schema) => ("Success", of(schema)),
+        Content::DataOrUnset(schema) => ("Success", json!({ "anyOf": [of(schema), of("Unset")] })),
+        Content::List(schema) => ("Success", json!({ "type": "array", "items": of(schema) })),
+        Content::ListWithGaps(schema) => {
+            ("Listing", json!({ "type": "array", "items": of(schema) }))
+        }
+        Content::Lines => {
+            return Some(json!({ "application/x-ndjson": { "schema": { "type": "string" } } }));
+        }
+        Content::Html => return Some(json!({ "text/html": { "schema": { "type": "string" } } })),
+        Content::Other => return None,
+    };
+    let with_data = json!({ "type": "object", "properties": { "data": data } });
+    Some(json!({ "application/json": { "schema": { "allOf": [of(envelope), with_data] } } }))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
+
+    use super::super::http::body::RequestData;
+    use super::super::http::refusal;
+    use super::super::routes;
+    use super::*;
+
+    fn document() -> Value {
+        serde_json::from_slice(&document_of(&routes::all())).unwrap()
+    }
+
+    #[test]
+    fn every_reference_leads_to_something_and_nothing_is_unused() {
+        fn collect(value: &Value, references: &mut BTreeSet<String>) {
+            if let Some(reference) = value.get("$ref").and_then(Value::as_str) {
+                references.insert(reference.trim_start_matches('#').to_owned());
+            }
+            match value {
+                Value::Object(fields) => fields.values().for_each(|one| collect(one, references)),
+                Value::Array(elements) => elements.iter().for_each(|one| collect(one, references)),
+                _ => {}
+            }
+        }
+        let document = document();
+        let mut references = BTreeSet::new();
+        collect(&document, &mut references);
+        for reference in &references {
+            assert!(document.pointer(reference).is_some(), "{reference}");
+        }
+        for (section, components) in document["components"].as_object().unwrap() {
+            for name in components.as_object().unwrap().keys() {
+                let reference = format!("/components/{section}/{name}");
+                let is_used = section == "securitySchemes" || references.contains(&reference);
+                assert!(is_used, "{reference}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_refusal_is_described_with_its_word_and_status() {
+        // A client never sees `repeated`: with a key, it gets a success.
+        let refusals =
+            refusal::tests::refusals().into_iter().filter(|(_, _, code)| *code != "repeated");
+        for (refusal, status, code) in refusals {
+            let is_described = |(described, _, description): &(u16, &str, &str)| {
+                *described == status && description.contains(code)
+            };
+            assert!(ERRORS.iter().any(is_described), "{refusal:?}: {status} {code}");
+        }
+    }
+
+    #[test]
+    fn no_generated_schema_is_also_written_by_hand() {
+        let written = parsed(SCHEMAS);
+        for name in parsed(GENERATED).as_object().unwrap().keys() {
+            assert!(written["components"]["schemas"].get(name).is_none(), "{name}");
+        }
+    }
+
+    #[test]
+    fn the_examples_are_those_of_the_error_messages() {
+        let document = document();
+        let schemas = &document["components"]["schemas"];
+        let example = |schema: &str| json!({ "data": schemas[schema]["examples"][0] });
+        let of_command: Value = serde_json::from_str(ChannelCommand::EXAMPLE).unwrap();
+        assert_eq!(example("ChannelCommand"), of_command);
+        let of_originate: Value = serde_json::from_str(OriginateCommand::EXAMPLE).unwrap();
+        assert_eq!(example("Originate"), of_originate);
+    }
+
+    #[test]
+    fn branding_may_be_unset_only_when_it_is_read() {
+        let document = document();
+        let path = &document["paths"]["/v2/accounts/{account_id}/whitelabel"];
+        let may_be_unset = |method: &str| path[method].to_string().contains("schemas/Unset");
+        assert_eq!(["get", "post"].map(may_be_unset), [true, false]);
+    }
+}

@@ -1,0 +1,58 @@
+//! Gives desk phones their configuration.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::{Path, State};
+use axum::http::header::{CONTENT_TYPE, USER_AGENT};
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_pbx::provisioning::FileRequest;
+
+use super::servers;
+use crate::http::route::Content::Other;
+use crate::http::route::{Route, route};
+use crate::http::server::Peer;
+use crate::state::ApiState;
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        route(
+            Method::GET,
+            "/provision/{account}/{key}/{file}",
+            file,
+            "Get the configuration of a desk phone",
+        )
+        .describe("Needs HTTPS. `key` is the account's key for new phones, or the phone's own.")
+        .open()
+        .returns(Other)
+        .errors(&[403, 404, 503]),
+    ]
+}
+
+/// `GET /provision/{account}/{key}/{file}`
+async fn file(
+    State(state): State<Arc<ApiState>>,
+    Extension(peer): Extension<Peer>,
+    Path((account, key, name)): Path<(String, String, String)>,
+    headers: HeaderMap,
+) -> Response {
+    // A proxy on this machine may have spoken HTTPS with the phone.
+    if !peer.is_encrypted && !peer.address.ip().is_loopback() {
+        let advice = "use https: the configuration has a password\n";
+        return (StatusCode::FORBIDDEN, advice).into_response();
+    }
+    let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
+    let address = peer.address.ip().to_string();
+    let request = FileRequest { account: &account, key: &key, file: &name, agent, address };
+    let transport = |placement| servers::transport(&state, &account, placement);
+    match state.phones.provisioning.file(&request, transport).await {
+        Ok(Some(file)) => ([(CONTENT_TYPE, file.content_type)], file.text).into_response(),
+        // A wrong guess reveals nothing.
+        Ok(None) => StatusCode::NOT_FOUND.into_response(),
+        Err(error) => {
+            tracing::warn!(%error, %account, "cannot configure a phone");
+            StatusCode::SERVICE_UNAVAILABLE.into_response()
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! `/v2/managed_switches`: the settings and status of the switches that `fipple up` runs.
+
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_base::Error;
+use fipple_pbx::carriers::Carriers;
+use fipple_pbx::catalog::{Listed, Switches};
+use fipple_rest::operator::ManagedSwitch;
+use fipple_services::managed::LocalSwitch;
+use fipple_services::managed::document::{self, Place};
+use fipple_services::managed::settings::{Invalid, Settings};
+use futures_util::future::try_join_all;
+use serde_json::json;
+use tokio::time::sleep;
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::Operator;
+use crate::http::route::Content::{Data, List};
+use crate::http::route::{Route, account_route};
+use crate::state::ApiState;
+
+pub(crate) fn routes() -> Vec<Route> {
+    let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
+    let moves = "/v2/managed_switches/{name}/move";
+    vec![
+        account_route(Method::GET, all, Operator, list, "List the switches that fipple runs")
+            .returns(List("ManagedSwitch")),
+        account_route(Method::GET, one, Operator, get, "Get a switch's settings and status")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404, 503]),
+        account_route(Method::PATCH, one, Operator, change, "Change a switch's settings")
+            .describe("Null resets a setting. Changes that restart SIP wait until no call is up.")
+            .takes("SwitchSettings")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404, 409, 503]),
+        account_route(Method::POST, moves, Operator, move_calls, "Move a switch to its standby")
+            .describe("Waits up to 15 s until nothing rings. Answered calls continue.")
+            .returns(Data("ManagedSwitch"))
+            .errors(&[404, 409, 503]),
+    ]
+}
+
+/// Long enough for the catalog to follow the documents, and for one comparison with a member.
+const CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
+
+fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
+    state.notices.local_switch.as_ref().filter(|local| local.name == name)
+}
+
+fn place<'a>(state: &'a ApiState, all: &'a Switches, name: &str) -> Result<Place<'a>, Failure> {
+    let listed = all.get(name).filter(|switch| switch.home().is_some()).map(Place::of);
+    local(state, name).map(|local| local.place(&state.cluster)).or(listed).ok_or_else(|| {
+        let message = format!("No switch named {name:?} was started with `fipple up`.");
+        Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message)
+    })
+}
+
+async fn settings(state: &ApiState, place: Place<'_>) -> Result<Settings, Error> {
+    Ok(Settings::salvage(document::effective(&state.documents, place).await?.unwrap_or_default()))
+}
+
+async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
+    let (all, local) = (state.catalog.now(), local(state, name));
+    let settings = settings(state, place(state, &all, name)?).await?;
+    let seen = match (local, all.get(name).and_then(Listed::home)) {
+        (Some(local), _) => {
+            let is_applying = local.is_applying(&settings);
+            Some((local.status(), is_applying))
+        }
+        (_, Some(home)) => {
+            state.notices.remote_switches.status(&state.cluster, home, &settings).await
+        }
+        (None, None) => None,
+    };
+    let (status, is_applying) = seen.unzip();
+    let (is_local, is_applying) = (local.is_some(), is_applying.unwrap_or_default());
+    let (settings, status) = (json!(settings), status.map(Into::into));
+    Ok(ManagedSwitch { name: name.into(), settings, is_local, status, is_applying })
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    let switches = request.state.catalog.now();
+    let managed = switches.iter().filter(|switch| switch.home().is_some());
+    let all = try_join_all(managed.map(|switch| read(&request.state, &switch.name))).await?;
+    Ok(Success::ok(&all)?.into_response())
+}
+
+fn name(request: &AccountRequest) -> &str {
+    let mut after = request.path.iter().skip_while(|segment| *segment != "managed_switches");
+    after.nth(1).map_or("", String::as_str)
+}
+
+/// The local switch with this name, if it has no settings yet. They depend on the other switches.
+async fn first_start<'a>(
+    state: &'a ApiState,
+    name: &str,
+) -> Result<Option<&'a LocalSwitch>, Failure> {
+    let new = local(state, name).filter(|local| local.is_new());
+    if new.is_some() && state.cluster.registry().borrow().members().count() > 1 {
+        let is_behind = state.documents.is_catching_up(&state.cluster);
+        sleep(CATCH_UP_PAUSE).await;
+        if is_behind {
+            let message = "This node is still receiving the cluster's configuration.";
+            return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "catching_up", message));
+        }
+    }
+    Ok(new)
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    first_start(&request.state, name(&request)).await?;
+    Ok(Success::ok(&read(&request.state, name(&request)).await?)?.into_response())
+}
+
+async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
+    place(&request.state, &request.state.catalog.now(), name(&request))?;
+    super::moving::to_standby(&request.state, name(&request)).await?;
+    get(request).await
+}
+
+async fn change(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
+    let first_start = first_start(state, switch).await?;
+    let all = state.catalog.now();
+    let place = place(state, &all, switch)?;
+    let old = settings(state, place).await?;
+    let new = old.with(&changes).map_err(Error::from)?;
+    for (field, old, new) in [
+        ("emergency_gateway", &old.emergency_gateway, new.emergency_gateway),
+        ("second_emergency_gateway", &old.second_emergency_gateway, new.second_emergency_gateway),
+    ] {
+        if let Some(name) = new.filter(|new| Some(new) != old.as_ref()) {
+            changes.insert(field.into(), gateway(state, switch, field, name).await?.into());
+        }
+    }
+    match first_start {
+        Some(local) => {
+            local.set_up((&state.documents, &state.catalog, &state.cluster), changes).await?
+        }
+        None => document::change(&state.documents, place, changes).await?,
+    }
+    get(request).await
+}
+
+/// The gateway with this name, or else that of the carrier with this name. A typo must not replace
+/// a working emergency route.
+async fn gateway(
+    state: &ApiState,
+    switch: &str,
+    field: &str,
+    name: String,
+) -> Result<String, Error> {
+    /// A carrier that was just added takes a second or two to reach the switch.
+    const ATTEMPTS: usize = 4;
+    let invalid = |why| Err(Invalid { field: field.into(), why }.into());
+    let of_carriers = Carriers::new(state.documents.clone()).gateways_of(&name).await?;
+    let gateway = match &of_carriers[..] {
+        _ if has_gateway(state, switch, &name).await == Some(true) => return Ok(name),
+        [] => &name,
+        [gateway] => gateway,
+        all => {
+            return invalid(format!("several carriers are named {name}: use {}", all.join(" or ")));
+        }
+    };
+    for _ in 0..ATTEMPTS {
+        if has_gateway(state, switch, gateway).await != Some(false) {
+            return Ok(gateway.clone());
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+    invalid(format!(
+        "the switch has no gateway {name}. Name a carrier that `fipple carriers` lists"
+    ))
+}
+
+/// None if the switch cannot be asked.
+async fn has_gateway(state: &ApiState, switch: &str, gateway: &str) -> Option<bool> {
+    let (switch, command) = (switch.to_owned(), format!("sofia status gateway {gateway}"));
+    let answer = state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
+    Some(!answer.await.ok()?.starts_with("Invalid Gateway"))
+}

@@ -1,0 +1,56 @@
+//! A planned move of a pair's switch. The request goes to the switch, where its keeper finds it.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
+use fipple_pbx::catalog::Listed;
+use tokio::time::{sleep, timeout};
+
+use crate::http::outcome::Failure;
+use crate::state::ApiState;
+
+/// The keeper waits for 15 s until nothing rings, and a takeover takes a few more.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(25);
+const POLL: Duration = Duration::from_millis(100);
+
+/// Returns once a node is attached to the switch on its other machine.
+pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failure> {
+    let refused = |code, message: String| Failure::new(StatusCode::CONFLICT, code, message);
+    let switch = state.catalog.now().get(name).filter(|it| it.pair.is_some()).cloned();
+    let switch = switch.ok_or_else(|| {
+        refused(
+            "not_a_pair",
+            format!("Switch {name} runs on one machine only: see `fipple up --pair`."),
+        )
+    })?;
+    let not_ready = || {
+        let message = format!("The standby of switch {name} is not ready. The notices say why.");
+        refused("no_standby", message)
+    };
+    let standby = switch.ready_standby().ok_or_else(not_ready)?;
+    let run = async |command: String| {
+        let name = name.to_owned();
+        state.ask_calls(|calls| async move { calls.switch_api(&name, &command).await }).await
+    };
+    run(format!("global_setvar {MOVE}=true")).await?;
+    let moved = async {
+        while state.catalog.now().get(name).and_then(Listed::home) != Some(standby) {
+            if run(format!("global_getvar {MOVE}")).await.is_ok_and(|it| it.trim() == MOVE_REFUSED)
+            {
+                let message = format!("Switch {name} has an emergency call. Try again afterward.");
+                return Err(refused("emergency_call", message));
+            }
+            sleep(POLL).await;
+        }
+        while run("uptime".into()).await.is_err() {
+            sleep(POLL).await;
+        }
+        Ok(())
+    };
+    if let Ok(outcome) = timeout(MOVE_TIMEOUT, moved).await {
+        return outcome;
+    }
+    run(format!("global_setvar {MOVE}=")).await?;
+    Err(refused("not_moved", format!("Switch {name} has not moved. The notices say why.")))
+}

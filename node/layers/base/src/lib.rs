@@ -1,0 +1,33 @@
+//! The bottom layer: errors, encodings, and clients for standard protocols.
+//!
+//! Code belongs here if several layers need it, and it knows nothing of documents or calls.
+
+#![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+
+pub mod address;
+pub mod email_address;
+pub mod embedded;
+pub mod encoding;
+pub mod error;
+#[cfg(feature = "server")]
+pub mod external;
+pub mod fair_share;
+pub mod hex;
+pub mod http_client;
+pub mod outages;
+pub mod passwords;
+pub mod peer_requests;
+pub mod pem;
+pub mod percent;
+pub mod pinned;
+pub mod problems;
+pub mod rejection;
+#[cfg(feature = "server")]
+pub mod s3;
+pub mod stun;
+pub mod tasks;
+pub mod testing;
+pub mod topic;
+pub mod udp;
+
+pub use error::Error;

@@ -1,0 +1,119 @@
+//! Questions to other nodes, each answered by a message of its own.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use fipple_cluster::net::Locked;
+use fipple_protocol::NodeId;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout};
+
+/// How long another node may take for an answer. Most take less than a second unless its disk is
+/// busy.
+pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// How many answers this node waits for at a time. Each list of records asks every other node.
+const QUESTIONS_MAX: usize = 1_024;
+
+/// How long a node is left alone that has twice failed to answer. It may run an older version of
+/// fipple, and everything that asks it would wait. Once is not enough: a node that was away for a
+/// moment has to get copies as soon as it is back.
+const SILENCE: Duration = Duration::from_secs(60);
+
+/// Questions that have no answer yet, by the node that was asked and their numbers.
+pub struct Questions<Answer> {
+    /// [`ANSWER_TIMEOUT`], except in tests, which must not depend on the speed of the machine.
+    pub timeout: Duration,
+    last: u64,
+    waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Answer>>,
+    /// When a node last did not answer in time, and whether it had failed before it was asked.
+    silent: BTreeMap<NodeId, (Instant, bool)>,
+}
+
+impl<Answer> Default for Questions<Answer> {
+    fn default() -> Self {
+        Self { timeout: ANSWER_TIMEOUT, last: 0, waiting: BTreeMap::new(), silent: BTreeMap::new() }
+    }
+}
+
+impl<Answer> Questions<Answer> {
+    /// Hands an answer to the task that waits for it.
+    pub fn answered(&mut self, from: NodeId, number: u64, answer: Answer) {
+        if let Some(waiting) = self.waiting.remove(&(from, number)) {
+            // The caller may have stopped waiting.
+            let _ = waiting.send(answer);
+        }
+    }
+
+    /// Forgets that a node has not answered: it may be too old to know that question.
+    pub fn excuse(&mut self, node: NodeId) {
+        self.silent.remove(&node);
+    }
+
+    /// Whether a node keeps failing to answer.
+    pub fn is_silent(&self, node: NodeId) -> bool {
+        self.silent.get(&node).is_some_and(|(since, again)| *again && since.elapsed() < SILENCE)
+    }
+}
+
+/// Forgets a question, even if the caller is canceled.
+struct Waiting<'a, Answer> {
+    questions: &'a Mutex<Questions<Answer>>,
+    asked: (NodeId, u64),
+}
+
+impl<Answer> Drop for Waiting<'_, Answer> {
+    fn drop(&mut self) {
+        self.questions.locked().waiting.remove(&self.asked);
+    }
+}
+
+/// Asks another node. `send` sends the question with this number, and returns whether it is on its
+/// way. None if the node does not answer in time.
+pub async fn ask<Answer>(
+    questions: &Mutex<Questions<Answer>>,
+    to: NodeId,
+    send: impl FnOnce(u64) -> bool,
+) -> Option<Answer> {
+    let (sender, answer) = oneshot::channel();
+    let (number, patience) = {
+        let mut questions = questions.locked();
+        if questions.waiting.len() >= QUESTIONS_MAX {
+            return None;
+        }
+        questions.last += 1;
+        let number = questions.last;
+        questions.waiting.insert((to, number), sender);
+        (number, questions.timeout)
+    };
+    let _waiting = Waiting { questions, asked: (to, number) };
+    if !send(number) {
+        return None;
+    }
+    let has_failed = questions.locked().silent.contains_key(&to);
+    let answer = timeout(patience, answer).await;
+    if answer.is_err() {
+        questions.locked().silent.insert(to, (Instant::now(), has_failed));
+    } else {
+        questions.locked().silent.remove(&to);
+    }
+    answer.ok()?.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::join;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn questions_that_are_lost_together_do_not_silence_a_node() {
+        let (questions, node) = (Mutex::<Questions<()>>::default(), NodeId::from_bytes([1; 16]));
+        let lost = || ask(&questions, node, |_| true);
+        join(lost(), lost()).await;
+        assert!(!questions.locked().is_silent(node));
+        lost().await;
+        assert!(questions.locked().is_silent(node));
+    }
+}

@@ -1,0 +1,100 @@
+//! The validation errors of a document.
+
+use std::fmt;
+
+use serde_json::{Map, Value, json};
+
+/// The rule that a value breaks which could have no effect.
+pub const UNUSABLE: &str = "format";
+
+/// The errors in a document, by field (such as `sip.username`) and by the rule that it breaks. The
+/// JSON has the form of Kazoo's Crossbar.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Problems(Map<String, Value>);
+
+impl Problems {
+    /// A single error.
+    pub fn one(path: &str, rule: &str, message: impl Into<String>) -> Self {
+        let mut problems = Self::default();
+        problems.add(path, rule, message, None);
+        problems
+    }
+
+    /// Adds an error. `target` is what the rule requires.
+    pub fn add(
+        &mut self,
+        path: &str,
+        rule: &str,
+        message: impl Into<String>,
+        target: Option<Value>,
+    ) {
+        let mut problem = json!({ "message": message.into() });
+        if let Some(target) = target {
+            problem["target"] = target;
+        }
+        let of_field = self.0.entry(path).or_insert_with(|| json!({}));
+        of_field[rule] = problem;
+    }
+
+    /// Adds the refused value to the error of a field.
+    pub fn caused_by(mut self, path: &str, rule: &str, cause: impl Into<Value>) -> Self {
+        if let Some(problem) = self.0.get_mut(path) {
+            problem[rule]["cause"] = cause.into();
+        }
+        self
+    }
+
+    /// The errors as JSON.
+    pub fn to_json(&self) -> Value {
+        Value::Object(self.0.clone())
+    }
+
+    /// Leaves out what a change has not caused, so that an imported document with a wrong field can
+    /// still be edited. Without `change`, it leaves out the values that only have no effect.
+    pub fn only_new(mut self, change: Option<[&Value; 2]>) -> Self {
+        self.0.retain(|path, rules| {
+            let pointer = format!("/{}", path.replace('.', "/"));
+            let is_new = |[before, after]: [&Value; 2]| {
+                let value = after.pointer(&pointer);
+                let is_missing = rules.get("required").is_some();
+                // A name with a dot in it hides the value.
+                let is_hidden = value.is_none() && !is_missing;
+                let (object, _) = pointer.rsplit_once('/').unwrap_or_default();
+                let is_object_new = !before.pointer(object).is_some_and(Value::is_object);
+                *before == json!({})
+                    || is_hidden
+                    || is_missing && is_object_new
+                    || before.pointer(&pointer) != value
+            };
+            change.map_or_else(|| rules.get(UNUSABLE).is_none(), is_new)
+        });
+        self
+    }
+
+    /// Names the document that has the value of a field already.
+    pub(crate) fn held_by(mut self, holder: &str) -> Self {
+        self.0.values_mut().for_each(|rules| rules["unique"]["holder"] = holder.into());
+        self
+    }
+
+    /// `None` if there are no errors.
+    pub fn or_none(self) -> Option<Self> {
+        (!self.0.is_empty()).then_some(self)
+    }
+}
+
+impl fmt::Display for Problems {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let rules = self.0.iter().flat_map(|(path, rules)| {
+            rules.as_object().into_iter().flatten().map(move |(_, problem)| (path, problem))
+        });
+        for (place, (path, problem)) in rules.enumerate() {
+            let separator = if place == 0 { "" } else { "; " };
+            write!(f, "{separator}{path}: {}", problem["message"].as_str().unwrap_or_default())?;
+            if let Some(holder) = problem["holder"].as_str() {
+                write!(f, " by the document {holder}")?;
+            }
+        }
+        Ok(())
+    }
+}

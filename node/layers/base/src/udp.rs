@@ -1,0 +1,73 @@
+//! Datagrams, and a request with its response over them.
+
+use std::future::poll_fn;
+use std::io::{self, IoSliceMut};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_cluster::net::Host;
+use quinn::AsyncUdpSocket;
+use quinn::udp::{RecvMeta, Transmit};
+use tokio::time::timeout;
+
+/// STUN's initial RTO, and SIP's T1.
+const RETRANSMIT_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Holds an INVITE with SRTP keys.
+const DATAGRAM_MAX_BYTES: usize = 8_192;
+
+pub struct Socket(Arc<dyn AsyncUdpSocket>);
+
+impl Socket {
+    pub fn bind(host: &Host, address: SocketAddr) -> io::Result<Self> {
+        host.network.bind_udp(address).map(Self)
+    }
+
+    pub fn address(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+
+    pub async fn send(&self, destination: SocketAddr, contents: &[u8]) -> io::Result<()> {
+        let mut poller = self.0.clone().create_io_poller();
+        poll_fn(|context| poller.as_mut().poll_writable(context)).await?;
+        let datagram =
+            Transmit { destination, ecn: None, contents, segment_size: None, src_ip: None };
+        self.0.try_send(&datagram)
+    }
+
+    /// The next datagram, and its sender.
+    pub async fn receive(&self) -> io::Result<(SocketAddr, Vec<u8>)> {
+        let (mut bytes, mut metas) = (vec![0; DATAGRAM_MAX_BYTES], [RecvMeta::default()]);
+        let mut buffers = [IoSliceMut::new(&mut bytes)];
+        poll_fn(|context| self.0.poll_recv(context, &mut buffers, &mut metas)).await?;
+        // The kernel can join datagrams of one size.
+        bytes.truncate(metas[0].len.min(metas[0].stride));
+        Ok((metas[0].addr, bytes))
+    }
+}
+
+/// Sends a request to each IPv4 address in turn, until `parse` accepts a response. The caller sets
+/// the timeout.
+pub async fn ask<T>(
+    host: &Host,
+    addresses: Vec<SocketAddr>,
+    contents: &[u8],
+    parse: impl Fn(&[u8]) -> Option<T>,
+) -> io::Result<T> {
+    let socket = Socket::bind(host, (Ipv4Addr::UNSPECIFIED, 0).into())?;
+    for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
+        socket.send(destination, contents).await?;
+        let response = async {
+            loop {
+                if let Some(parsed) = parse(&socket.receive().await?.1) {
+                    return io::Result::Ok(parsed);
+                }
+            }
+        };
+        if let Ok(response) = timeout(RETRANSMIT_INTERVAL, response).await {
+            return response;
+        }
+    }
+    Err(io::Error::other("the name has no IPv4 address"))
+}

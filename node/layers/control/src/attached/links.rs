@@ -1,0 +1,82 @@
+//! The facts that this node publishes about its switches.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use fipple_cluster::net::Locked;
+use fipple_cluster::{SwitchFact, SwitchLink, SwitchTrouble};
+
+use super::peers::Peers;
+use super::switch::Switch;
+
+/// The facts that this node publishes about its switches.
+pub(crate) struct Links {
+    facts: Mutex<BTreeMap<String, SwitchFact>>,
+    peers: Arc<dyn Peers>,
+}
+
+/// The state of a switch that is kept across connections.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Known {
+    /// Its last `Core-UUID`.
+    pub(super) core_uuid: Option<String>,
+    /// The time at which its last restart was detected, in Unix milliseconds.
+    pub(super) restarted_at_ms: Option<u64>,
+    /// Why it cannot be reached, while it cannot.
+    pub(super) trouble: Option<SwitchTrouble>,
+}
+
+impl Links {
+    pub(crate) fn new(peers: Arc<dyn Peers>) -> Self {
+        Self { facts: Mutex::default(), peers }
+    }
+
+    /// Publishes this node's link to a switch, if it has changed.
+    pub(super) fn set(&self, switch: &Switch, link: SwitchLink, known: &Known) {
+        let trouble = known.trouble.filter(|_| link == SwitchLink::Unreachable);
+        switch.metrics.gate.set_state(link, trouble);
+        let config = &switch.config;
+        let fact = SwitchFact {
+            name: config.name.clone(),
+            zone: config.zone.clone(),
+            address: config.address.clone(),
+            link,
+            fence: (link == SwitchLink::Attached).then(|| switch.table().fence()),
+            trouble,
+            run: known.core_uuid.as_deref().map(run_of),
+            restarted_at_ms: known.restarted_at_ms,
+        };
+        let mut facts = self.facts.locked();
+        if facts.insert(config.name.clone(), fact.clone()) != Some(fact) {
+            self.peers.publish_switches(facts.values().cloned().collect());
+        }
+    }
+
+    /// Stops reporting a switch.
+    pub(crate) fn remove(&self, name: &str) {
+        let mut facts = self.facts.locked();
+        facts.remove(name);
+        self.peers.publish_switches(facts.values().cloned().collect());
+    }
+}
+
+/// Identifies a run of a switch in published facts: the first eight bytes of its random
+/// `Core-UUID`.
+fn run_of(core_uuid: &str) -> u64 {
+    let digits = core_uuid.chars().filter_map(|digit| digit.to_digit(16)).take(16);
+    digits.fold(0, |run, digit| run << 4 | u64::from(digit))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_of_a_switch_are_told_apart() {
+        assert_eq!(run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"), 0xc4db_52f0_7fa7_4b0c);
+        assert_ne!(
+            run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"),
+            run_of("0062970c-f7fb-42d6-84c1-a681273b46a9")
+        );
+    }
+}

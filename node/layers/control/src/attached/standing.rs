@@ -1,0 +1,125 @@
+//! The membership as seen for one switch: which nodes may hold its gate, and which should take it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use fipple_cluster::{Member, MemberState, Members, SwitchFact, SwitchLink, prefer_storing};
+use fipple_protocol::NodeId;
+use fipple_protocol::gate::{Cluster, Intent, Standing};
+use fipple_protocol::ownership::{self, Candidate};
+use tokio::time::Instant;
+
+use super::switch::Switch;
+
+/// How long an unknown node counts as alive, in milliseconds from this node's start: it may really
+/// hold a gate or own a call that names it. A node meets all members within a few seconds.
+pub const UNKNOWN_NODE_GRACE_MS: u64 = 5_000;
+
+/// The members at one moment, as far as they concern one switch.
+pub(super) struct SwitchMembers<'a> {
+    pub(super) switch: &'a Switch,
+    pub(super) members: Arc<Members>,
+    pub(super) intent: Intent,
+    /// When this node was started.
+    pub(super) started: Instant,
+}
+
+/// Whether a node that reports these switches can reach this one.
+fn reaches(switch: &Switch, reported: &[SwitchFact]) -> bool {
+    let fact = reported.iter().find(|fact| fact.name == switch.config.name);
+    fact.is_some_and(|fact| fact.link != SwitchLink::Unreachable)
+}
+
+/// The other members that can take over the switch.
+fn successors<'a>(switch: &'a Switch, members: &'a Members) -> impl Iterator<Item = &'a Member> {
+    let local = switch.peers.local();
+    let others = members.all.values().filter(move |member| member.id != local);
+    others.filter(|member| members.is_alive(member.id) && reaches(switch, &member.switches))
+}
+
+/// Whether another node can take over the switch.
+pub(crate) fn has_successor(switch: &Switch) -> bool {
+    successors(switch, &switch.peers.members().borrow()).next().is_some()
+}
+
+impl SwitchMembers<'_> {
+    /// The nodes that should contend for the gate, which can include this one.
+    fn contenders(&self) -> Vec<NodeId> {
+        let peers = &self.switch.peers;
+        let own = (self.intent == Intent::Serve).then(|| peers.local());
+        let others = successors(self.switch, &self.members).map(|member| member.id);
+        let mut all: Vec<_> = others.chain(own).collect();
+        prefer_storing(&mut all, |node| peers.can_store(*node));
+        all
+    }
+
+    /// Whether this node cannot store, and one that can reaches the switch.
+    pub(super) fn steps_back(&self) -> bool {
+        let peers = &self.switch.peers;
+        !peers.can_store(peers.local()) && self.contenders().iter().any(|it| peers.can_store(*it))
+    }
+
+    /// The other contenders that reach the switch directly, or those that use its keeper.
+    fn others(&self, is_direct: bool) -> impl Iterator<Item = Candidate> {
+        let (name, others) = (&self.switch.config.name, successors(self.switch, &self.members));
+        let contenders = self.contenders();
+        let others = others.filter(move |member| contenders.contains(&member.id));
+        others.filter(move |member| member.has_switch(name) == is_direct).map(|member| Candidate {
+            node: member.id,
+            weight: member.weight,
+            in_zone: member.zone == self.switch.config.zone,
+        })
+    }
+
+    /// The node that should take the gate after this one.
+    pub(super) fn successor(&self) -> Option<NodeId> {
+        let name = self.switch.config.name.as_bytes();
+        [true, false].into_iter().find_map(|direct| ownership::owner(name, self.others(direct)))
+    }
+
+    /// Whether this is another machine's managed switch, and the node there can serve it.
+    pub(super) fn is_home_ready(&self) -> bool {
+        self.switch.keeper.is_some() && self.others(true).next().is_some()
+    }
+}
+
+impl Cluster for SwitchMembers<'_> {
+    fn intent(&self) -> Intent {
+        self.intent
+    }
+
+    fn standing(&self, node: NodeId) -> Standing {
+        match self.members.all.get(&node) {
+            Some(member) if member.state == MemberState::Down => Standing::Dead,
+            Some(member) if reaches(self.switch, &member.switches) => Standing::Alive,
+            Some(_) => Standing::OutOfReach,
+            // It may not have been met yet.
+            None if self.started.elapsed() <= Duration::from_millis(UNKNOWN_NODE_GRACE_MS) => {
+                Standing::Alive
+            }
+            None => Standing::Unknown,
+        }
+    }
+
+    fn goes_first(&self) -> bool {
+        // After a start of the switch, its own node may need a moment longer to connect.
+        let home = self.switch.keeper.as_ref().map(|keeper| keeper.home());
+        if home.is_some_and(|home| self.members.is_alive(home) && self.switch.peers.can_store(home))
+        {
+            return false;
+        }
+        let local = self.switch.peers.local();
+        let member = self.members.all.get(&local);
+        let this = Candidate {
+            node: local,
+            weight: member.map_or(1, |member| member.weight),
+            in_zone: member.is_some_and(|member| member.zone == self.switch.config.zone),
+        };
+        let name = self.switch.config.name.as_bytes();
+        ownership::owner(name, self.others(home.is_none()).chain([this])) == Some(local)
+    }
+
+    fn has_successor(&self) -> bool {
+        self.successor().is_some()
+    }
+}

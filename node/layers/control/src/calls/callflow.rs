@@ -1,0 +1,227 @@
+//! Calls that belong to an account: its callflows decide their steps.
+//!
+//! The switch marks such a call before it parks, and stores its position with every step.
+//! [`Callflows`] interprets the callflow; this module only carries its steps.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_cluster::SwitchLink;
+use fipple_protocol::NodeId;
+use fipple_protocol::call::{DecidedStep, Origin, Place};
+use fipple_protocol::esl::names;
+use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
+use serde_json::{Map, Value};
+
+use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::attached::claims::Deciders;
+use crate::switch::Fallback;
+use crate::switch::stored::CALLFLOWS_REALM;
+
+/// Decides the steps of accounts' calls. The owner of a call asks for each step once.
+#[async_trait]
+pub trait Callflows: Send + Sync {
+    /// The next step of a call; none if it has no callflow and waits for commands.
+    ///
+    /// # Errors
+    /// If documents or the switch cannot be read at the moment: the owner asks again.
+    async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal>;
+
+    /// The next step, and those that follow it whatever its result is.
+    ///
+    /// # Errors
+    /// As for [`Callflows::decide`].
+    async fn plan(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Refusal> {
+        Ok(self.decide(call).await?.into_iter().collect())
+    }
+
+    /// The nodes that can decide the steps of a call; none if all can.
+    fn deciders(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
+        None
+    }
+
+    /// Whether an inbound call is for an account that this node keeps. It can then stand in for
+    /// the [`Callflows::deciders`].
+    async fn keeps_callee(&self, _: &Origin, _dialed: &str) -> bool {
+        false
+    }
+}
+
+#[async_trait]
+impl Deciders for Arc<dyn Callflows> {
+    fn of(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
+        self.deciders(origin)
+    }
+
+    async fn is_local(&self, origin: &Origin, dialed: &str) -> bool {
+        self.keeps_callee(origin, dialed).await
+    }
+}
+
+/// A call whose next step is to be decided.
+pub struct AccountCall<'a> {
+    /// The call's first leg.
+    pub channel: ChannelInfo,
+    /// The origin of the call.
+    pub origin: Origin,
+    /// Its position in its callflow; none at the start.
+    pub place: Option<Place>,
+    /// Keeps texts on the call's switch.
+    pub switch: SwitchStore<'a>,
+}
+
+/// Storage on the switch that carries a call. It outlives every node.
+pub struct SwitchStore<'a> {
+    pub(super) owned: &'a OwnedCalls,
+    pub(super) call: &'a str,
+}
+
+impl SwitchStore<'_> {
+    /// The realm for callflows.
+    pub const CALLFLOWS: &'static str = CALLFLOWS_REALM;
+
+    /// The realm for the time at which each was last started.
+    pub const STARTS: &'static str = "fipple_started";
+
+    /// The realm for the call of each callflow that only one call runs.
+    pub const CALLS: &'static str = "fipple_run_by";
+
+    /// Stores a text under a name. Both may only contain letters, digits, `-` and `_`.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn put(&self, name: &str, text: &str) -> Result<(), Refusal> {
+        self.api(format!("hash insert/{}/{name}/{text}", Self::CALLFLOWS)).await.map(drop)
+    }
+
+    /// Stores a text that is needed until this call ends.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn put_for_call(&self, name: &str, text: &str) -> Result<(), Refusal> {
+        self.api(format!("hash insert/{}/{name}/{}", Self::CALLS, self.call)).await?;
+        self.put(name, text).await
+    }
+
+    /// Stores when a callflow was last started, in seconds since 1970.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn note_start(&self, name: &str, seconds: u64) -> Result<(), Refusal> {
+        self.api(format!("hash insert/{}/{name}/{seconds}", Self::STARTS)).await.map(drop)
+    }
+
+    /// The text with this name; none if the switch has none.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn get(&self, name: &str) -> Result<Option<String>, Refusal> {
+        let text = self.api(format!("hash select/{}/{name}", Self::CALLFLOWS)).await?;
+        Ok(Some(text.trim().to_owned()).filter(|text| !text.is_empty() && !text.starts_with('-')))
+    }
+
+    /// Identifies the switch's process, for caches: the next one may be on another machine. None
+    /// until the attached node has announced it.
+    pub fn run(&self) -> Option<u64> {
+        let (switch, attached) = self.owned.way_to(self.call)?;
+        let members = self.owned.peers().members().borrow().clone();
+        let mut facts = members.all.get(&attached)?.switches.iter();
+        facts.find(|fact| fact.name == switch && fact.link == SwitchLink::Attached)?.run
+    }
+
+    /// A global variable of the switch.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn global(&self, name: &str) -> Result<String, Refusal> {
+        Ok(self.api(format!("global_getvar {name}")).await?.trim().to_owned())
+    }
+
+    /// Whether the switch's scripts have a feature.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn has_feature(&self, wanted: &str) -> Result<bool, Refusal> {
+        let features = self.api("lua fipple_step.lua features".to_owned()).await?;
+        Ok(features.split_whitespace().any(|feature| feature == wanted))
+    }
+
+    /// Whether the switch has a file or folder.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn has_file(&self, path: &str) -> Result<bool, Refusal> {
+        Ok(self.api(format!("file_exists {path}")).await?.trim() == "true")
+    }
+
+    /// The operator's fallback for this switch: an extension with its dialplan and context. The
+    /// attached node knows it, and stores it on the switch in case all nodes die.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn fallback(&self) -> Result<String, Refusal> {
+        let node = self.owned.peers().local();
+        let task = self.api(format!("hash select/fipplewatchdog/{node}")).await?;
+        Ok(fallback_of(&task))
+    }
+
+    /// One of the call's channel variables; none if it is not set.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn variable(&self, name: &str) -> Result<Option<String>, Refusal> {
+        Ok(self.variables(name).await?.remove(""))
+    }
+
+    /// The call's channel variables whose names begin with a prefix, without it.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn variables(&self, prefix: &str) -> Result<BTreeMap<String, String>, Refusal> {
+        let dump = self.api(format!("uuid_dump {} json", self.call)).await?;
+        let dump: Map<String, Value> = serde_json::from_str(&dump).unwrap_or_default();
+        let prefix = format!("{}{prefix}", names::VARIABLE_PREFIX);
+        let variables = dump.iter().filter_map(|(name, value)| {
+            Some((name.strip_prefix(&prefix)?.to_owned(), value.as_str()?.to_owned()))
+        });
+        Ok(variables.collect())
+    }
+
+    async fn api(&self, command: String) -> Result<String, Refusal> {
+        let gone = || Refusal::UnknownChannel { channel: self.call.to_owned() };
+        let (switch, attached) = self.owned.way_to(self.call).ok_or_else(gone)?;
+        let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
+        let request = Request::SwitchApi { switch, command };
+        match self.owned.peers().request(attached, request, deadline).await {
+            Response::Text(text) => Ok(text),
+            Response::Refused(refusal) => Err(refusal),
+            other => Err(Refusal::SwitchRefused { reply: format!("{other:?}") }),
+        }
+    }
+}
+
+/// The fallback in the arguments of a node's watchdog, after the name of the task and the length of
+/// the lease: see `fipple_watchdog.lua`.
+fn fallback_of(task: &str) -> String {
+    match task.split_whitespace().collect::<Vec<_>>().as_slice() {
+        [_, _, extension, dialplan, context] => format!("{extension} {dialplan} {context}"),
+        _ => {
+            let Fallback { extension, dialplan, context, .. } = Fallback::default();
+            format!("{extension} {dialplan} {context}")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_switch_knows_the_operators_fallback() {
+        let task = "fipple-watchdog-5c1d 31 9000 XML public\n";
+        assert_eq!(fallback_of(task), "9000 XML public");
+        assert_eq!(fallback_of(""), "fipple_fallback XML default");
+    }
+}

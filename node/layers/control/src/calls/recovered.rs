@@ -1,0 +1,144 @@
+//! Calls that `sofia recover` brings back after their switch has crashed.
+//!
+//! FreeSWITCH saves a call when it is answered and when it is bridged. It brings the call back as
+//! it was then, and the call would repeat every step since. The owner knows how far the call had
+//! come, and corrects the channel.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::MutexGuard;
+use std::time::Duration;
+
+use fipple_cluster::net::Locked;
+use fipple_protocol::NodeId;
+use fipple_protocol::call::{CallMachine, Flow, Place};
+use fipple_protocol::peer::{CallSnapshot, Request, Response};
+
+use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+
+/// How many calls that died with their switch are remembered, at about 200 bytes each: a node's
+/// full design load.
+pub const LOST_CALLS_MAX: usize = 5_000;
+
+/// How far a call had come.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Progress {
+    done: u32,
+    place: Option<Place>,
+    /// No flow decides its steps.
+    is_parked: bool,
+}
+
+impl Progress {
+    pub(super) fn of(machine: &CallMachine) -> Self {
+        let (done, place) = (machine.done(), machine.place().cloned());
+        Self { done, place, is_parked: machine.is_parked() }
+    }
+}
+
+/// Calls that died with their switch, and may come back. The oldest are forgotten first.
+#[derive(Debug, Default)]
+pub(super) struct LostCalls {
+    calls: BTreeMap<String, Progress>,
+    oldest_first: VecDeque<String>,
+}
+
+impl LostCalls {
+    fn remember(&mut self, call: &str, progress: Progress) {
+        if self.calls.insert(call.to_owned(), progress).is_none() {
+            self.oldest_first.push_back(call.to_owned());
+        }
+        if self.oldest_first.len() > LOST_CALLS_MAX
+            && let Some(oldest) = self.oldest_first.pop_front()
+        {
+            self.calls.remove(&oldest);
+        }
+    }
+}
+
+impl OwnedCalls {
+    /// Remembers a call that has died with its switch.
+    pub(super) fn remember_lost(&self, call: &str) {
+        if let Some(progress) = self.progress(call) {
+            self.lost().remember(call, progress);
+        }
+    }
+
+    /// Corrects a call that has come back as the switch had saved it. `attached` is the node that
+    /// offers it.
+    pub(super) async fn catch_up(
+        &self,
+        attached: NodeId,
+        mut snapshot: CallSnapshot,
+    ) -> CallSnapshot {
+        if snapshot.saved_epoch.is_none() || !snapshot.fenced {
+            return snapshot;
+        }
+        let call = snapshot.channel.uuid.clone();
+        let lost = self.lost().calls.get(&call).cloned();
+        let Some(known) = self.progress(&call).or(lost) else { return snapshot };
+        let named = format!("{call}:{}", snapshot.channel.epoch);
+        let channel = &mut snapshot.channel;
+        if known.is_parked && channel.flow.as_deref() != Some(Flow::PARK) {
+            let command = format!("lua fipple_fence.lua flow {named} {}", Flow::PARK);
+            if self.correct(attached, &channel.switch, command, None).await {
+                channel.flow = Some(Flow::PARK.to_owned());
+            }
+        } else if known.done > channel.done {
+            let (done, place) = (known.done, known.place);
+            let text = place.as_ref().map_or_else(|| "-".to_owned(), Place::to_string);
+            let command = format!("lua fipple_fence.lua progress {named} {done} {text}");
+            let fallback = progress_without_script(&call, channel.epoch, done, place.as_ref());
+            if self.correct(attached, &channel.switch, command, Some(fallback)).await {
+                channel.done = done;
+                snapshot.running = None;
+                snapshot.place = place.map(Box::new);
+            }
+        }
+        snapshot
+    }
+
+    /// Whether the switch carried out the command. `fallback` is for scripts that do not know it.
+    async fn correct(
+        &self,
+        attached: NodeId,
+        switch: &str,
+        command: String,
+        fallback: Option<String>,
+    ) -> bool {
+        let run = async |command: String| {
+            let request = Request::SwitchApi { switch: switch.to_owned(), command };
+            let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
+            self.peers().request(attached, request, deadline).await
+        };
+        let begins = |reply: &Response, word: &str| -> bool {
+            matches!(reply, Response::Text(text) if text.starts_with(word))
+        };
+        let mut reply = run(command).await;
+        if let Some(fallback) = fallback.filter(|_| begins(&reply, "-USAGE")) {
+            reply = run(fallback).await;
+        }
+        let is_done = begins(&reply, "+OK");
+        if !is_done {
+            tracing::warn!(
+                switch,
+                ?reply,
+                "cannot correct the position of a recovered call, so it repeats some steps"
+            );
+        }
+        is_done
+    }
+
+    fn lost(&self) -> MutexGuard<'_, LostCalls> {
+        self.lost.locked()
+    }
+}
+
+/// What `progress` of `fipple_fence.lua` does, for the scripts of the first release. It cannot take
+/// the call's lock, but the switch compares the epoch just before it sets the variables.
+fn progress_without_script(call: &str, epoch: u64, done: u32, place: Option<&Place>) -> String {
+    let place = place.map(Place::to_string).unwrap_or_default();
+    format!(
+        "expand uuid:{call} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {epoch} ? \
+         {call} : stale)}} fipple_run=;fipple_place={place};fipple_done={done}"
+    )
+}

@@ -1,0 +1,305 @@
+//! Whether a FreeSWITCH is ready for the phones of accounts.
+
+use std::collections::BTreeMap;
+
+use fipple_protocol::peer::Refusal;
+
+use super::check::{Finding, Verdict};
+use super::connection::Connection;
+use super::detection::has_module;
+use super::gateways::{
+    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
+};
+use super::handwritten::{FLAWS, flaws};
+use super::network_check::network;
+use super::sample_check::samples;
+use super::step_check::steps;
+use super::{SwitchConfig, mend};
+
+/// The modules that phones use, and what happens without them.
+const MODULES: [(&str, Verdict, &str); 10] = [
+    ("mod_sofia", Verdict::Missing, "the switch speaks no SIP"),
+    ("mod_dialplan_xml", Verdict::Missing, "no call gets to fipple"),
+    ("mod_dptools", Verdict::Missing, "the switch cannot answer or connect calls"),
+    ("mod_sndfile", Verdict::Missing, "the switch cannot play prompts or record messages"),
+    ("mod_tone_stream", Verdict::Missing, "callers hear no ringing tone and no beep"),
+    ("mod_conference", Verdict::Advice, "callflows cannot use `conference` or `page_group`"),
+    ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
+    ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
+    ("mod_say_en", Verdict::Advice, "mailboxes and parking places cannot say numbers"),
+    ("mod_flite", Verdict::Advice, "text to speech does not work, unless `tts_engine` is set"),
+];
+
+/// The switch's replies about its setup for phones.
+#[derive(Default)]
+struct Told {
+    dialplan: String,
+    profiles: String,
+    asks_node: bool,
+    /// The gateways for emergency calls, in the order in which they are tried.
+    emergency: Vec<String>,
+    flaws: Vec<String>,
+    gateways: BTreeMap<String, GatewayState>,
+    /// The names of all gateways that are down.
+    down: String,
+    /// Whether the switch has the sounds of its language, for voicemail and for forwarded calls.
+    sounds: [String; 2],
+    /// What callers hear on hold, and the music that the switch has.
+    hold_music: String,
+    music: String,
+    /// The features of the script that runs the steps of calls.
+    features: String,
+    /// Whether the emergency script is installed, but what it loads is not.
+    lacks_libraries: bool,
+}
+
+/// Checks what phones need. If the switch is not prepared for them at all, that is one finding.
+pub(super) async fn phones(
+    connection: &Connection,
+    config: &SwitchConfig,
+    is_managed: bool,
+) -> Result<Vec<Finding>, Refusal> {
+    let ask = async |command: &str| connection.api(command).await;
+    let mut told = Told {
+        dialplan: ask("xml_locate dialplan context name fipple_phones").await?,
+        ..Told::default()
+    };
+    if !told.dialplan.contains("fipple_account") {
+        return Ok(judge(&told, config));
+    }
+    let mut findings = Vec::new();
+    let (directory, records) =
+        if is_managed { ("mod_xml_scgi", "mod_xml_cdr") } else { ("mod_xml_curl", "mod_json_cdr") };
+    let links = [
+        (directory, Verdict::Missing, "the switch cannot ask a node which phones may register"),
+        (records, Verdict::Missing, "there are no call records"),
+    ];
+    for (module, verdict, purpose) in MODULES.into_iter().chain(links) {
+        if !has_module(connection, module).await? {
+            let detail = format!("not loaded: {purpose}");
+            let lines = mend::load(config, module);
+            findings.push(Finding::lacking(module, verdict, detail, lines));
+        }
+    }
+    let configuration =
+        |name: &str| format!("xml_locate configuration configuration name {name}.conf");
+    told.profiles = ask(&configuration("sofia")).await?;
+    let bindings = ask(&configuration(directory.trim_start_matches("mod_"))).await?;
+    told.asks_node = bindings.contains(if is_managed { "directory" } else { "/fetch" });
+    for variable in EMERGENCY_GATEWAYS {
+        let name = ask(&format!("global_getvar {variable}")).await?.trim().to_owned();
+        // Without a value, the switch says "-ERR no reply".
+        if !name.is_empty() && !name.starts_with('-') {
+            let status = ask(&format!("sofia xmlstatus gateway {name}")).await?;
+            told.gateways.extend(states_of_gateways(&status));
+            told.flaws.extend(flaws(&config.name, &name, &ask(&format!("{FLAWS} {name}")).await?));
+            told.emergency.push(name);
+        }
+    }
+    told.down = ask("sofia profile external gwlist down").await?;
+    let sounds = ask("global_getvar sound_prefix").await?;
+    for (place, folder) in ["voicemail", "ivr"].into_iter().enumerate() {
+        told.sounds[place] = ask(&format!("file_exists {}/{folder}", sounds.trim())).await?;
+    }
+    told.hold_music = ask("global_getvar hold_music").await?;
+    told.music = ask("local_stream show").await?;
+    told.features = ask("lua fipple_step.lua features").await?;
+    // The first answers before it loads anything. The second needs both libraries.
+    told.lacks_libraries = ask("lua fipple_emergency.lua version").await?.starts_with("+OK")
+        && !ask("lua fipple_resolver.lua version").await?.starts_with("+OK");
+    // Older scripts, or none, have a finding of their own.
+    if told.features.contains(" plan") {
+        findings.push(steps(connection, config).await?);
+    }
+    findings.extend(judge(&told, config));
+    findings.extend(network(connection, config).await?);
+    findings.extend(samples(connection, &told.profiles).await?);
+    Ok(findings)
+}
+
+fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
+    let install = [mend::INSTALL, mend::RESTART].map(str::to_owned);
+    let subject = "phones";
+    if !told.dialplan.contains("fipple_account") {
+        let detail = "the switch is not prepared for the phones of accounts";
+        return vec![Finding::lacking(subject, Verdict::Advice, detail, install)];
+    }
+    let has = |name: &str| told.profiles.contains(&format!("name=\"{name}\""));
+    // The operator's other profiles may serve a single realm.
+    let has_one_realm = told.profiles.split("<profile name=").any(|profile| {
+        ["\"internal\"", "\"internal-ipv6\""].iter().any(|name| profile.starts_with(name))
+            && profile.contains("name=\"force-register-domain\"")
+    });
+    let problem = if has_one_realm || !has("inbound-reg-in-new-thread") {
+        Some("the SIP profile does not have fipple's settings")
+    } else if !has("max-reg-threads") {
+        Some("a node that hangs stops all registrations: max-reg-threads is not set")
+    } else if !told.asks_node {
+        Some("the switch does not ask any node who may register")
+    } else {
+        None
+    };
+    let phones = match problem {
+        Some(detail) => Finding::lacking(subject, Verdict::Missing, detail, install),
+        None if !has("aggressive-nat-detection") || !has("sip-force-expires-max") => {
+            let detail = "the SIP profile lacks fipple's NAT settings: phones behind routers can \
+                          be unreachable for up to an hour";
+            Finding::lacking(subject, Verdict::Advice, detail, install)
+        }
+        None => Finding::ok(subject, "phones of all accounts can register"),
+    };
+    let emergency = if let Some(why) = emergency_problem(&told.emergency, &told.gateways) {
+        let detail = format!("phones cannot call 911 or 112: {why}");
+        let lines = [
+            "fipple carriers   # lists the gateways of accounts".to_owned(),
+            format!("{}   # lists all gateways", mend::fs_cli(config, "sofia status")),
+            "fipple switch install --emergency-gateway NAME   # on the switch's machine".to_owned(),
+            mend::fs_cli(config, "reloadxml"),
+        ];
+        Finding::lacking("emergency calls", Verdict::Missing, detail, lines)
+    } else if told.lacks_libraries {
+        let detail = "their scripts fail: fipple_common.lua, fipple_files.lua or \
+                      fipple_resolver.lua is missing or broken";
+        Finding::lacking("emergency calls", Verdict::Missing, detail, [mend::INSTALL.to_owned()])
+    } else if !told.flaws.is_empty() {
+        Finding::lacking(
+            "emergency calls",
+            Verdict::Advice,
+            told.flaws.join("; "),
+            Vec::<String>::new(),
+        )
+    } else {
+        let gateways = told.emergency.join(", or else to ");
+        Finding::ok("emergency calls", format!("they go to the gateway {gateways}"))
+    };
+    // Without any, the switch says "-ERR no reply".
+    let down = Some(told.down.as_str()).filter(|down| !down.starts_with('-')).unwrap_or_default();
+    let down: Vec<_> = down.split_whitespace().filter(|name| is_trunk(name)).collect();
+    let down = (!down.is_empty()).then(|| {
+        let detail = format!("calls through these gateways fail: {}", down.join(", "));
+        let lines = ["fipple carriers   # says why".to_owned()];
+        Finding::lacking("carriers", Verdict::Advice, detail, lines)
+    });
+    let others = [silent(told), without_music(told), outdated(told)];
+    [phones, emergency].into_iter().chain(down).chain(others.into_iter().flatten()).collect()
+}
+
+/// Whether prompts are missing.
+fn silent(told: &Told) -> Option<Finding> {
+    told.sounds.iter().any(|there| there.trim() == "false").then(|| {
+        let detail = "not installed: voicemail and menus are silent, and calls that are forwarded \
+                      to a mobile phone end when it answers";
+        let lines = [
+            "apt install freeswitch-sounds-en-us-callie   # on the switch's machine".to_owned(),
+            "make sounds-install   # or this, in FreeSWITCH's source folder".to_owned(),
+        ];
+        Finding::lacking("sounds", Verdict::Missing, detail, lines)
+    })
+}
+
+/// Whether callers on hold hear nothing. The answer to `local_stream show` has a line for each
+/// stream, such as `moh/8000,/usr/share/freeswitch/sounds/music/8000`.
+fn without_music(told: &Told) -> Option<Finding> {
+    let name = told.hold_music.trim().strip_prefix("local_stream://")?;
+    let is_there = told
+        .music
+        .lines()
+        .any(|line| line.strip_prefix(name).is_some_and(|rest| rest.starts_with([',', '/'])));
+    (!is_there).then(|| {
+        let detail = "not installed: who is on hold, parked or in a queue hears nothing";
+        let lines = [
+            "apt install freeswitch-music-default   # on the switch's machine".to_owned(),
+            "make moh-install   # or this, in FreeSWITCH's source folder".to_owned(),
+        ];
+        Finding::lacking("music on hold", Verdict::Advice, detail, lines)
+    })
+}
+
+/// Whether the scripts are older than this program.
+fn outdated(told: &Told) -> Option<Finding> {
+    let has_legs = told.features.split_whitespace().any(|word| word == "legs");
+    (!has_legs).then(|| {
+        let detail = "from an older version of fipple: transfers to the outside and forwarding on \
+                      the phone itself fail, and limits on calls do not count";
+        let lines = [mend::INSTALL.to_owned()];
+        Finding::lacking("scripts", Verdict::Advice, detail, lines)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_thing_that_phones_need_is_checked() {
+        let config = SwitchConfig::example("127.0.0.1:8021", "ClueCon");
+        let verdicts = |told: &Told| {
+            let found = judge(told, &config);
+            found.into_iter().map(|finding| (finding.subject, finding.verdict)).collect::<Vec<_>>()
+        };
+        assert_eq!(verdicts(&Told::default()), [("phones", Verdict::Advice)]);
+
+        let profiles = concat!(
+            "<param name=\"max-reg-threads\"/><profile name=\"internal\">",
+            include_str!("../../../../../deploy/freeswitch/profile.xml")
+        );
+        let up = GatewayState { is_up: true, ..GatewayState::default() };
+        let ready = || Told {
+            dialplan: "<extension name=\"fipple_account\">".into(),
+            profiles: profiles.into(),
+            asks_node: true,
+            emergency: vec!["telco".into()],
+            gateways: BTreeMap::from([("telco".into(), up.clone())]),
+            flaws: Vec::new(),
+            down: "-ERR no reply\n".into(),
+            sounds: ["true", "true"].map(str::to_owned),
+            hold_music: "local_stream://moh\n".into(),
+            music: "moh/8000,/usr/share/freeswitch/sounds/music/8000\n".into(),
+            features: "+OK callflow digits legs run\n".into(),
+            lacks_libraries: false,
+        };
+        let emergency = "emergency calls";
+        assert_eq!(verdicts(&ready()), [("phones", Verdict::Ok), (emergency, Verdict::Ok)]);
+        let one_realm = format!("{profiles}<param name=\"force-register-domain\"/>");
+        let other =
+            format!("{profiles}<profile name=\"own\"><param name=\"force-register-domain\"/>");
+        let old = profiles.replace("aggressive-nat-detection", "");
+        for (told, expected) in [
+            (Told { profiles: other, ..ready() }, [Verdict::Ok, Verdict::Ok]),
+            (Told { profiles: old, ..ready() }, [Verdict::Advice, Verdict::Ok]),
+            (Told { profiles: one_realm, ..ready() }, [Verdict::Missing, Verdict::Ok]),
+            (Told { profiles: String::new(), ..ready() }, [Verdict::Missing, Verdict::Ok]),
+            (Told { asks_node: false, ..ready() }, [Verdict::Missing, Verdict::Ok]),
+            (Told { lacks_libraries: true, ..ready() }, [Verdict::Ok, Verdict::Missing]),
+            (Told { gateways: BTreeMap::new(), ..ready() }, [Verdict::Ok, Verdict::Missing]),
+        ] {
+            assert_eq!(verdicts(&told), [("phones", expected[0]), (emergency, expected[1])]);
+        }
+        let with_carriers = judge(
+            &Told { down: "a-telco-1 a-telco-1-ping b-telco-1 \n".into(), ..ready() },
+            &config,
+        );
+        assert_eq!(with_carriers[2].verdict, Verdict::Advice);
+        assert!(with_carriers[2].detail.ends_with("fail: a-telco-1, b-telco-1"));
+        let third = |told: Told| {
+            let found = judge(&told, &config);
+            (found.len() == 3).then(|| (found[2].subject, found[2].verdict))
+        };
+        for missing in [["false", "true"], ["true", "false"]] {
+            let silent = Told { sounds: missing.map(str::to_owned), ..ready() };
+            assert_eq!(third(silent), Some(("sounds", Verdict::Missing)));
+        }
+        for (hold_music, music, is_right) in [
+            ("local_stream://moh", "moh,/music\n", true),
+            ("local_stream://moh", "mohair,/music\n", false),
+            ("local_stream://moh", "-ERR no reply\n", false),
+            ("tone_stream://%(1000,0,350);loops=-1", "-ERR no reply\n", true),
+        ] {
+            let told = Told { hold_music: hold_music.into(), music: music.into(), ..ready() };
+            let expected = (!is_right).then_some(("music on hold", Verdict::Advice));
+            assert_eq!(third(told), expected, "{hold_music} {music}");
+        }
+        let old = Told { features: "+OK callflow digits\n".into(), ..ready() };
+        assert_eq!(third(old), Some(("scripts", Verdict::Advice)));
+    }
+}

@@ -1,0 +1,135 @@
+//! Everything from which a switch's configuration follows, divided by what it takes to change it.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use fipple_services::managed::folder::{Certificate, File};
+use fipple_services::managed::report::{Listener, Profile};
+use fipple_services::managed::settings::{Settings, VISITOR_SIP_PORT, VISITOR_WSS_PORT, WSS_PORT};
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+
+use super::addresses::Addresses;
+use super::installation::Installation;
+
+/// The keeper saves the plan in force, so that its successor knows what is running. Later releases
+/// must be able to read it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Plan {
+    /// A change takes a restart of FreeSWITCH.
+    pub(super) core: Core,
+    /// A change takes a restart of that SIP profile.
+    pub(super) listeners: Vec<Listener>,
+    /// This and the rest change during calls.
+    pub(super) settings: Settings,
+    pub(super) subnets: Vec<IpNet>,
+    pub(super) public: Option<Ipv4Addr>,
+    pub(super) certificate: Option<Certificate>,
+}
+
+impl File for Plan {
+    const NAME: &str = "applied.json";
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Core {
+    pub(super) installation: Installation,
+    /// Also the domain of all registrations.
+    pub(super) address: IpAddr,
+    pub(super) rtp_ports: (u16, u16),
+}
+
+impl Plan {
+    pub(super) fn listener(&self, profile: Profile) -> Option<Listener> {
+        self.listeners.iter().copied().find(|listener| listener.profile == profile)
+    }
+
+    /// As much of this plan as applies without stopping anything of the `running` one.
+    pub(super) fn without_restart(mut self, running: &Self, up: &[Listener]) -> Self {
+        let collides = |new: &Listener, old: &Listener| {
+            new.profile == old.profile
+                || new.address == old.address
+                    && new.ports().any(|it| old.ports().any(|port| port == it))
+        };
+        self.listeners.retain(|new| !up.iter().any(|old| collides(new, old)));
+        self.listeners.extend(up);
+        self.listeners.sort_by_key(|listener| listener.profile as u8);
+        self.core = running.core.clone();
+        if up.iter().any(|listener| listener.profile == Profile::Trunks) {
+            self.settings.trunk_tls_check.clone_from(&running.settings.trunk_tls_check);
+        }
+        // Trunks can do without a certificate.
+        let needs_certificate =
+            |it: &Listener| it.profile != Profile::Trunks && it.secure_ports().next().is_some();
+        if up.iter().any(needs_certificate) {
+            self.certificate = self.certificate.or_else(|| running.certificate.clone());
+        }
+        self
+    }
+}
+
+/// The SIP profiles that the settings ask for.
+pub fn listeners(settings: &Settings, addresses: Addresses, has_tls: bool) -> Vec<Listener> {
+    let phones = Listener {
+        profile: Profile::Phones,
+        address: addresses.ipv4,
+        sip_port: settings.sip_port,
+        tls_port: has_tls.then_some(settings.tls_port),
+        wss_port: has_tls.then_some(WSS_PORT),
+    };
+    let other = |profile, sip_port, wss_port| Listener {
+        profile,
+        sip_port,
+        wss_port,
+        tls_port: None,
+        ..phones
+    };
+    let all = [
+        Some(phones),
+        addresses.ipv6.map(|address| Listener { profile: Profile::PhonesIpv6, address, ..phones }),
+        Some(Listener {
+            tls_port: settings.free_trunk_tls_port(),
+            ..other(Profile::Trunks, settings.trunk_port, None)
+        }),
+        has_tls.then(|| other(Profile::Visitors, VISITOR_SIP_PORT, Some(VISITOR_WSS_PORT))),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    impl Plan {
+        pub(crate) fn example(settings: Settings, has_tls: bool) -> Self {
+            let addresses =
+                Addresses { ipv4: [10, 0, 0, 5].into(), ipv6: "2001:db8::5".parse().ok() };
+            let rtp_ports = (settings.rtp_start_port, settings.rtp_end_port);
+            Self {
+                core: Core {
+                    installation: Installation::default(),
+                    address: addresses.ipv4,
+                    rtp_ports,
+                },
+                listeners: listeners(&settings, addresses, has_tls),
+                settings,
+                subnets: Vec::new(),
+                public: Some([203, 0, 113, 7].into()),
+                certificate: has_tls
+                    .then(|| Certificate { name: "pbx.test".into(), pem: "PEM".into() }),
+            }
+        }
+    }
+
+    #[test]
+    fn during_calls_running_profiles_keep_their_ports_and_the_rest_applies() {
+        let running = Plan::example(Settings::default(), false);
+        let codecs = vec!["PCMA".into()];
+        let settings =
+            Settings { sip_port: 5070, rtp_end_port: 20_000, codecs, ..Settings::default() };
+        let wanted = Plan::example(settings, true);
+        let now = wanted.clone().without_restart(&running, &running.listeners);
+        assert_eq!((&now.core, &now.listeners[..3]), (&running.core, &running.listeners[..]));
+        assert_eq!(now.listeners[3], wanted.listeners[3]);
+        assert_eq!(now.settings.codecs, ["PCMA"]);
+    }
+}

@@ -1,0 +1,242 @@
+//! Keeps FreeSWITCH running, and decides which plan it should have.
+
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::net::{Disk, Locked};
+use fipple_services::managed::folder::{Desired, Process};
+use fipple_services::managed::problem::Problem;
+use fipple_services::managed::report::{Listener, Report, Status};
+use tokio::time::Instant;
+
+use super::addresses::Interfaces;
+use super::changes::Changes;
+use super::child::{Child, last_line, rotate};
+use super::freeswitch::{self, CONSOLE_LOG, Control};
+use super::installation::Installation;
+use super::plan::{self, Core, Plan};
+use super::public::{Lookup, Public};
+use super::recovery::farewell::{self, RECORDS};
+use super::{Keeper, configuration, databases, hang, overrides, ports, recordings};
+
+/// How long the Event Socket may stay silent before a switch without calls is killed. Its first
+/// start generates an RSA key, which has taken 68 s under load. A frozen node can stall it too, and
+/// is restarted well before.
+const SILENCE_MAX: Duration = Duration::from_secs(180);
+
+/// How often the installation is examined. A change counts once it is seen twice, so that the
+/// switch does not restart in the middle of a package upgrade.
+const EXAMINE_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The first start, and one after each repair. A failure is reported once these are used up.
+const ATTEMPTS_WITH_REPAIRS: u32 = 3;
+
+pub(super) struct Supervisor<'a> {
+    keeper: &'a Keeper<'a>,
+    child: Child,
+    control: Option<Control>,
+    /// When the switch last responded, or was started.
+    heard: Instant,
+    /// Whether another process had the Event Socket's port. Emergency calls work regardless.
+    is_port_taken: bool,
+    installation: Option<Installation>,
+    /// What the last examination found, and when.
+    examined: (Option<Installation>, Instant),
+    changes: Changes<'a>,
+}
+
+impl<'a> Supervisor<'a> {
+    pub(super) fn new(keeper: &'a Keeper<'a>) -> Self {
+        let (now, changes) = (Instant::now(), Changes::new(keeper));
+        let running = changes.applied.as_ref().map(|plan| plan.core.installation.clone());
+        let installation = examine(keeper).ok().or(running);
+        Self {
+            keeper,
+            child: Child::default(),
+            control: None,
+            heard: now,
+            is_port_taken: false,
+            installation,
+            examined: (None, now),
+            changes,
+        }
+    }
+
+    pub(super) async fn round(
+        &mut self,
+        desired: Desired,
+        lookup: Option<Lookup>,
+        report: &mut Report,
+    ) {
+        let (folder, status) = (self.keeper.folder, &mut report.status);
+        let logs = folder.path().join("log");
+        let remembered = self.changes.applied.as_ref().and_then(|plan| plan.public);
+        let public = Public::of(&desired.settings, lookup, remembered);
+        let pair = self.keeper.machine.pair;
+        // Without a NAT, STUN finds this machine's own address.
+        let is_own = |address: &Ipv4Addr| Interfaces::now().has((*address).into());
+        status.public_address = public.address.map(|it| pair.filter(|_| is_own(&it)).unwrap_or(it));
+        status.problems.extend(public.problem);
+        let outcome = if self.child.is_alive() || !matches!(folder.pid(Process::Switch), Ok(None)) {
+            self.follow(&desired, status).await.map_err(Problem::not_applied)
+        } else {
+            let started = self.start(&desired, status).await;
+            started.map(|()| false).map_err(|error| Problem::not_running(error, &logs))
+        };
+        let failure =
+            self.child.failure.as_ref().filter(|_| self.child.attempts > ATTEMPTS_WITH_REPAIRS);
+        let failure = failure
+            .map(|exit| Problem::not_running(self.last_words().as_ref().unwrap_or(exit), &logs));
+        let is_done = outcome == Ok(true) && !public.is_pending;
+        let failure = outcome.err().or(failure);
+        report.settings = (is_done || failure.is_some()).then_some(desired.settings);
+        status.problems.extend(failure.into_iter().chain(overrides::problems(folder)));
+        status.rtp_ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
+        if let Some(installation) = &self.installation {
+            status.problems.extend(installation.problems());
+            report.installation = installation.fingerprint();
+        }
+        if let Err(error) = rotate(&logs, CONSOLE_LOG) {
+            tracing::debug!(%error, "cannot rotate FreeSWITCH's console log");
+        }
+    }
+
+    /// Why FreeSWITCH says it cannot start.
+    fn last_words(&self) -> Option<String> {
+        last_line(&self.keeper.folder.path().join("log"), CONSOLE_LOG, |line| {
+            line.starts_with("Cannot ") || line.contains("error while loading")
+        })
+    }
+
+    /// Removes the usual causes of a failed start, one for each attempt.
+    fn repair(&self) -> Result<(), Error> {
+        let Keeper { folder, machine, .. } = self.keeper;
+        match self.child.attempts {
+            1 if self.last_words().is_some_and(|it| it.contains("near line")) => {
+                overrides::set_aside(folder)?
+            }
+            // A power failure can corrupt it, and it holds nothing that lasts. There may be none.
+            2 => drop(
+                databases::folder(folder, machine).create("")?.rename("core.db", "core.db.old"),
+            ),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// `current` is where the switch is configured to listen, and `status` has what it holds.
+    async fn plan(
+        &self,
+        desired: &Desired,
+        interfaces: &Interfaces,
+        current: &[Listener],
+        status: &mut Status,
+    ) -> Plan {
+        let Status { problems, profiles, public_address, .. } = status;
+        let settings = desired.settings.clone();
+        let certificate = desired.certificate.clone().filter(|_| settings.tls);
+        let addresses = interfaces.choose(&settings, current, problems);
+        let listeners = plan::listeners(&settings, addresses, certificate.is_some());
+        Plan {
+            core: Core {
+                installation: self.installation.clone().unwrap_or_default(),
+                address: addresses.ipv4,
+                rtp_ports: (settings.rtp_start_port, settings.rtp_end_port),
+            },
+            listeners: ports::available(&self.keeper.host, listeners, profiles, problems).await,
+            subnets: interfaces.subnets(),
+            public: *public_address,
+            settings,
+            certificate,
+        }
+    }
+
+    async fn start(&mut self, desired: &Desired, status: &mut Status) -> Result<(), Error> {
+        let Keeper { folder, machine, host, recovery, .. } = self.keeper;
+        (self.control, self.installation) = (None, Some(examine(self.keeper)?));
+        let (interfaces, mut before) =
+            (Interfaces::of_switch(machine.pair), self.changes.listeners());
+        before.retain(|listener| interfaces.has(listener.address));
+        let plan = self.plan(desired, &interfaces, &before, status).await;
+        if !self.child.may_start() {
+            return Ok(());
+        }
+        self.repair()?;
+        let written = configuration::write(folder, machine, &plan);
+        let written = written.and(configuration::write_scripts(folder));
+        // On a full disk, the previous configuration is better than no phones.
+        if self.changes.applied.is_none() || written.is_ok() {
+            written?;
+            self.changes.save(plan.clone());
+        }
+        folder.create(RECORDS)?;
+        recordings::finish(folder, &*host.disk);
+        if !self.keeper.is_paired(&plan) {
+            farewell::stop_ringing(self.keeper, &plan).await;
+        }
+        self.is_port_taken = ports::is_tcp_busy(host, machine.event_socket).await;
+        let restores_calls = machine.pair.is_some() || !recovery.copy.locked().legs.is_empty();
+        let mut command = freeswitch::command(folder, machine, &plan.core.installation)?;
+        self.child.start(command.env("FIPPLE_RESTORES_CALLS", restores_calls.to_string()));
+        self.heard = Instant::now();
+        self.changes.switch_started();
+        Ok(())
+    }
+
+    /// True if nothing is left that can be applied now.
+    async fn follow(&mut self, desired: &Desired, status: &mut Status) -> Result<bool, Error> {
+        if self.ask(status).await.is_none() {
+            if self.is_port_taken {
+                status.problems.push(Problem::control_port_busy(self.keeper.machine.event_socket));
+                return Ok(true);
+            } else if self.heard.elapsed() > SILENCE_MAX {
+                if self.has_media() {
+                    status.problems.push(Problem::unresponsive("ESL"));
+                    return Ok(true);
+                }
+                tracing::error!("FreeSWITCH does not respond: restarting it");
+                self.keeper.folder.kill(Process::Switch).await?;
+            }
+            return Ok(false);
+        }
+        (self.heard, self.is_port_taken) = (Instant::now(), false);
+        self.child.responded();
+        if self.changes.is_starting(&status.profiles) {
+            return Ok(false);
+        }
+        if self.examined.1.elapsed() >= EXAMINE_INTERVAL {
+            let found = examine(self.keeper).ok();
+            if found.is_some() && found == self.examined.0 {
+                self.installation.clone_from(&found);
+            }
+            self.examined = (found, Instant::now());
+        }
+        let interfaces = Interfaces::of_switch(self.keeper.machine.pair);
+        let wanted = self.plan(desired, &interfaces, &self.changes.listeners(), status).await;
+        self.changes.converge(wanted, &interfaces, status).await
+    }
+
+    fn has_media(&self) -> bool {
+        let ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
+        let sockets = ports.and_then(|(first, last)| hang::rtp_sockets(first..=last));
+        sockets.is_some_and(|sockets| !sockets.is_empty())
+    }
+
+    /// Fills in what the switch says about itself; none if it is not ready.
+    async fn ask(&mut self, status: &mut Status) -> Option<()> {
+        let control = match self.control.take() {
+            Some(control) => control,
+            None => Control::open_with_log(&self.keeper.host, &self.keeper.machine).await?,
+        };
+        let version = control.status().await?.version;
+        status.profiles = control.running(&self.changes.listeners()).await?;
+        control.store_script_error().await?;
+        (status.version, self.control) = (Some(version), Some(control));
+        Some(())
+    }
+}
+
+fn examine(keeper: &Keeper<'_>) -> Result<Installation, Error> {
+    Installation::examine(&keeper.machine.freeswitch, keeper.machine.sounds.as_deref())
+}

@@ -1,0 +1,63 @@
+//! Refuses new values that are well formed, but could have no effect beside the account's other
+//! documents.
+
+use fipple_base::Error;
+use fipple_base::hex::mac;
+use fipple_cluster::PERMANENT_AGENTS_FORMAT;
+use fipple_model::{CallForward, Device, Document, Fields, Queue};
+use fipple_store::documents::{TYPE_INDEX, database_of};
+
+use super::{Accounts, Place, Problems, Rejection};
+
+fn mac_of(device: &Fields) -> Option<String> {
+    mac(Device::new("", device).mac_address()?)
+}
+
+/// Users have the same field as devices.
+fn forward_of(party: &Fields) -> Option<&str> {
+    Device::new("", party).settings().forwarding().map(CallForward::number)
+}
+
+impl Accounts {
+    pub(super) async fn check_effects(
+        &self,
+        place: Place<'_>,
+        before: &Fields,
+        after: &Fields,
+    ) -> Result<(), Error> {
+        let refuse = |field, rule, why: String| {
+            Err(Rejection::Invalid(Problems::one(field, rule, why)).into())
+        };
+        if let Some(number) = forward_of(after).filter(|it| Some(*it) != forward_of(before))
+            && !number
+                .chars()
+                .all(|it| it.is_ascii_digit() || "+*#()-./".contains(it) || it.is_whitespace())
+            && !self.has_callflow(place.account, number).await?
+        {
+            let why = "must be a phone number or an extension".to_owned();
+            return refuse("call_forward.number", "invalid", why);
+        }
+        if place.kind.name == "queue"
+            && Queue(after).has_permanent_agents()
+            && !Queue(before).has_permanent_agents()
+            && let Some(node) = self.documents().members_behind(PERMANENT_AGENTS_FORMAT).first()
+        {
+            let why = format!("start or upgrade node {node} first: it could log these agents out");
+            return refuse("permanent_agents", "invalid", why);
+        }
+        let new = mac_of(after).filter(|new| mac_of(before).as_ref() != Some(new));
+        if new.is_none() || place.kind.name != "device" {
+            return Ok(());
+        }
+        let database = database_of(place.account);
+        let others = self.documents().find_all(&database, TYPE_INDEX, "device").await?;
+        let mut others = others.iter().map(|entry| entry.fields());
+        let Some(other) = others.find(|other| mac_of(other) == new) else { return Ok(()) };
+        let name = Document(&other).name();
+        let why = format!(
+            "{name} has it, and a phone is provisioned with one line: let the second extension \
+             ring that phone"
+        );
+        refuse("mac_address", "unique", why)
+    }
+}

@@ -1,0 +1,82 @@
+//! People: a user together with his phones, his mailbox and the callflow with his numbers.
+//!
+//! A person is no document of its own. `office` finds the documents that belong together,
+//! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
+
+pub(crate) mod colleagues;
+pub(super) mod draft;
+pub mod list;
+mod office;
+mod phones;
+mod removal;
+mod restriction;
+mod saving;
+pub mod systems;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use fipple_base::Error;
+use fipple_model::Document;
+use fipple_rest::account::Person;
+use office::Office;
+pub(crate) use phones::PhoneLogin;
+pub use saving::{PersonChange, Roster, Saved};
+use serde_json::json;
+
+use super::types::{Type, type_of_collection};
+use super::{Accounts, Page, Query, Rejection, Rights};
+
+fn kind(collection: &str) -> Result<&'static Type, Rejection> {
+    type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
+}
+
+/// The first and the last name in `Ada Lovelace`, or in `van Gogh, Vincent`. `Kitchen` has no last
+/// name.
+pub fn split_name(name: &str) -> (&str, &str) {
+    let reversed = name.split_once(',').map(|(last, first)| (first, last));
+    let split = reversed.or_else(|| name.trim().rsplit_once(char::is_whitespace));
+    match split.map(|(first, last)| (first.trim(), last.trim())) {
+        Some(("", only)) => (only, ""),
+        split => split.unwrap_or((name.trim(), "")),
+    }
+}
+
+impl Accounts {
+    /// A page of the people that the caller may see.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub async fn people(
+        &self,
+        rights: &Rights,
+        account: &str,
+        query: &Query,
+    ) -> Result<Page, Error> {
+        let page = self.list(rights, account, kind("users")?, query).await?;
+        let office = Office::read(self, account).await?;
+        let ids: BTreeSet<_> = page.entries.iter().map(|user| Document::of(user).id()).collect();
+        let people = office.people(|id| ids.contains(id));
+        let entries = people.iter().map(|person| json!(person.shown())).collect();
+        Ok(Page { entries, ..page })
+    }
+
+    /// A person. Admins also learn which documents name him.
+    ///
+    /// # Errors
+    /// [`Rejection::Unknown`], also if the caller may not see him.
+    pub async fn person(&self, rights: &Rights, account: &str, id: &str) -> Result<Person, Error> {
+        if matches!(rights, Rights::Own(own) if own != id) {
+            return Err(office::unknown(id).into());
+        }
+        let office = Office::read(self, account).await?;
+        let person = office.person(id)?;
+        let mut shown = person.shown();
+        if *rights == Rights::All {
+            let mentions = self.mentions(account, &office, &person).await?;
+            shown.named_by = Some(mentions.into_iter().map(removal::Mention::shown).collect());
+        }
+        Ok(shown)
+    }
+}

@@ -1,0 +1,286 @@
+//! Checks documents against the declared fields, and lists all errors at once.
+
+use fipple_base::problems::{Problems, UNUSABLE};
+use serde_json::{Map, Value, json};
+
+use super::field::{Field, Kind, STEP};
+
+/// Checks a document. Clients may add fields of their own, which are not checked.
+pub(super) fn validate(fields: &[Field], document: &Map<String, Value>) -> Problems {
+    let mut problems = Problems::default();
+    check_fields(fields, document, "", &mut problems);
+    problems
+}
+
+/// Corrects the types of values: web forms and spreadsheets send `"20"`, `20.0` or `"true"`.
+pub(super) fn correct(fields: &[Field], document: &mut Map<String, Value>) {
+    for field in fields {
+        if let Some(value) = document.get_mut(field.name) {
+            correct_value(&field.kind, value);
+        }
+    }
+}
+
+fn correct_value(kind: &Kind, value: &mut Value) {
+    let meant = match (kind, &mut *value) {
+        (Kind::Integer { .. }, Value::String(text)) => {
+            text.trim().parse::<i64>().ok().map(Value::from)
+        }
+        (Kind::Integer { .. }, Value::Number(number)) => {
+            let whole = number.as_f64().filter(|number| number.fract() == 0.0);
+            // Larger numbers are not exact.
+            let whole = whole.filter(|number| number.abs() < 9e15 && !value.is_i64());
+            whole.map(|number| Value::from(number as i64))
+        }
+        (Kind::Amount, Value::String(text)) => text.trim().parse::<f64>().ok().map(Value::from),
+        (Kind::Flag, Value::String(text)) => {
+            text.trim().to_ascii_lowercase().parse::<bool>().ok().map(Value::from)
+        }
+        (Kind::Text { .. }, Value::Number(number)) => Some(Value::from(number.to_string())),
+        (Kind::Object(fields), Value::Object(inner)) => {
+            correct(fields, inner);
+            None
+        }
+        (Kind::Map(kind), Value::Object(inner)) => {
+            inner.values_mut().for_each(|value| correct_value(kind, value));
+            None
+        }
+        (Kind::List(kind), Value::Array(elements)) => {
+            elements.iter_mut().for_each(|element| correct_value(kind, element));
+            None
+        }
+        (Kind::Step, Value::Object(step)) => {
+            correct(&STEP, step);
+            if let Some(children) = step.get_mut("children") {
+                correct_value(&Kind::Map(&Kind::Step), children);
+            }
+            None
+        }
+        _ => None,
+    };
+    // A number that is not finite becomes null.
+    if let Some(meant) = meant.filter(|meant| !meant.is_null()) {
+        *value = meant;
+    }
+}
+
+/// Adds the default values of fields that a new document does not have.
+pub(super) fn fill_in(fields: &[Field], document: &mut Map<String, Value>) {
+    for field in fields {
+        if let Some(default) = field.default.value() {
+            document.entry(field.name).or_insert(default);
+        }
+        if let (Kind::Object(inner), Some(Value::Object(present))) =
+            (field.kind, document.get_mut(field.name))
+        {
+            fill_in(inner, present);
+        }
+    }
+}
+
+fn check_fields(
+    fields: &[Field],
+    document: &Map<String, Value>,
+    above: &str,
+    problems: &mut Problems,
+) {
+    for field in fields {
+        let path = below(above, field.name);
+        match document.get(field.name) {
+            None | Some(Value::Null) if field.is_required => {
+                problems.add(&path, "required", "this field is required", None);
+            }
+            // Clients send null for a field without a value.
+            None | Some(Value::Null) => {}
+            Some(value) => check(&field.kind, value, &path, problems),
+        }
+    }
+}
+
+fn below(above: &str, name: &str) -> String {
+    if above.is_empty() { name.to_owned() } else { format!("{above}.{name}") }
+}
+
+fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
+    let mut wrong =
+        |rule, message: String, target: Value| problems.add(path, rule, message, Some(target));
+    match (kind, value) {
+        (Kind::Text { min, max, form }, Value::String(text)) => {
+            let length = text.chars().count();
+            if length < *min {
+                let message = match min {
+                    1 => "must not be empty".to_owned(),
+                    _ => format!("must have at least {min} characters"),
+                };
+                wrong("minLength", message, json!(min));
+            } else if length > *max {
+                wrong("maxLength", format!("must have at most {max} characters"), json!(max));
+            } else if !form.fits(text) {
+                wrong("pattern", format!("must be {}", form.rule()), json!(form.pattern()));
+            } else if !form.is_usable(text) {
+                wrong(UNUSABLE, format!("must be {}", form.rule()), Value::Null);
+            }
+        }
+        (Kind::Word(words), Value::String(text)) => {
+            if !words.contains(&text.as_str()) {
+                wrong("enum", format!("must be one of {}", words.join(", ")), json!(words));
+            }
+        }
+        (Kind::Integer { min, max }, Value::Number(number)) if !number.is_f64() => {
+            let number = number.as_i64().unwrap_or(i64::MAX);
+            if number < *min {
+                wrong("minimum", format!("must be at least {min}"), json!(min));
+            } else if number > *max {
+                wrong("maximum", format!("must be at most {max}"), json!(max));
+            }
+        }
+        (Kind::Amount, Value::Number(number)) => {
+            if number.as_f64().is_none_or(|number| number < 0.0) {
+                wrong("minimum", "must be at least 0".to_owned(), json!(0));
+            }
+        }
+        (Kind::Flag, Value::Bool(_)) => {}
+        (Kind::Object(fields), Value::Object(inner)) => check_fields(fields, inner, path, problems),
+        (Kind::Map(kind), Value::Object(inner)) => {
+            // Until the document is written, removed entries are null.
+            let present = inner.iter().filter(|(_, value)| !value.is_null());
+            present.for_each(|(name, value)| check(kind, value, &below(path, name), problems));
+        }
+        (Kind::List(kind), Value::Array(elements)) => {
+            for (place, element) in elements.iter().enumerate() {
+                check(kind, element, &below(path, &place.to_string()), problems);
+            }
+        }
+        (Kind::Step, Value::Object(step)) => {
+            check_fields(&STEP, step, path, problems);
+            if let Some(children) = step.get("children") {
+                check(&Kind::Map(&Kind::Step), children, &below(path, "children"), problems);
+            }
+        }
+        _ => {
+            let wanted = type_of(kind);
+            wrong("type", format!("must be of type {wanted}"), json!(wanted));
+        }
+    }
+}
+
+const fn type_of(kind: &Kind) -> &'static str {
+    match kind {
+        Kind::Text { .. } | Kind::Word(_) => "string",
+        Kind::Integer { .. } => "integer",
+        Kind::Amount => "number",
+        Kind::Flag => "boolean",
+        Kind::Object(_) | Kind::Map(_) | Kind::Step => "object",
+        Kind::List(_) => "array",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::types::type_of_collection;
+    use super::*;
+
+    #[test]
+    fn values_of_the_wrong_type_are_taken_as_they_are_meant() {
+        let corrected = |collection: &str, mut document: Value| {
+            let fields = type_of_collection(collection).unwrap().fields;
+            correct(fields, document.as_object_mut().unwrap());
+            document
+        };
+        let menu = json!({ "name": 7, "timeout": "10000", "retries": 3.0, "hunt": "True" });
+        let meant = json!({ "name": "7", "timeout": 10_000, "retries": 3, "hunt": true });
+        assert_eq!(corrected("menus", menu), meant);
+        assert_eq!(corrected("menus", meant.clone()), meant);
+        let device = json!({ "sip": { "expire_seconds": " 300" }, "enabled": "maybe", "own": "1" });
+        let meant = json!({ "sip": { "expire_seconds": 300 }, "enabled": "maybe", "own": "1" });
+        assert_eq!(corrected("devices", device), meant);
+        let half = json!({ "timeout": 1.5 });
+        assert_eq!(corrected("menus", half.clone()), half);
+    }
+
+    fn problems(collection: &str, document: Value) -> Value {
+        let fields = type_of_collection(collection).unwrap().fields;
+        validate(fields, document.as_object().unwrap()).to_json()
+    }
+
+    #[test]
+    fn all_errors_are_listed_at_once_with_the_broken_rule() {
+        let found = problems(
+            "devices",
+            json!({
+                "sip": { "username": "a b", "method": "telepathy", "expire_seconds": "soon" },
+                "enabled": "yes", "call_forward": { "number": "1".repeat(40) }, "colour": ["red"],
+            }),
+        );
+        let found: Vec<_> = found
+            .as_object()
+            .unwrap()
+            .iter()
+            .map(|(path, rules)| {
+                format!("{path} {}", rules.as_object().unwrap().keys().next().unwrap())
+            })
+            .collect();
+        let expected = [
+            "call_forward.number maxLength",
+            "enabled type",
+            "name required",
+            "sip.expire_seconds type",
+            "sip.method enum",
+            "sip.username pattern",
+        ];
+        assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn a_value_without_an_effect_is_refused_only_if_it_is_new() {
+        let fields = type_of_collection("users").unwrap().fields;
+        let user = json!({
+            "first_name": "Ann", "last_name": "Lee", "timezone": "Europe/Wien", "email": "a@x,b@x",
+        });
+        let before = json!({ "email": "a@x,b@x" });
+        let found =
+            |change| validate(fields, user.as_object().unwrap()).only_new(change).to_string();
+        let zone = "timezone: must be a time zone such as Europe/Vienna";
+        assert_eq!(found(Some([&before, &user])), zone);
+        assert!(found(Some([&Value::Null, &user])).contains("notify_email_addresses"));
+        assert_eq!(found(None), "");
+    }
+
+    #[test]
+    fn an_object_that_a_change_adds_needs_its_required_fields() {
+        let fields = type_of_collection("devices").unwrap().fields;
+        let after = json!({ "name": "Desk", "access_lists": { "cidrs": [] } });
+        let found = |before| {
+            validate(fields, after.as_object().unwrap())
+                .only_new(Some([&before, &after]))
+                .to_string()
+        };
+        assert_eq!(found(json!({ "name": "Desk" })), "access_lists.order: this field is required");
+        assert_eq!(found(json!({ "name": "Imported", "access_lists": {} })), "");
+    }
+
+    #[test]
+    fn a_flow_is_checked_to_its_last_step() {
+        let children = json!({ "1": { "data": {} }, "_": { "module": "voicemail" } });
+        let flow = json!({ "module": "menu", "data": {}, "children": children });
+        let found = problems("callflows", json!({ "numbers": ["100"], "flow": flow }));
+        assert_eq!(
+            found["flow.children.1.module"]["required"]["message"],
+            "this field is required"
+        );
+        assert_eq!(found.as_object().unwrap().len(), 1);
+    }
+
+    #[test]
+    fn missing_fields_get_their_defaults_and_others_stay() {
+        let fields = type_of_collection("devices").unwrap().fields;
+        let Value::Object(mut device) = json!({ "name": "Desk", "sip": { "expire_seconds": 60 } })
+        else {
+            unreachable!()
+        };
+        fill_in(fields, &mut device);
+        assert_eq!(device["enabled"], true);
+        assert_eq!(device["sip"]["expire_seconds"], 60);
+        assert_eq!(validate(fields, &device).or_none(), None);
+    }
+}

@@ -1,0 +1,174 @@
+//! Keeps an attached switch ready to connect emergency calls by itself.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_base::Error;
+use fipple_control::switch::digests::Digests;
+use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_store::documents::database_of;
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep};
+
+use super::files::Files;
+use super::{HAS_FILES, HAS_SCRIPT};
+use crate::carriers::Carriers;
+use crate::carriers::service::{COMMANDS_AT_ONCE, PROFILE, SETTLE_PAUSE, put, succeeded};
+use crate::catalog::Catalog;
+
+/// How often the switch is asked for changes. It reports none of these by itself.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How often the switch looks up its gateways again, and its files are compared.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
+
+/// The share of a self-managed switch's `max-sessions` that only emergency calls can use.
+const RESERVED_PERCENT: u32 = 10;
+
+/// The switch's variables on which its gateways depend.
+const VARIABLES: &str =
+    "eval ${fipple_resolved}/${fipple_emergency_gateway}/${fipple_second_emergency_gateway}";
+
+/// Prepares each attached switch for emergency calls.
+pub(crate) struct EmergencyService {
+    pub(crate) carriers: Carriers,
+    pub(crate) catalog: Catalog,
+}
+
+/// What this node knows about one switch.
+#[derive(Default)]
+struct Known {
+    files: Files,
+    digests: Digests,
+    /// Up to which change of the carriers the files are current.
+    changes: Option<u64>,
+    variables: String,
+    gateways_up: String,
+    refreshed: Option<Instant>,
+    max_sessions: Option<u32>,
+}
+
+#[async_trait]
+impl SwitchService for EmergencyService {
+    async fn serve(&self, switch: &str, api: SwitchApi) {
+        let mut changed = self.carriers.documents.changed();
+        let (mut known, mut reported) = (Known::default(), None);
+        loop {
+            changed.borrow_and_update();
+            let problem = self.update(switch, &api, &mut known).await.err();
+            let problem = problem.map(|error| error.to_string());
+            if problem.is_some() && problem != reported {
+                tracing::warn!(switch, problem, "cannot update the switch's emergency routes");
+            }
+            reported = problem;
+            tokio::select! {
+                biased;
+                Ok(()) = changed.changed() => sleep(SETTLE_PAUSE).await,
+                () = sleep(POLL_INTERVAL) => {}
+            }
+        }
+    }
+}
+
+impl EmergencyService {
+    async fn update(&self, switch: &str, api: &SwitchApi, known: &mut Known) -> Result<(), Error> {
+        if !is_set(api, HAS_SCRIPT).await? {
+            return Ok(());
+        }
+        let up = api.run(&format!("sofia profile {PROFILE} gwlist up")).await?;
+        if up != known.gateways_up
+            || known.refreshed.is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL)
+        {
+            api.run("luarun fipple_resolver.lua refresh").await?;
+            (known.gateways_up, known.refreshed, known.changes) = (up, Some(Instant::now()), None);
+        }
+        let variables = api.run(VARIABLES).await?;
+        if variables != known.variables {
+            known.variables = variables;
+            self.carriers.review_gateways().await;
+        }
+        reserve_sessions(api, known).await?;
+        self.store_files(switch, api, known).await
+    }
+
+    async fn store_files(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        known: &mut Known,
+    ) -> Result<(), Error> {
+        let changes = Some(self.carriers.changes().await?);
+        if changes == known.changes {
+            return Ok(());
+        }
+        let may_serve = |account: &str| self.catalog.may_serve(switch, account);
+        let wanted = self.carriers.book.lock().await.files(may_serve);
+        let listed = api.run("lua fipple_carriers.lua list txt").await?;
+        let present: BTreeSet<_> = succeeded(&listed)?.lines().collect();
+        if known.files.is_empty() && !wanted.is_empty() {
+            known.digests = Digests::read(&api.run("lua fipple_carriers.lua digests txt").await?);
+        }
+        // Files that this node has never heard of stay: it may lack their documents.
+        for name in &present {
+            let account = name
+                .strip_prefix("routes.")
+                .or_else(|| name.strip_prefix("trunk.")?.split('-').next());
+            let is_obsolete = match (wanted.get(*name), account) {
+                (Some(text), _) => text.is_empty(),
+                (None, Some(id)) => {
+                    known.files.contains_key(*name)
+                        || self.carriers.documents.was_deleted(&database_of(id), id).await?
+                }
+                (None, None) => false,
+            };
+            if is_obsolete {
+                // A gateway's addresses go with its settings.
+                let addresses = name.replace("trunk.", "resolved.");
+                let delete = format!("lua fipple_carriers.lua delete {name} {addresses}");
+                succeeded(&api.run(&delete).await?)?;
+                known.files.remove(*name);
+            }
+        }
+        let (mut result, mut new) = (Ok(()), Vec::new());
+        // In reverse, so that a trunk's settings arrive before the routes that use it.
+        for (name, text) in wanted.into_iter().rev().filter(|(_, text)| !text.is_empty()) {
+            if known.digests.had(&name, &text) && present.contains(&*name) {
+                known.files.insert(name, text);
+            } else if !present.contains(&*name) || known.files.get(&name) != Some(&text) {
+                new.push((put(&name, &text), name, text));
+            }
+        }
+        let (trunks, routes) = new.split_at(new.partition_point(|it| it.1.starts_with("trunk.")));
+        for some in trunks.chunks(COMMANDS_AT_ONCE).chain(routes.chunks(COMMANDS_AT_ONCE)) {
+            let answers = join_all(some.iter().map(|(command, ..)| api.run(command))).await;
+            for ((_, name, text), answer) in some.iter().zip(answers) {
+                // One account's file must not hold up those of the others.
+                let written = succeeded(&answer?).map(drop);
+                let text = if written.is_ok() { text.clone() } else { String::new() };
+                known.files.insert(name.clone(), text);
+                result = result.and(written);
+            }
+        }
+        api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
+        result.map(|()| known.changes = changes)
+    }
+}
+
+async fn is_set(api: &SwitchApi, variable: &str) -> Result<bool, Error> {
+    Ok(api.run(&format!("global_getvar {variable}")).await?.trim() == "true")
+}
+
+/// Sets the limit of `overload.xml`. A managed switch has it in its configuration.
+async fn reserve_sessions(api: &SwitchApi, known: &mut Known) -> Result<(), Error> {
+    let reply = api.run("fsctl max_sessions").await?;
+    let limit: Option<u32> = reply.split_whitespace().last().and_then(|it| it.parse().ok());
+    if let Some(limit) = limit.filter(|_| limit != known.max_sessions)
+        && !is_set(api, "fipple_managed").await?
+    {
+        let ordinary = limit - limit.saturating_mul(RESERVED_PERCENT).div_ceil(100);
+        api.run(&format!("global_setvar fipple_max_sessions={ordinary}")).await?;
+    }
+    known.max_sessions = limit;
+    Ok(())
+}

@@ -1,0 +1,97 @@
+//! Carriers: who takes an account's calls to the public telephone network, and delivers calls from
+//! there.
+//!
+//! A carrier is a document of the kind `resource`. The attached node keeps its gateways on the
+//! switch, in files, so that they are there whatever happens to the nodes: see `service`. `gateway`
+//! writes what the switch reads, and `book` has the carriers of all accounts.
+//!
+//! Most carriers keep one registration per login. `trunk` says which switches may hold it, and
+//! `failover` moves it between them, by what its `survey` finds and by the timers in `standby`.
+//!
+//! `emergency` and `lifeline` let a switch connect emergency calls without nodes and without DNS.
+
+mod addresses;
+mod book;
+pub mod emergency;
+mod failover;
+mod gateway;
+mod lifeline;
+pub mod ping;
+pub mod presets;
+mod server;
+mod service;
+mod standby;
+pub mod state;
+mod survey;
+#[cfg(test)]
+mod tests;
+pub mod trunk;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+pub use addresses::Network;
+use book::Book;
+use fipple_base::Error;
+use fipple_model::Trunk;
+use fipple_store::documents::{Documents, database_of};
+pub use gateway::{ADDRESSES, GatewayPosition, problem};
+pub use server::Server;
+use service::Duties;
+use tokio::sync::{Mutex, watch};
+
+/// The carriers of all accounts that this node keeps. Cloning is cheap: clones share what they
+/// know.
+#[derive(Clone)]
+pub struct Carriers {
+    documents: Documents,
+    book: Arc<Mutex<Book>>,
+    /// By attached switch.
+    duties: watch::Sender<BTreeMap<String, Duties>>,
+}
+
+impl Carriers {
+    /// The carriers in these documents.
+    pub fn new(documents: Documents) -> Self {
+        Self { documents, book: Arc::default(), duties: watch::Sender::default() }
+    }
+
+    /// Has all gateways compared again, although no document has changed.
+    async fn review_gateways(&self) {
+        self.book.lock().await.outdate();
+        self.duties.send_modify(|_| {});
+    }
+
+    /// The first gateway of each carrier with this name, in which hyphens stand for spaces.
+    pub async fn gateways_of(&self, name: &str) -> Result<Vec<String>, Error> {
+        let mut book = self.book.lock().await;
+        book.refresh(&self.documents).await?;
+        let named = book.carriers().filter_map(|((account, carrier), fields)| {
+            let is_it =
+                Trunk::new(carrier, fields?).name().replace(' ', "-").eq_ignore_ascii_case(name);
+            is_it.then(|| fipple_callflow::gateway_name(account, carrier, 0))
+        });
+        Ok(named.collect())
+    }
+
+    /// The accounts to which a carrier may deliver calls, beside the accounts below them. `carrier`
+    /// is what the switch says: a gateway or an address. None if the carrier belongs to the
+    /// operator, and delivers calls to all accounts.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub(crate) async fn receivers(&self, carrier: &str) -> Result<BTreeSet<String>, Error> {
+        if let Ok(address) = carrier.parse() {
+            let mut book = self.book.lock().await;
+            book.refresh(&self.documents).await?;
+            return Ok(book.senders(address));
+        }
+        // The gateways of accounts begin with the account's ID.
+        let Some((account, _)) = carrier.split_once('-') else { return Ok(BTreeSet::new()) };
+        let found = self.documents.get(&database_of(account), account).await;
+        match found {
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(BTreeSet::new()),
+            found => Ok(found?.map(|_| account.to_owned()).into_iter().collect()),
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Lets several switches act as one phone system, and run queues without a node.
+//!
+//! The attached node keeps a `file` for each account on its switch. From there on, the scripts do
+//! all the work: `fipple_features.lua` lists them.
+
+mod file;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_base::Error;
+use fipple_base::hex::to_hex;
+use fipple_cluster::net::Clock;
+use fipple_control::switch::digests::Digests;
+use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_store::documents::{Documents, database_of};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use crate::directory::Routes;
+use crate::routing::Router;
+
+/// The word of `fipple_step.lua features` on a switch that reads these files.
+const SCRIPT_FEATURE: &str = "homes";
+
+/// The pause after a failure, and between two looks at a switch that lacks the scripts.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+/// How often a file with permits or music is rebuilt without a change in its account. Rates,
+/// ancestors and the switch's copies of media change too.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(60);
+
+pub(crate) struct Features {
+    pub(crate) documents: Documents,
+    pub(crate) router: Arc<Router>,
+    pub(crate) routes: Routes,
+    pub(crate) clock: Arc<dyn Clock>,
+}
+
+/// An attached switch.
+struct Attached<'a> {
+    name: &'a str,
+    api: SwitchApi,
+    /// Its folder for fipple's media.
+    sounds: String,
+    /// The digests of its files, by account. An empty one is unknown.
+    files: BTreeMap<String, Vec<u8>>,
+    digests: Digests,
+}
+
+#[async_trait]
+impl SwitchService for Features {
+    async fn serve(&self, switch: &str, api: SwitchApi) {
+        let mut attached = loop {
+            match Attached::read(switch, &api).await {
+                Ok(Some(attached)) => break attached,
+                Ok(None) | Err(_) => sleep(RETRY_PAUSE).await,
+            }
+        };
+        let mut served = self.routes.catalog.servable_by(switch);
+        let mut reviews: BTreeMap<String, Instant> = BTreeMap::new();
+        for account in attached.files.keys() {
+            // `served` does not report one that was deleted before this node attached.
+            if self.documents.was_deleted(&database_of(account), account).await.unwrap_or(false) {
+                reviews.insert(account.clone(), Instant::now());
+            }
+        }
+        loop {
+            let next = reviews.values().min().copied();
+            let mut accounts = tokio::select! {
+                biased;
+                accounts = served.next() => accounts,
+                () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {
+                    BTreeSet::new()
+                }
+            };
+            let now = Instant::now();
+            accounts.extend(reviews.iter().filter(|it| *it.1 <= now).map(|it| it.0.clone()));
+            for account in accounts {
+                let updated = self.update(&mut attached, &account, served.contains(&account)).await;
+                let pause = updated.unwrap_or_else(|error| {
+                    tracing::warn!(switch, account, %error, "cannot update the switch's features");
+                    Some(RETRY_PAUSE)
+                });
+                match pause {
+                    Some(pause) => reviews.insert(account, now + pause),
+                    None => reviews.remove(&account),
+                };
+                // Calls share this thread.
+                tokio::task::yield_now().await;
+            }
+        }
+    }
+}
+
+impl Features {
+    /// Returns when to do it again, unless only a change in the account calls for that.
+    async fn update(
+        &self,
+        switch: &mut Attached<'_>,
+        account: &str,
+        is_served: bool,
+    ) -> Result<Option<Duration>, Error> {
+        let file =
+            if is_served { self.file(switch, account).await? } else { file::File::default() };
+        let digest = ring::digest::digest(&ring::digest::SHA256, file.text.as_bytes());
+        let is_there = switch.digests.had(account, &file.text);
+        if file.text.is_empty() {
+            if switch.files.contains_key(account) {
+                switch.script(&format!("put {account}")).await?;
+                switch.files.remove(account);
+            }
+        } else if switch.files.get(account).is_none_or(|known| known != digest.as_ref()) {
+            if !is_there {
+                switch.script(&format!("put {account} {}", to_hex(file.text.as_bytes()))).await?;
+            }
+            switch.files.insert(account.to_owned(), digest.as_ref().to_vec());
+        }
+        Ok(file.needs_review.then_some(REVIEW_INTERVAL))
+    }
+}
+
+impl<'a> Attached<'a> {
+    /// None while it has the scripts of an earlier release.
+    async fn read(name: &'a str, api: &SwitchApi) -> Result<Option<Self>, Error> {
+        let features = api.run("lua fipple_step.lua features").await?;
+        if !features.split_whitespace().any(|word| word == SCRIPT_FEATURE) {
+            return Ok(None);
+        }
+        let sounds = format!("{}/fipple", api.run("global_getvar recordings_dir").await?.trim());
+        let digests = Digests::read(&api.run("lua fipple_features.lua digests").await?);
+        let mut switch = Self { name, api: api.clone(), sounds, digests, files: BTreeMap::new() };
+        let listed = switch.script("list").await?;
+        switch.files = listed.split_whitespace().map(|it| (it.to_owned(), Vec::new())).collect();
+        Ok(Some(switch))
+    }
+
+    async fn script(&self, command: &str) -> Result<String, Error> {
+        let answer = self.api.run(&format!("lua fipple_features.lua {command}")).await?;
+        let rest = answer.strip_prefix("+OK").map(str::to_owned);
+        rest.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
+    }
+}

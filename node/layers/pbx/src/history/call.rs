@@ -1,0 +1,161 @@
+//! One call: its parties, their conversations, and who has missed it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::records::{EventKind, LegKind, Record};
+
+/// The present owners of an account's devices, by device ID.
+pub type Owners = BTreeMap<String, String>;
+
+/// Who used a leg's phone. A record without facts counts for the phone's present owner.
+pub fn user_of<'a>(leg: &'a Record, owners: &'a Owners) -> Option<&'a str> {
+    let user = leg.facts.as_ref().map(|facts| &facts.user).or_else(|| owners.get(&leg.device));
+    user.map(String::as_str).filter(|user| !user.is_empty())
+}
+
+/// A time in which two answered legs were bridged.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Segment {
+    /// Indexes into the call's legs.
+    pub(crate) legs: [usize; 2],
+    pub(crate) started_at_ms: u64,
+    pub(crate) ended_at_ms: u64,
+}
+
+/// All legs that dialing, transfers, pickup and parking have connected.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Call {
+    /// Never empty. The leg that began the call, then the others by age.
+    pub legs: Vec<Record>,
+    /// In order of their start.
+    pub(crate) segments: Vec<Segment>,
+    /// The legs without a record: they are still up, or their records are lost.
+    pub missing: BTreeSet<String>,
+}
+
+impl Call {
+    pub fn first(&self) -> &Record {
+        &self.legs[0]
+    }
+
+    /// The UUID of the leg that began it. That of any other leg finds it too.
+    pub fn id(&self) -> &str {
+        let first = self.first();
+        if self.missing.contains(&first.call) { &first.call } else { &first.uuid }
+    }
+
+    /// Whether the leg that began it has a record. Lists leave it out until then.
+    pub fn has_caller(&self) -> bool {
+        self.legs.iter().all(|leg| !self.missing.contains(&leg.call))
+    }
+
+    /// The legs without links, the caller first. Never empty.
+    pub fn parties(&self) -> Vec<&Record> {
+        let real: Vec<_> = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link).collect();
+        if real.is_empty() { vec![self.first()] } else { real }
+    }
+
+    /// Whether a phone used this leg to reach the target of an attended transfer.
+    pub fn is_consultation(&self, leg: &Record) -> bool {
+        let mut transfers = self.legs.iter().flat_map(|it| it.events_of(EventKind::Transferred));
+        !leg.is_outbound() && transfers.any(|transfer| transfer.leg == leg.uuid)
+    }
+
+    /// The segments of a leg.
+    pub(crate) fn segments_of<'a>(&'a self, leg: &'a Record) -> impl Iterator<Item = &'a Segment> {
+        let has_leg = |it: &&Segment| it.legs.iter().any(|one| self.legs[*one].uuid == leg.uuid);
+        self.segments.iter().filter(has_leg)
+    }
+
+    /// The segments between people.
+    pub(super) fn conversations(&self) -> impl Iterator<Item = &Segment> {
+        self.segments.iter().filter(|segment| !self.is_with_bot(segment))
+    }
+
+    fn is_with_bot(&self, segment: &Segment) -> bool {
+        segment.legs.iter().any(|leg| self.legs[*leg].kind() == LegKind::Bot)
+    }
+
+    /// Whether two people talked. One of them may still be on the phone.
+    pub(super) fn is_connected(&self) -> bool {
+        let talks_on = |leg: &Record| {
+            leg.answered_at_ms.is_some()
+                && leg.bridge().is_some_and(|(peer, _)| self.missing.contains(peer))
+        };
+        self.conversations().next().is_some() || self.legs.iter().any(talks_on)
+    }
+
+    pub(super) fn has_event(&self, kind: EventKind) -> bool {
+        self.legs.iter().any(|leg| leg.has_event(kind))
+    }
+
+    /// The phones that rang.
+    fn rung(&self) -> impl Iterator<Item = &Record> {
+        let called = self.parties().into_iter().skip(1);
+        called.filter(|leg| leg.is_outbound() && leg.kind() == LegKind::Phone)
+    }
+
+    /// When it was offered to whom. A phone need not have a user.
+    fn offers<'a>(&'a self, owners: &'a Owners) -> impl Iterator<Item = (u64, Option<&'a str>)> {
+        let offers = self.legs.iter().flat_map(|leg| leg.events_of(EventKind::Offered));
+        let rings = self.rung().map(|leg| (leg.created_at_ms, user_of(leg, owners)));
+        offers.map(|offer| (offer.at_ms, Some(&*offer.user))).chain(rings)
+    }
+
+    /// Whether the caller was sent to a person or a queue at this time or later.
+    pub(super) fn has_waited_since(&self, since_ms: u64) -> bool {
+        self.offers(&Owners::new()).any(|(at_ms, _)| at_ms >= since_ms)
+            || self.legs.iter().any(|leg| !leg.queue.is_empty())
+    }
+
+    /// Whether a fax, a conference or a voice agent that did not hand off gave the caller what
+    /// they called for.
+    pub(super) fn is_served(&self) -> bool {
+        let by_bot = self.segments.iter().rfind(|it| self.is_with_bot(it)).is_some_and(|last| {
+            let is_dialed = |leg: &Record| {
+                leg.kind() == LegKind::Pstn && leg.created_at_ms > last.started_at_ms
+            };
+            !self.has_waited_since(last.started_at_ms)
+                && !self.has_event(EventKind::Voicemail)
+                && !self.legs.iter().any(is_dialed)
+        });
+        // Without facts, this is all that tells a conference from a menu.
+        let by_older_rule = matches!(&self.legs[..], [only]
+            if only.facts.is_none() && only.answered_at_ms.is_some() && !only.unattended);
+        by_bot
+            || by_older_rule
+            || self.has_event(EventKind::Fax)
+            || self.has_event(EventKind::Conference)
+    }
+
+    /// Whether somebody called the account or one of its users, and reached nobody. Outbound calls
+    /// are never missed.
+    pub fn is_missed(&self) -> bool {
+        let caller = self.first();
+        let is_incoming = !caller.is_outbound()
+            && match caller.kind() {
+                LegKind::Pstn => true,
+                LegKind::Other => caller.answered_at_ms.is_none(),
+                _ => false,
+            };
+        (is_incoming || self.has_waited_since(0)) && !self.is_connected() && !self.is_served()
+    }
+
+    /// The users to whom it was offered after its last conversation began, such as the target of an
+    /// unanswered transfer.
+    pub fn missed_by<'a>(&'a self, owners: &'a Owners) -> BTreeSet<&'a str> {
+        let since_ms = match self.conversations().last() {
+            Some(last) if self.missing.is_empty() => last.started_at_ms + 1,
+            None if self.is_missed() => 0,
+            _ => return BTreeSet::new(),
+        };
+        let later = self.offers(owners).filter(|(at_ms, _)| *at_ms >= since_ms);
+        later.filter_map(|(_, user)| user).collect()
+    }
+
+    /// Whether a user's phone took part, or the call was offered to the user.
+    pub fn involves(&self, user: &str, owners: &Owners) -> bool {
+        self.legs.iter().any(|leg| user_of(leg, owners) == Some(user))
+            || self.offers(owners).any(|(_, offered)| offered == Some(user))
+    }
+}

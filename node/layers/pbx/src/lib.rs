@@ -1,0 +1,34 @@
+//! The phone system: accounts, phones, trunks, routing, media and CDRs.
+//!
+//! Code belongs here if registering a phone, or routing and recording a call, needs it. It joins
+//! `store` and `control`, and reads documents through the views of `fipple_model`.
+
+#![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+
+pub mod accounts;
+pub mod ancestors;
+pub mod carriers;
+pub mod catalog;
+pub mod changes;
+pub mod directory;
+pub mod directory_lookups;
+pub mod dispatcher;
+pub mod emergency_callback;
+pub mod emergency_numbers;
+pub mod events;
+mod features;
+pub mod history;
+pub mod location;
+pub mod media;
+pub mod provisioning;
+pub mod rates;
+pub mod records;
+pub mod routing;
+pub mod sip_health;
+mod start;
+pub mod stream_ticket;
+pub mod tie_lines;
+pub mod timelines;
+pub mod webhook_events;
+
+pub use start::Pbx;

@@ -1,0 +1,87 @@
+//! Moves recordings from `sounds.redb` to files.
+//!
+//! A recording leaves the database only after its file is synced, so the database itself is the
+//! list of what remains, and the node can be killed at any point.
+
+use fipple_base::Error;
+
+use super::legacy::{FILE, Row};
+use super::{SoundDisk, failed};
+
+/// The most that one step moves, apart from its last file. Playback waits for a step.
+const STEP_FILES: usize = 16;
+const STEP_BYTES: u64 = 4 << 20;
+
+/// The free space that a step leaves for documents, CDRs and its own commit.
+const RESERVE_BYTES: u64 = 4 << 20;
+
+/// Commits also write the allocator's state. This share of the database's size covers that.
+const ALLOCATOR_SHARE: u64 = 4_000;
+
+/// The database is shrunk along the way unless a copy of it would leave this much free.
+const AMPLE_BYTES: u64 = 1 << 30;
+
+/// The rows that are held in memory while counting.
+const COUNTED_ROWS: usize = 1_000;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::media) enum Step {
+    Moved {
+        bytes: u64,
+    },
+    /// Nothing was moved: a file needs this much free space besides its own size.
+    NeedsRoom {
+        reserve: u64,
+    },
+    /// The database is gone.
+    Done,
+}
+
+impl SoundDisk {
+    /// How much audio the database holds in all, and in its largest recording.
+    pub(in crate::media) fn legacy_bytes(&self) -> Result<(u64, u64), Error> {
+        let (mut after, mut bytes, mut largest) = (String::new(), 0, 0);
+        loop {
+            let rows = self.legacy.page(&after, COUNTED_ROWS)?;
+            let Some(last) = rows.last() else { return Ok((bytes, largest)) };
+            after = last.sound.key();
+            bytes += rows.iter().map(|row| row.length).sum::<u64>();
+            largest = rows.iter().map(|row| row.length).fold(largest, u64::max);
+        }
+    }
+
+    /// Moves the next few recordings, if the cluster is upgraded.
+    pub(in crate::media) fn migrate(&self) -> Result<Step, Error> {
+        let Some(files) = &self.files else { return Ok(Step::Moved { bytes: 0 }) };
+        let rows = self.legacy.page("", STEP_FILES)?;
+        if rows.is_empty() {
+            return self.legacy.delete().map(|()| Step::Done);
+        }
+        let database_bytes = self.disk.info(FILE).map_err(failed)?.map_or(0, |info| info.bytes);
+        let reserve = RESERVE_BYTES + database_bytes / ALLOCATOR_SHARE;
+        let free = || self.disk.room().map_or(u64::MAX, |room| room.free_bytes);
+        let (mut moved, mut bytes) = (Vec::new(), 0);
+        for Row { sound, length, came_at_ms } in &rows {
+            // A step that was killed may have written the file.
+            let needed = if files.has(sound).map_err(failed)? { 0 } else { *length };
+            if bytes >= STEP_BYTES || free() < reserve + needed {
+                break;
+            }
+            let audio = self.legacy.read(sound)?;
+            if !self.put_whole(sound, &audio, *came_at_ms)? {
+                files.put_damaged(sound, &audio, *came_at_ms).map_err(failed)?;
+            }
+            moved.push(sound.clone());
+            bytes += length;
+        }
+        if moved.is_empty() {
+            return Ok(Step::NeedsRoom { reserve });
+        }
+        if free() < database_bytes + AMPLE_BYTES {
+            self.legacy.reclaim(&moved)?;
+        } else {
+            self.legacy.remove(&moved)?;
+        }
+        Ok(Step::Moved { bytes })
+    }
+}

@@ -1,0 +1,164 @@
+//! Puts copies of recordings on the switches whose callers are to hear them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use fipple_base::peer_requests::ANSWER_TIMEOUT;
+use fipple_cluster::net::Locked;
+use fipple_control::switch::service::SwitchApi;
+use fipple_protocol::NodeId;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+
+use super::others::{Answer, Question};
+use super::{SoundId, Sounds, script, wav};
+
+/// Transfers to switches at a time. Each holds its recording in memory.
+const TRANSFERS_MAX: usize = 64;
+
+/// How long a caller waits for a copy: a transfer can outlast one question, and the attached node
+/// can die meanwhile.
+const WAIT_MAX: Duration = ANSWER_TIMEOUT.saturating_mul(3);
+
+/// The pause between two questions. A takeover takes about a second.
+const RETRY_PAUSE: Duration = Duration::from_millis(200);
+
+/// How long background work pauses, compared with how long it took. Calls use the same connection.
+pub(super) const PAUSE_FACTOR: u32 = 4;
+
+/// A caller who joins a background transfer has to wait for the current pause.
+const PAUSE_MAX: Duration = Duration::from_millis(250);
+
+/// The transfers by switch and hash. Each yields the path of its copy.
+pub(super) type Transfers = BTreeMap<(String, String), watch::Receiver<Option<String>>>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Pace {
+    /// A caller is waiting.
+    Urgent,
+    /// With pauses, until a caller needs the same recording.
+    Background,
+}
+
+impl Pace {
+    /// A call's commands queue behind a piece, and a switch that is short of CPU time takes half a
+    /// second to read a large one.
+    fn piece_bytes(self) -> usize {
+        match self {
+            Self::Urgent => script::WRITTEN_BYTES,
+            Self::Background => script::WRITTEN_BYTES / 4,
+        }
+    }
+}
+
+impl Sounds {
+    /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
+    /// is not possible at the moment.
+    pub async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
+        let began = Instant::now();
+        while began.elapsed() < WAIT_MAX {
+            if self.inner.attached.locked().contains_key(switch) {
+                return self.place_here(switch, sound, Pace::Urgent).await;
+            }
+            let cluster = self.inner.cluster.get()?;
+            let members = cluster.members().borrow().clone();
+            let other = members.attached_to(switch).find(|member| member.id != cluster.local());
+            if let Some(attached) = other {
+                let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
+                if let Some(Answer::Placed(path)) = self.ask(attached.id, question).await {
+                    return path;
+                }
+            } else if !members.reach(switch) {
+                break;
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+        None
+    }
+
+    /// [`Sounds::place`] for another node. An edge is limited to its own accounts and zone.
+    pub(super) async fn place_for(&self, node: NodeId, switch: &str, key: &str) -> Option<String> {
+        let (sound, cluster) = (SoundId::read(key)?, self.inner.cluster.get()?);
+        let is_allowed = cluster.is_full(node)
+            || self.inner.documents.keepers(&sound.database)?.contains(&node)
+                && cluster.members().borrow().all.get(&node)?.zone
+                    == self.inner.catalog.now().get(switch)?.zone;
+        if is_allowed { self.place_here(switch, &sound, Pace::Urgent).await } else { None }
+    }
+
+    /// [`Sounds::place`], on a switch that this node is attached to.
+    pub(super) async fn place_here(
+        &self,
+        switch: &str,
+        sound: &SoundId,
+        pace: Pace,
+    ) -> Option<String> {
+        let api = self.inner.attached.locked().get(switch).cloned()?;
+        if let Ok(path) = run(&api, script::find(&script::copy_of(&sound.hash)), pace).await {
+            return Some(path);
+        }
+        if !self.inner.catalog.may_serve(switch, sound.account()) || !self.reaches_full_member() {
+            return None;
+        }
+        let mut path = self.join_transfer(switch, api, sound, pace)?;
+        path.wait_for(Option::is_some).await.ok()?.clone()
+    }
+
+    /// Starts a transfer, unless it is under way: two would overwrite each other's pieces. It has
+    /// its own task, so that a caller who gives up does not send the next one back to the start.
+    fn join_transfer(
+        &self,
+        switch: &str,
+        api: SwitchApi,
+        sound: &SoundId,
+        pace: Pace,
+    ) -> Option<watch::Receiver<Option<String>>> {
+        let (mut all, key) =
+            (self.inner.transfers.locked(), (switch.to_owned(), sound.hash.clone()));
+        all.retain(|_, path| path.has_changed().is_ok());
+        if !all.contains_key(&key) && all.len() < TRANSFERS_MAX {
+            let (done, path) = watch::channel(None);
+            all.insert(key.clone(), path);
+            let (sounds, switch, sound) = (self.clone(), switch.to_owned(), sound.clone());
+            fipple_cluster::spawn(async move {
+                // The table has one receiver, and whoever started the transfer has another.
+                let pace = || if done.receiver_count() > 2 { Pace::Urgent } else { pace };
+                match sounds.transfer(&api, &sound, pace).await {
+                    Ok(path) => drop(done.send_replace(Some(path))),
+                    Err(problem) => {
+                        tracing::warn!(switch, problem, "cannot copy a recording to the switch");
+                    }
+                }
+            });
+        }
+        all.get(&key).cloned()
+    }
+
+    async fn transfer(
+        &self,
+        api: &SwitchApi,
+        sound: &SoundId,
+        pace: impl Fn() -> Pace,
+    ) -> Result<String, String> {
+        let name = script::copy_of(&sound.hash);
+        let bytes = self.read(sound).await.map_err(|error| error.to_string())?;
+        let bytes = wav::compressed(bytes.ok_or("no node has the recording")?);
+        let mut offset = 0;
+        while offset < bytes.len() {
+            let end = bytes.len().min(offset + pace().piece_bytes());
+            run(api, script::write(&name, offset, &bytes[offset..end]), pace()).await?;
+            offset = end;
+        }
+        run(api, script::finish(&name), pace()).await
+    }
+}
+
+/// Runs a command of the script, and returns what follows `+OK`.
+async fn run(api: &SwitchApi, command: String, pace: Pace) -> Result<String, String> {
+    let begun = Instant::now();
+    let answer = api.run(&command).await.map_err(|refusal| refusal.to_string())?;
+    if pace == Pace::Background {
+        sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
+    }
+    script::done(&answer).map(str::to_owned)
+}

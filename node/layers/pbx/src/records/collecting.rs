@@ -1,0 +1,322 @@
+//! Collects the files that a switch has written.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::net::Locked;
+use fipple_model::SwitchCdr;
+use fipple_protocol::peer::Refusal;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::facts::{Event, EventKind};
+use super::messages::{self, Recorded};
+use super::record::Record;
+use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
+use super::{Records, cdr, faxes, steps};
+use crate::media::Length;
+
+/// How often a node looks for new files, if nobody leaves a message. Starting a shell on the switch
+/// takes 2 ms.
+const COLLECT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The pause while there are more files, which leaves the switch time for calls.
+const COLLECT_PAUSE: Duration = Duration::from_millis(50);
+
+/// How long a node waits after a failure of the switch. The files wait there.
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
+
+/// How long the switch may take for one command: usually milliseconds.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long the switch may take to write a file. After that, the file is damaged.
+const WRITING_MAX: Duration = Duration::from_secs(60);
+
+/// Why nothing was collected.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum CollectionProblem {
+    /// Another node is attached to the switch, or none.
+    NotAttached,
+    /// The switch writes no records, because it is not prepared for phones.
+    NoFolder,
+    /// This node cannot store the files, or the switch cannot read some of them.
+    Storage(String),
+    /// Something else that the operator may have to fix.
+    Other(String),
+}
+
+impl From<String> for CollectionProblem {
+    fn from(problem: String) -> Self {
+        Self::Other(problem)
+    }
+}
+
+impl From<Error> for CollectionProblem {
+    fn from(error: Error) -> Self {
+        Self::Storage(error.to_string())
+    }
+}
+
+/// The collection from one switch.
+pub(super) struct Collector<'a, A> {
+    pub(super) records: &'a Records,
+    pub(super) switch: &'a str,
+    pub(super) api: A,
+    /// Files that the switch has not finished, and since when.
+    pub(super) unfinished: BTreeMap<String, Instant>,
+}
+
+/// Keeps why a switch's records cannot be collected, for as long as this node tries.
+struct Trouble<'a> {
+    records: &'a Records,
+    switch: &'a str,
+}
+
+impl Trouble<'_> {
+    fn note(&self, problem: &str) {
+        let (switch, mut problems) = (self.switch, self.records.inner.problems.locked());
+        if problems.insert(switch.to_owned(), problem.to_owned()).as_deref() != Some(problem) {
+            tracing::warn!(
+                switch,
+                problem,
+                "cannot collect the call records; they wait on the switch"
+            );
+        }
+    }
+
+    fn clear(&self) {
+        self.records.inner.problems.locked().remove(self.switch);
+    }
+}
+
+impl Drop for Trouble<'_> {
+    fn drop(&mut self) {
+        self.clear();
+    }
+}
+
+impl Records {
+    /// Why this node cannot collect records, by switch.
+    pub fn problems(&self) -> BTreeMap<String, String> {
+        self.inner.problems.locked().clone()
+    }
+
+    /// Collects the records of a switch until it is canceled, which is possible at any time.
+    pub(crate) async fn collect<A, R>(&self, switch: &str, api: A)
+    where
+        A: Fn(String) -> R + Send + Sync,
+        R: Future<Output = Result<String, Refusal>> + Send,
+    {
+        let mut collector = Collector { records: self, switch, api, unfinished: BTreeMap::new() };
+        let trouble = Trouble { records: self, switch };
+        let mut recorded = self.inner.recorded.subscribe();
+        loop {
+            recorded.mark_unchanged();
+            let pause = match collector.collect_once().await {
+                Ok(has_more) => {
+                    trouble.clear();
+                    if has_more { COLLECT_PAUSE } else { COLLECT_INTERVAL }
+                }
+                Err(CollectionProblem::NotAttached) => COLLECT_INTERVAL,
+                Err(CollectionProblem::NoFolder) => RETRY_INTERVAL,
+                // Voicemail waits too, so it should arrive as soon as the disk has room again.
+                Err(CollectionProblem::Storage(problem)) => {
+                    trouble.note(&problem);
+                    COLLECT_INTERVAL
+                }
+                Err(CollectionProblem::Other(problem)) => {
+                    trouble.note(&problem);
+                    RETRY_INTERVAL
+                }
+            };
+            tokio::select! {
+                biased;
+                () = sleep(pause) => {}
+                // Somebody may want to hear the message at once.
+                Ok(()) = recorded.changed(), if pause == COLLECT_INTERVAL => {}
+            }
+        }
+    }
+}
+
+impl<A, R> Collector<'_, A>
+where
+    A: Fn(String) -> R + Send + Sync,
+    R: Future<Output = Result<String, Refusal>> + Send,
+{
+    /// Collects the files that are there, up to a limit. Returns whether there are more.
+    pub(super) async fn collect_once(&mut self) -> Result<bool, CollectionProblem> {
+        // Before the files, so that a leg which ends in between is in either list.
+        let ended = self.ended_for_good().await?;
+        let answer = self.command(script::list()).await?;
+        if script::lacks_folder(&answer) {
+            return Err(CollectionProblem::NoFolder);
+        }
+        let names: Vec<String> = script::lines(&answer)?
+            .filter(|name| script::is_name(name))
+            .map(str::to_owned)
+            .collect();
+        let has_more = names.len() >= LISTED_FILES;
+        let present: BTreeSet<&String> = names.iter().collect();
+        self.unfinished.retain(|name, _| present.contains(name));
+        let (mut left, mut unreadable) = (names.as_slice(), None);
+        while !left.is_empty() {
+            let asked = &left[..left.len().min(FILES_PER_COMMAND)];
+            let begun = Instant::now();
+            let answered = self.collect_files(asked, &mut unreadable).await?;
+            left = &left[answered.min(left.len())..];
+            // Leaves half of the time to calls. A long wait for a slow disk has taken none of
+            // theirs.
+            sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
+        }
+        if let Some(problem) = unreadable {
+            return Err(CollectionProblem::Storage(problem));
+        }
+        if !has_more && self.unfinished.is_empty() {
+            self.records.settle_lost(Some(&ended)).await?;
+        }
+        Ok(has_more)
+    }
+
+    /// The legs that died with the switch, and that `sofia recover` does not continue.
+    async fn ended_for_good(&self) -> Result<BTreeSet<String>, CollectionProblem> {
+        let mut lost = self.records.lost_with(self.switch);
+        if lost.is_empty() || self.records.is_pair(self.switch) {
+            return Ok(BTreeSet::new());
+        }
+        let answer = self.command(script::pending()).await?;
+        // Older scripts cannot tell.
+        if !answer.starts_with("-USAGE") {
+            script::lines(&answer)?.for_each(|leg| _ = lost.remove(leg));
+        }
+        Ok(lost)
+    }
+
+    /// Collects some files. Returns how many of them the switch has answered for. One that is
+    /// `unreadable` does not hold up the others.
+    async fn collect_files(
+        &mut self,
+        names: &[String],
+        unreadable: &mut Option<String>,
+    ) -> Result<usize, CollectionProblem> {
+        let answer = self.command(script::read(names)).await?;
+        let now_ms = self.records.inner.log.now_ms();
+        let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
+        let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+        let mut recovered = BTreeSet::new();
+        for (name, content) in script::lines(&answer)?.filter_map(script::file) {
+            answered += 1;
+            let content = match content {
+                Content::Whole(content) => content,
+                Content::Part(content) if self.is_damaged(name) => content,
+                Content::Part(_) | Content::Gone => continue,
+                Content::Failed(problem) => {
+                    *unreadable = Some(problem.to_owned());
+                    continue;
+                }
+            };
+            let parsed = cdr::parse(content);
+            let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
+            self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
+            stories.extend(steps::entry(&parsed.0, &record));
+            for recorded in messages::read(content, &record) {
+                if self.is_kept(&recorded).await? {
+                    documents.push(recorded.write);
+                }
+            }
+            documents.extend(faxes::read(&parsed.0, &record));
+            let variables = SwitchCdr::of(&parsed.0).variables();
+            recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));
+            if !variables.is_for_another_switch() {
+                let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
+                ended.push((record.clone(), call));
+            }
+            records.push(record);
+            stored.push(name.to_owned());
+        }
+        if answered == 0 {
+            return Err("the switch returned none of the files".to_owned().into());
+        }
+        self.records.deliver(documents).await?;
+        self.records.replace_guesses(&records, &recovered).await?;
+        // The files stay on the switch until programs have been told, so nothing is lost if this
+        // node dies. A webhook must not delay the records.
+        // The switch can die with them too, which cancels this collector, but not the task.
+        let store = self.records.clone();
+        let storing = fipple_cluster::spawn(async move {
+            store.keep(records).await?;
+            store.inner.log.append(&stories).await?;
+            let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
+            store.announce(&ended, calls).await
+        });
+        storing.await.map_err(|error| error.to_string())??;
+        if !stored.is_empty() {
+            let answer = self.command(script::delete(&stored)).await?;
+            if let Some(problem) = script::lines(&answer)?.next() {
+                return Err(format!("the switch cannot delete {problem}").into());
+            }
+            self.unfinished.retain(|name, _| !stored.contains(name));
+        }
+        Ok(answered)
+    }
+
+    /// Finds the account of a caller who hung up before a node had looked for it, and the user of a
+    /// phone that a queue, a park recall or an older script has rung.
+    async fn complete(&self, record: &mut Record, cdr: SwitchCdr<'_>) {
+        let Some(numbers) = self.records.inner.numbers.get() else { return };
+        if let Some(facts) = record.facts.as_mut().filter(|facts| facts.user.is_empty())
+            && !record.device.is_empty()
+        {
+            facts.user = numbers.user_of(&record.account, &record.device).await.unwrap_or_default();
+        }
+        // Nothing else names the member of a ring group or queue who has answered on a mobile.
+        if let Some(device) = cdr.variables().forwarder_id().filter(|_| record.bridge().is_some())
+            && let Some(user) = numbers.user_of(&record.account, device).await
+        {
+            let (at_ms, kind) = (record.created_at_ms, EventKind::Offered);
+            record.events.insert(0, Event { at_ms, kind, user, ..Event::default() });
+        }
+        if record.account.is_empty() && record.direction == "inbound" && !record.carrier.is_empty()
+        {
+            match numbers.account_for(&record.carrier, &record.destination_number).await {
+                Ok(account) => record.account = account.unwrap_or_default(),
+                // A record without an account is better than none.
+                Err(error) => {
+                    tracing::warn!(call = record.uuid, %error, "cannot find the account of a call");
+                }
+            }
+        }
+    }
+
+    /// Whether something was recorded: a caller who hangs up at the beep leaves an empty file.
+    async fn is_kept(&self, recorded: &Recorded) -> Result<bool, CollectionProblem> {
+        let Some(path) = &recorded.file else { return Ok(true) };
+        let length = match Length::question(path) {
+            Some(question) => Length::read(&self.command(question).await?),
+            None => Length::Unknown,
+        };
+        let is_kept = recorded.is_kept(length);
+        if !is_kept
+            && matches!(length, Length::Ms(_))
+            && let Some(removal) = Length::removal(path)
+        {
+            self.command(removal).await?;
+        }
+        Ok(is_kept)
+    }
+
+    /// Whether the switch will never finish a file.
+    fn is_damaged(&mut self, name: &str) -> bool {
+        let since = self.unfinished.entry(name.to_owned()).or_insert_with(Instant::now);
+        since.elapsed() >= WRITING_MAX
+    }
+
+    async fn command(&self, command: String) -> Result<String, CollectionProblem> {
+        match timeout(COMMAND_TIMEOUT, (self.api)(command)).await {
+            Ok(Ok(answer)) => Ok(answer),
+            Ok(Err(Refusal::SwitchUnavailable { .. })) => Err(CollectionProblem::NotAttached),
+            Ok(Err(refusal)) => Err(refusal.to_string().into()),
+            Err(_elapsed) => Err("the switch did not answer in time".to_owned().into()),
+        }
+    }
+}

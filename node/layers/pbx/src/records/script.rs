@@ -1,0 +1,134 @@
+//! The commands and answers of `fipple_records.lua`, which hands over the switch's files.
+
+use fipple_base::percent;
+
+/// How many names a node asks for at once: what the script returns at most.
+pub(super) const LISTED_FILES: usize = 1_000;
+
+/// How many files one command names. The script takes 100, but events on the same connection would
+/// wait for a megabyte of records.
+pub(super) const FILES_PER_COMMAND: usize = 10;
+
+/// The end of each file's name. The leg's UUID comes before it.
+const SUFFIXES: [&str; 2] = [".cdr.json", ".cdr.xml"];
+
+/// What the script says about a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Content<'a> {
+    /// Everything that the switch has written.
+    Whole(&'a str),
+    /// The switch is still writing it, or it is damaged.
+    Part(&'a str),
+    /// Why the switch cannot read it.
+    Failed(&'a str),
+    /// There is no such file any more.
+    Gone,
+}
+
+/// The command that lists the files.
+pub(super) fn list() -> String {
+    format!("lua fipple_records.lua list {LISTED_FILES}")
+}
+
+/// The command that returns the content of files.
+pub(super) fn read(names: &[String]) -> String {
+    format!("lua fipple_records.lua read {}", names.join(" "))
+}
+
+/// The command that deletes files.
+pub(super) fn delete(names: &[String]) -> String {
+    format!("lua fipple_records.lua delete {}", names.join(" "))
+}
+
+/// The command that lists the legs whose files may still come. Older scripts refuse it.
+pub(super) fn pending() -> String {
+    "lua fipple_records.lua pending".to_owned()
+}
+
+/// Whether the switch has no folder for records.
+pub(super) fn lacks_folder(answer: &str) -> bool {
+    answer.starts_with("-ERR there is no folder ")
+}
+
+/// The lines of an answer.
+///
+/// # Errors
+/// Returns the answer's first line if it is not the script's, or reports an error.
+pub(super) fn lines(answer: &str) -> Result<impl Iterator<Item = &str>, String> {
+    let mut lines = answer.lines();
+    match lines.next().unwrap_or_default() {
+        "+OK" => Ok(lines.filter(|line| !line.is_empty())),
+        "-ERR Cannot execute script" => {
+            Err("the switch lacks fipple_records.lua: run `fipple switch install` on it".to_owned())
+        }
+        other => Err(other.chars().take(200).collect()),
+    }
+}
+
+/// Whether a name can be an argument of the script. Others could change the command.
+pub(super) fn is_name(name: &str) -> bool {
+    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"%._-".contains(&byte);
+    name.len() <= 1_024 && stem(name).is_some() && name.bytes().all(fits)
+}
+
+/// Splits a line of the answer to [`read`] into the file's name and its content.
+pub(super) fn file(line: &str) -> Option<(&str, Content<'_>)> {
+    let (name, rest) = line.split_once(' ')?;
+    let (state, content) = rest.split_once(' ').unwrap_or((rest, ""));
+    let content = match state {
+        "whole" => Content::Whole(content),
+        "part" => Content::Part(content),
+        "failed" => Content::Failed(content),
+        "gone" => Content::Gone,
+        _ => return None,
+    };
+    is_name(name).then_some((name, content))
+}
+
+/// The UUID of the leg that a file is about. The script writes unusual characters as `%XX`.
+pub(super) fn uuid_of(name: &str) -> String {
+    percent::decoded(stem(name).unwrap_or(name)).into_owned()
+}
+
+fn stem(name: &str) -> Option<&str> {
+    SUFFIXES.iter().find_map(|suffix| name.strip_suffix(suffix))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn answers_of_the_script_are_read() {
+        let all = |answer| lines(answer).map(|lines| lines.map(str::to_owned).collect::<Vec<_>>());
+        assert_eq!(
+            all("+OK\na.cdr.json\nb.cdr.json\n"),
+            Ok(vec!["a.cdr.json".into(), "b.cdr.json".into()])
+        );
+        assert_eq!(all("+OK\n"), Ok(Vec::new()));
+        assert_eq!(all("-ERR no folder\nx"), Err("-ERR no folder".into()));
+        assert_eq!(all(""), Err(String::new()));
+        assert_eq!(
+            file("a.cdr.json whole {\"a\": 1} "),
+            Some(("a.cdr.json", Content::Whole("{\"a\": 1} ")))
+        );
+        assert_eq!(file("a.cdr.json part "), Some(("a.cdr.json", Content::Part(""))));
+        assert_eq!(file("a.cdr.json gone"), Some(("a.cdr.json", Content::Gone)));
+        assert_eq!(file("a.cdr.json"), None);
+    }
+
+    #[test]
+    fn a_name_cannot_change_the_command() {
+        assert!(
+            is_name("0c35788b-c195-4cf4-ba0d-c4873bb0f06b.cdr.json") && is_name("a%20b.cdr.json")
+        );
+        for name in
+            ["a b.cdr.json", "a.json", "../a.cdr.json", "a\n\napi x.cdr.json", ";x.cdr.json"]
+        {
+            assert!(!is_name(name), "{name}");
+        }
+        assert_eq!(uuid_of("a%20b%C3%A9.cdr.json"), "a b\u{e9}");
+        assert_eq!(uuid_of("100%.cdr.json"), "100%");
+        assert_eq!(uuid_of("%\u{e9}x.cdr.json"), "%\u{e9}x");
+    }
+}

@@ -1,0 +1,68 @@
+//! What a call from the PSTN meets before its callflow: the number's assignment, blacklists, and
+//! the callback after an emergency call.
+
+use fipple_base::Error;
+use fipple_callflow::engine::{Account, Fields};
+use fipple_control::calls::AccountCall;
+use fipple_store::documents::{TYPE_INDEX, database_of};
+use serde_json::json;
+
+use super::Router;
+use super::origin::forms;
+use super::selection::{Rule, Selection};
+use crate::emergency_callback::EmergencyCaller;
+
+/// How long a callback rings the phone before the number's callflow takes over.
+const CALLBACK_RING_SECONDS: u64 = 30;
+
+impl Router {
+    /// What an outside caller reaches; none if the caller is blacklisted.
+    pub(super) async fn inbound_selection(
+        &self,
+        account: &Account,
+        caller: &str,
+        dialed: &str,
+        call: Option<&AccountCall<'_>>,
+    ) -> Result<Option<Selection>, Error> {
+        let is_blocked = self.is_blocked(account, caller, call).await?;
+        let device = self.awaiting_callback(account, dialed).await;
+        // Dispatchers often withhold their number, so no blacklist stops a callback.
+        if is_blocked && device.is_none() {
+            return Ok(None);
+        }
+        let mut selection = self.selection(account, dialed, false).await?;
+        if let Some(id) = device {
+            let data =
+                json!({ "id": id, "timeout": CALLBACK_RING_SECONDS, "emergency_callback": true });
+            let mut step =
+                Fields::from_iter([("module".into(), "device".into()), ("data".into(), data)]);
+            if let (Rule::Callflow(id), false) = (&selection.rule, is_blocked) {
+                let usual = json!({ "_": { "module": "callflow", "data": { "id": id } } });
+                step.insert("children".to_owned(), usual);
+            }
+            selection.program = self.compile_step(&selection.program, step).await?;
+        }
+        Ok(Some(selection))
+    }
+
+    /// The device that last gave this number to a dispatcher. No call fails for want of an answer.
+    async fn awaiting_callback(&self, account: &Account, dialed: &str) -> Option<String> {
+        let read = async { Ok(EmergencyCaller::all(&self.documents, &account.id).await?.into()) };
+        let all = self.emergency_callers.get(&self.documents, &account.id, read).await.ok()?;
+        let waiting = all.iter().filter(|it| {
+            it.is_recent(self.host.clock.unix_ms())
+                && forms(dialed, std::slice::from_ref(account)).contains(&it.callback_number)
+        });
+        waiting.max_by_key(|it| it.called_at_ms).map(|it| it.device_id.clone())
+    }
+
+    /// Whether a carrier's call to this number arrives in this account.
+    pub async fn receives(&self, account: &str, number: &str) -> Result<bool, Error> {
+        let trunks = self.documents.find_all(&database_of(account), TYPE_INDEX, "resource").await?;
+        let mut receivers = Vec::new();
+        if trunks.iter().any(|trunk| fipple_model::is_enabled(&trunk.fields())) {
+            receivers.push(self.account(account).await?);
+        }
+        Ok(self.account_with(number, &receivers).await?.is_some_and(|found| found.id == account))
+    }
+}

@@ -1,0 +1,514 @@
+//! Finds the callflow for each call of an account, and decides its steps.
+//!
+//! `origin` finds the account that a call belongs to, `selection` and `programs` the callflow,
+//! `lookups` what a step has to know, and `voices` the language. `pivot` asks web servers. The
+//! decision itself is made by [`fipple_callflow::engine`], also for a `dry_run`.
+
+mod blacklists;
+mod dry_run;
+mod expiry;
+mod inbound;
+mod lookups;
+mod origin;
+pub mod outside;
+#[cfg(feature = "server")]
+pub mod pivot;
+#[cfg(feature = "planted")]
+mod planted;
+mod programs;
+mod selection;
+mod voices;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+pub use dry_run::{DryRun, End, Trial};
+pub(crate) use expiry::Expiry;
+use expiry::Starts;
+use fipple_base::Error;
+use fipple_callflow::engine::{
+    Account, Application, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write,
+    explain, planned_after, uses_variables,
+};
+use fipple_callflow::policy::Verdict;
+use fipple_callflow::{PREFIX, Routing, user_of};
+use fipple_cluster::net::{Host, Locked};
+use fipple_control::calls::{AccountCall, Callflows};
+use fipple_crdt::Error::{Storage, WritesRefused};
+use fipple_model::{Device, Party};
+use fipple_protocol::NodeId;
+use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
+use fipple_protocol::peer::Refusal;
+use fipple_store::documents::{Documents, PerAccount, database_of};
+use programs::Programs;
+pub use selection::Rule;
+use selection::Selection;
+use serde_json::Value;
+use tokio::time::Instant;
+use voices::Voices;
+
+use crate::accounts::Rejection;
+use crate::ancestors::Chains;
+use crate::carriers::Carriers;
+use crate::emergency_callback::EmergencyCaller;
+use crate::events::Events;
+use crate::media::Sounds;
+use crate::rates::Rates;
+use crate::records::steps::{NOTE_VARIABLE, Note, USER};
+use crate::webhook_events::Announcer;
+
+/// How often a decision may ask for more documents. A step needs two or three rounds: a group, its
+/// users, their devices.
+const LOOKS_MAX: usize = 20;
+
+/// The dialplan context for calls that a phone transfers: see `deploy/freeswitch`.
+const PHONE_CONTEXT: &str = "fipple_phones";
+
+/// The channel variables with the `name` and `number` of a leg's own party begin with this.
+const PARTY_PREFIX: &str = "fipple_party_";
+
+/// Decides the steps of all calls that belong to accounts.
+pub struct Router {
+    documents: Documents,
+    pub carriers: Carriers,
+    pub chains: Chains,
+    rates: Rates,
+    sounds: Sounds,
+    events: Events,
+    announcer: Announcer,
+    host: Host,
+    programs: Programs,
+    /// With the country or time zone by which the numbers were read.
+    routings: PerAccount<(String, Arc<Routing>)>,
+    emergency_callers: PerAccount<Arc<[EmergencyCaller]>>,
+    starts: Starts,
+    /// The folder for recordings on each switch, and the run of the switch that has named it.
+    folders: Mutex<BTreeMap<String, (u64, String)>>,
+    voices: Voices,
+    #[cfg(feature = "server")]
+    pivots: pivot::Pivots,
+    started: Instant,
+}
+
+impl Router {
+    pub(crate) fn new(
+        host: Host,
+        documents: Documents,
+        carriers: Carriers,
+        rates: Rates,
+        sounds: Sounds,
+        events: Events,
+        announcer: Announcer,
+    ) -> Self {
+        let (programs, starts) = (Programs::default(), Starts::default());
+        let (folders, voices) = (Mutex::default(), Voices::default());
+        Self {
+            host,
+            chains: Chains::new(documents.clone()),
+            documents,
+            carriers,
+            rates,
+            sounds,
+            events,
+            announcer,
+            programs,
+            routings: PerAccount::new(programs::ROUTINGS_KEPT),
+            emergency_callers: PerAccount::new(programs::ROUTINGS_KEPT),
+            starts,
+            folders,
+            voices,
+            #[cfg(feature = "server")]
+            pivots: pivot::Pivots::default(),
+            started: Instant::now(),
+        }
+    }
+
+    /// The callflow and the position of a call whose last step is done.
+    async fn resume(&self, call: &AccountCall<'_>, cursor: &str) -> Result<Position, Error> {
+        let cursor: Cursor = cursor.parse().map_err(|_| {
+            let detail = "the switch has an unreadable position in a callflow".to_owned();
+            Error::Damaged { file: format!("call {}", call.channel.uuid), detail }
+        })?;
+        let program = self.programs.load(&cursor.program, &call.switch).await?;
+        match program {
+            Some(program) => Ok((program, cursor)),
+            // Somebody has reloaded mod_hash, which forgets everything.
+            None => {
+                tracing::warn!(call = call.channel.uuid, "the switch has lost a callflow");
+                let gone = || Rejection::Unknown("account of a call that runs".to_owned());
+                let account = self.account_of(call).await?.ok_or_else(gone)?;
+                self.begin(call, &account, cursor.route).await
+            }
+        }
+    }
+
+    /// The callflow that a number selects, and its first step.
+    async fn begin(
+        &self,
+        call: &AccountCall<'_>,
+        account: &Account,
+        route: Route,
+    ) -> Result<Position, Error> {
+        let Origin { device, actor, .. } = &call.origin;
+        // The phone that has transferred the caller to this number could call it, too.
+        let is_transferred = route.hops == 0 && !actor.is_empty();
+        let is_trusted = route.is_trusted || !device.is_empty() || is_transferred;
+        let selection = self.selection(account, &route.number, is_trusted).await?;
+        self.start(call, selection, route).await
+    }
+
+    async fn start(
+        &self,
+        call: &AccountCall<'_>,
+        Selection { rule, program, number }: Selection,
+        route: Route,
+    ) -> Result<Position, Error> {
+        if rule == Rule::Nothing {
+            tracing::info!(account = program.account.id, number, "the number selects no callflow");
+        }
+        let (name, text) = programs::encode(&program)?;
+        let now_ms = self.host.clock.unix_ms();
+        let started_ms = now_ms.max(self.documents.expiry_ms());
+        // Another switch may not have it yet, so it is stored even if this node knows it.
+        let (stored, ()) = tokio::join!(
+            call.switch.put(&name, &text),
+            self.starts.note(&call.channel.switch, &name, &call.switch, started_ms),
+        );
+        stored?;
+        let program = Arc::new(program);
+        self.programs.keep(&name, program.clone());
+        Ok((program, Cursor::start(&name, Route { number, ..route })))
+    }
+
+    /// The steps that a web server has sent for a call, and the first of them.
+    async fn follow(
+        &self,
+        call: &AccountCall<'_>,
+        before: &Program,
+        (first, route): (Fields, Route),
+    ) -> Result<Position, Error> {
+        let program = self.compile_step(before, first).await?;
+        let (hash, text) = programs::encode(&program)?;
+        // The switch deletes it after this call, so no other one may share it.
+        let name = programs::name_of(format!("{hash}{}", call.channel.uuid).as_bytes());
+        call.switch.put_for_call(&name, &text).await?;
+        let program = Arc::new(program);
+        self.programs.keep(&name, program.clone());
+        Ok((program, Cursor::start(&name, route)))
+    }
+
+    async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
+        let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
+        let mut outcome = outcome.unwrap_or_default();
+        let (mut program, mut cursor) = match &call.place {
+            Some(place) => self.resume(call, &place.cursor).await?,
+            None => {
+                let number = call.channel.destination_number.clone();
+                let route = Route { number, ..Route::default() };
+                let Some(account) = self.account_of(call).await? else {
+                    tracing::warn!(
+                        number = route.number,
+                        "no account has the dialled number: add it to a callflow"
+                    );
+                    return Ok(hang_up(&Cursor::start("none", route), "UNALLOCATED_NUMBER"));
+                };
+                // A transferred caller has already talked to somebody in the account.
+                if call.origin.device.is_empty() && call.origin.actor.is_empty() {
+                    let caller = &call.channel.caller_id_number;
+                    let selection =
+                        self.inbound_selection(&account, caller, &route.number, Some(call)).await?;
+                    let Some(selection) = selection else {
+                        return Ok(hang_up(&Cursor::start("blocked", route), "CALL_REJECTED"));
+                    };
+                    self.start(call, selection, route).await?
+                } else {
+                    self.begin(call, &account, route).await?
+                }
+            }
+        };
+        let mut result = result_of(&program, &cursor, &outcome);
+        let mut facts = self.facts(call, &program, &cursor).await?;
+        for _ in 0..LOOKS_MAX {
+            let decision = decide(&program, &cursor, &outcome, &facts);
+            let Some((Decision { writes, then }, verdicts)) = decision else { break };
+            for denial in verdicts.into_iter().filter_map(Result::err) {
+                let (account, number) = (&program.account.id, &denial.number);
+                tracing::info!(call = facts.call, account, number, "call refused: {denial}");
+                result.denial = format!("{number} {denial}");
+            }
+            for write in writes {
+                match self.write(&program.account.id, write).await {
+                    // Retrying would leave the caller in silence until somebody fixes the disk.
+                    Err(Error::Documents(error @ (WritesRefused { .. } | Storage { .. }))) => {
+                        tracing::warn!(call = facts.call, %error, "cannot save a caller's change");
+                        return Ok(hang_up(&cursor, "NORMAL_TEMPORARY_FAILURE"));
+                    }
+                    written => written?,
+                }
+            }
+            match then {
+                Then::Run(application, next) => {
+                    result.passed = passed_user(&program, &cursor, &next).to_owned();
+                    let first = (application, next);
+                    let planned = plan(&program, &first, &facts);
+                    let mut steps = vec![for_switch(call, &program, first, result)];
+                    // A call can begin in the middle of a callflow: see `Place::step`.
+                    if call.channel.done == 0
+                        && let Some(folder) = self.voice(call, &program.account).await?
+                    {
+                        steps[0].extras.variables.push(("sound_prefix".to_owned(), folder));
+                    }
+                    let planned = planned.into_iter();
+                    steps.extend(
+                        planned.map(|step| for_switch(call, &program, step, Note::default())),
+                    );
+                    return Ok(steps);
+                }
+                Then::Route(route) => {
+                    (program, cursor) = self.begin(call, &program.account, route).await?;
+                    facts = self.facts(call, &program, &cursor).await?;
+                    outcome = Outcome::default();
+                }
+                Then::Follow(first, route) => {
+                    (program, cursor) = match self.follow(call, &program, (first, route)).await {
+                        // The callflow is too large, however often the server is asked.
+                        Err(Error::Usage(_)) => break,
+                        followed => followed?,
+                    };
+                    outcome = Outcome::default();
+                }
+                Then::Look(wanted) => {
+                    for one in wanted {
+                        let found = self.look(&program.account, &one, Some(call)).await?;
+                        facts.live.insert(one, found);
+                    }
+                }
+                Then::GiveUp => break,
+            }
+        }
+        let target = call.switch.fallback().await?;
+        tracing::error!(
+            call = call.channel.uuid,
+            number = cursor.route.number,
+            "the callflow never comes to a step: sending the call to the fallback, {target}"
+        );
+        Ok(last_step(&cursor, "transfer", &target))
+    }
+
+    async fn facts(
+        &self,
+        call: &AccountCall<'_>,
+        program: &Program,
+        cursor: &Cursor,
+    ) -> Result<Facts, Error> {
+        let channel = &call.channel;
+        let (caller_number, caller_name) = self.caller(call, &program.account).await?;
+        let variables = if uses_variables(program, cursor) {
+            call.switch.variables(PREFIX).await?
+        } else {
+            BTreeMap::new()
+        };
+        Ok(Facts {
+            call: channel.uuid.clone(),
+            step: channel.done.saturating_add(1),
+            now_ms: self.host.clock.unix_ms(),
+            caller_number,
+            caller_name,
+            device: Some(call.origin.device.clone()).filter(|device| !device.is_empty()),
+            actor: Some(call.origin.actor.clone()).filter(|device| !device.is_empty()),
+            is_answered: channel.answered_at_ms.is_some() || channel.state == "active",
+            variables,
+            switch: channel.switch.clone(),
+            sounds: self.folder(call).await?,
+            context: PHONE_CONTEXT.to_owned(),
+            live: BTreeMap::new(),
+        })
+    }
+
+    /// The number and name of the caller. The channel of a party that was called, and then
+    /// transferred or made to dial, names somebody else. So can that of a transferred caller, if a
+    /// node has read it after a pickup or a queue.
+    async fn caller(
+        &self,
+        call: &AccountCall<'_>,
+        account: &Account,
+    ) -> Result<(String, String), Error> {
+        let (channel, device) = (&call.channel, &call.origin.device);
+        let own = || (channel.caller_id_number.clone(), channel.caller_id_name.clone());
+        let is_inbound = channel.direction != "outbound";
+        if is_inbound && (!device.is_empty() || call.origin.actor.is_empty()) {
+            return Ok(own());
+        }
+        if !device.is_empty()
+            && let Some(entry) = self.documents.get(&database_of(&account.id), device).await?
+            && let fields = entry.fields()
+            && let device = Device::new(device, &fields)
+            && let Some(username) = device.sip_username()
+        {
+            return Ok((username.to_owned(), device.name().to_owned()));
+        }
+        let mut party = call.switch.variables(PARTY_PREFIX).await?;
+        // A trunk has to get a withheld number, which only the channel has.
+        let number = party.remove("number").filter(|it| !is_inbound || it != "anonymous");
+        let Some(number) = number else { return Ok(own()) };
+        // Without a name, the switch would send the one in the leg's swapped caller profile.
+        let name = party.remove("name").unwrap_or_else(|| number.clone());
+        Ok((number, name))
+    }
+
+    /// The folder for fipple's recordings on the call's switch.
+    async fn folder(&self, call: &AccountCall<'_>) -> Result<String, Error> {
+        let (switch, run) = (&call.channel.switch, call.switch.run());
+        let known = self.folders.locked().get(switch).cloned();
+        if let Some((_, folder)) = known.filter(|(known, _)| Some(*known) == run) {
+            return Ok(folder);
+        }
+        let folder = format!("{}/fipple", call.switch.global("recordings_dir").await?);
+        self.folders.locked().extend(run.map(|run| (switch.clone(), (run, folder.clone()))));
+        Ok(folder)
+    }
+
+    /// The folder with the sounds in the caller's language.
+    async fn voice(
+        &self,
+        call: &AccountCall<'_>,
+        account: &Account,
+    ) -> Result<Option<String>, Error> {
+        let database = database_of(&account.id);
+        let read = async |document: &str| {
+            let entry = match document {
+                "" => None,
+                document => self.documents.get(&database, document).await?,
+            };
+            Ok::<_, Error>(entry.map(|entry| entry.fields()).unwrap_or_default())
+        };
+        let device = read(&call.origin.device).await?;
+        let user = read(user_of(&device)).await?;
+        let language = Party::of(&device, Some(&user), &account.fields).language();
+        let language = language.unwrap_or_default();
+        Ok(self.voices.folder(&call.channel.switch, &call.switch, language).await?)
+    }
+
+    /// Carries out a change that a callflow makes, such as switching on do not disturb. Repeating
+    /// it changes nothing.
+    async fn write(&self, account: &str, write: Write) -> Result<(), Error> {
+        let Value::Object(fields) = write.fields else { return Ok(()) };
+        let database = database_of(account);
+        #[cfg(feature = "planted")]
+        let fields =
+            planted::written(&self.host, &self.documents, (&database, &write.document), fields)
+                .await?;
+        let edit = if write.is_new {
+            fipple_crdt::Edit::Create(fields)
+        } else {
+            fipple_crdt::Edit::Patch(fields)
+        };
+        match self.documents.write(fipple_crdt::Write::new(database, write.document, edit)).await {
+            Ok(_)
+            // Somebody has deleted the document during the call.
+            | Err(Error::Documents(fipple_crdt::Error::NotFound { .. }))
+            // The node that owned the call before has created it.
+            | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+/// A callflow, and where a call is in it.
+type Position = (Arc<Program>, Cursor);
+
+/// An application, and where the call is while it runs.
+type EngineStep = (Application, Cursor);
+
+#[async_trait]
+impl Callflows for Router {
+    fn deciders(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
+        // Only who keeps all accounts knows whose number a carrier's call is for. For others, an
+        // account without a name is one that they do not keep.
+        self.documents.keepers(&database_of(&origin.account))
+    }
+
+    async fn keeps_callee(&self, origin: &Origin, dialed: &str) -> bool {
+        let account = self.local_callee(origin, dialed).await;
+        account.is_some_and(|account| self.documents.keeps_whole(&database_of(&account.id)))
+    }
+
+    async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
+        Ok(self.plan(call).await?.into_iter().next())
+    }
+
+    async fn plan(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Refusal> {
+        self.steps(call).await.map_err(|error| match error {
+            Error::Refused(refusal) => refusal,
+            other => Refusal::Overloaded { detail: other.to_string() },
+        })
+    }
+}
+
+/// Lets the engine decide; none if a callflow makes it panic, which other calls must not feel.
+fn decide(
+    program: &Program,
+    cursor: &Cursor,
+    outcome: &Outcome,
+    facts: &Facts,
+) -> Option<(Decision, Vec<Verdict>)> {
+    let decision = catch_unwind(AssertUnwindSafe(|| explain(program, cursor, outcome, facts)));
+    decision.inspect_err(|_| tracing::error!(call = facts.call, "the callflow panicked")).ok()
+}
+
+/// The steps that follow one without a decision. A panic is left to the turn of its step.
+fn plan(program: &Program, step: &EngineStep, facts: &Facts) -> Vec<EngineStep> {
+    catch_unwind(AssertUnwindSafe(|| planned_after(program, step, facts))).unwrap_or_default()
+}
+
+/// A step with the variables for call records and stories. `result` is that of the step before.
+fn for_switch(
+    call: &AccountCall<'_>,
+    program: &Program,
+    (Application { name, argument, mut variables }, cursor): EngineStep,
+    result: Note,
+) -> DecidedStep {
+    // Call records and the legs of the call need it.
+    if call.origin.account.is_empty() {
+        variables.push(("fipple_account".to_owned(), program.account.id.clone()));
+    }
+    variables.push((NOTE_VARIABLE.to_owned(), note_at(program, &cursor, result).to_string()));
+    let extras = StepExtras { cursor: cursor.to_string(), variables };
+    DecidedStep { application: name, argument, extras }
+}
+
+/// What the story of a call says about the result of its last step.
+fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
+    let is_menu = program.nodes.get(cursor.node as usize).is_some_and(|at| at.module == "menu");
+    let keys = if is_menu { outcome.digits.clone() } else { String::new() };
+    let cause = if outcome.was_answered() { String::new() } else { outcome.disposition.clone() };
+    Note { keys, cause, ..Note::default() }
+}
+
+/// The user whose step leads to the next one without having rung a phone; empty if there is none.
+fn passed_user<'a>(program: &'a Program, last: &Cursor, next: &Cursor) -> &'a str {
+    let has_run = |index: usize| index == last.node as usize && !last.memory.is_empty();
+    let mut steps = program.nodes.iter().enumerate().filter(|_| next.node != last.node);
+    let parent = steps.find(|(_, step)| step.children.values().any(|child| *child == next.node));
+    let passed = parent.filter(|(index, step)| step.module == USER && !has_run(*index));
+    passed.map_or("", |(_, step)| step.id())
+}
+
+/// Adds where in its callflow the call is.
+fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
+    let Some(at) = program.nodes.get(cursor.node as usize) else { return result };
+    let document = at.id().to_owned();
+    Note { module: at.module.clone(), document, ..result }
+}
+
+fn hang_up(cursor: &Cursor, cause: &str) -> Vec<DecidedStep> {
+    last_step(cursor, "hangup", cause)
+}
+
+/// A step after which the callflow has nothing more to decide.
+fn last_step(cursor: &Cursor, application: &str, argument: &str) -> Vec<DecidedStep> {
+    let extras = StepExtras { cursor: cursor.to_string(), variables: Vec::new() };
+    vec![DecidedStep { application: application.to_owned(), argument: argument.to_owned(), extras }]
+}

@@ -1,0 +1,116 @@
+//! The languages in which a switch can speak to callers.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
+
+use fipple_cluster::net::Locked;
+use fipple_control::calls::SwitchStore;
+use fipple_protocol::peer::Refusal;
+use tokio::time::Instant;
+
+/// The sounds that FreeSWITCH offers, by language, with their folders. All have the same names.
+const OFFERED: [(&str, &str); 9] = [
+    ("en-us", "en/us/callie"),
+    ("en-ca", "en/ca/june"),
+    ("es-ar", "es/ar/mario"),
+    ("fr-ca", "fr/ca/june"),
+    ("pt-br", "pt/BR/karina"),
+    ("ru-ru", "ru/RU/elena"),
+    ("sv-se", "sv/se/jakob"),
+    ("zh-cn", "zh/cn/sinmei"),
+    ("zh-hk", "zh/hk/sinmei"),
+];
+
+/// How long a node remembers which sounds a switch has. People install them once.
+const REMEMBERED: Duration = Duration::from_secs(600);
+
+/// Accounts can name any language. Real ones name a few.
+const REMEMBERED_MAX: usize = 1_000;
+
+/// A switch, its run and a language.
+type Key = (String, Option<u64>, String);
+
+/// The folders with the sounds of each language, as far as somebody has asked.
+#[derive(Debug, Default)]
+pub(super) struct Voices(Mutex<BTreeMap<Key, (Instant, Option<String>)>>);
+
+impl Voices {
+    /// The folder with the sounds of a language on the call's switch. None if the switch has none:
+    /// then callers hear the switch's own language.
+    pub(super) async fn folder(
+        &self,
+        switch: &str,
+        store: &SwitchStore<'_>,
+        language: &str,
+    ) -> Result<Option<String>, Refusal> {
+        let folders = folders(language);
+        if folders.is_empty() {
+            return Ok(None);
+        }
+        let key = (switch.to_owned(), store.run(), folders[0].clone());
+        let known = self.known().get(&key).cloned();
+        if let Some((_, folder)) = known.filter(|(since, _)| since.elapsed() < REMEMBERED) {
+            return Ok(folder);
+        }
+        let sounds = store.global("sounds_dir").await?;
+        let usual = store.global("sound_prefix").await?.to_ascii_lowercase();
+        let mut found = None;
+        for folder in folders {
+            let folder = format!("{sounds}/{folder}");
+            // The switch speaks the language already, with the voice that its operator has chosen.
+            if folder.rsplit_once('/').is_some_and(|(language, _)| {
+                usual.starts_with(&format!("{}/", language.to_ascii_lowercase()))
+            }) {
+                break;
+            }
+            if store.has_file(&format!("{folder}/voicemail")).await? {
+                found = Some(folder);
+                break;
+            }
+        }
+        let mut known = self.known();
+        if known.len() >= REMEMBERED_MAX {
+            known.clear();
+        }
+        known.insert(key, (Instant::now(), found.clone()));
+        Ok(found)
+    }
+
+    fn known(&self) -> MutexGuard<'_, BTreeMap<Key, (Instant, Option<String>)>> {
+        self.0.locked()
+    }
+}
+
+/// Where the sounds of a language can be: first the operator's own, then those that FreeSWITCH
+/// offers for this country, then for another one. None if the text is no language, such as `de-de`.
+fn folders(language: &str) -> Vec<String> {
+    let language = language.to_ascii_lowercase().replace('_', "-");
+    let is_code =
+        |text: &str| text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_lowercase());
+    let (spoken, country) = language.split_once('-').unwrap_or((&language, &language));
+    if !is_code(spoken) || !is_code(country) {
+        return Vec::new();
+    }
+    let own = format!("{spoken}/{country}/fipple");
+    let same = OFFERED.iter().filter(|(offered, _)| *offered == language);
+    let similar =
+        OFFERED.iter().filter(|(offered, _)| *offered != language && offered.starts_with(spoken));
+    let offered = same.chain(similar).map(|(_, folder)| (*folder).to_owned());
+    [own].into_iter().chain(offered).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nearest_sounds_of_a_language_come_first() {
+        assert_eq!(folders("fr-FR"), ["fr/fr/fipple", "fr/ca/june"]);
+        assert_eq!(folders("zh_hk"), ["zh/hk/fipple", "zh/hk/sinmei", "zh/cn/sinmei"]);
+        assert_eq!(folders("de"), ["de/de/fipple"]);
+        for other in ["", "english", "../etc", "de-", "d\u{e9}-de"] {
+            assert_eq!(folders(other), [""; 0], "{other}");
+        }
+    }
+}

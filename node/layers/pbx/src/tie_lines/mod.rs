@@ -1,0 +1,203 @@
+//! Tie lines: the paths on which switches send each other calls, also through NAT.
+//!
+//! The attached node publishes its switch's public key and, after `discovery`, its addresses. From
+//! those of the others it derives the switch's `peers`. `fipple_ties.lua` does the rest, so the
+//! lines stay up without a node. The private key is on the switch, because an edge and a full
+//! member that take turns there have no secret in common.
+
+mod certificate;
+mod discovery;
+mod peers;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use certificate::PORT_OFFSET;
+use fipple_base::Error;
+use fipple_base::hex::to_hex;
+use fipple_cluster::net::Random;
+use fipple_control::switch::digests::Digests;
+use fipple_control::switch::service::SwitchApi;
+pub use peers::are_tied;
+pub(crate) use peers::direct_address;
+use peers::{Peer, Secret};
+use serde::{Deserialize, Serialize};
+use tokio::time::{sleep, timeout};
+
+use crate::catalog::observed::{Observed, RELAYS_MAX};
+use crate::catalog::{Catalog, Listed, Origin, Sip, Switches};
+
+/// The extension that answers probes from other switches.
+pub const ECHO: &str = "fipple~echo";
+
+/// How often the lines are checked and, if they are down, retried.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The shortest time between two rounds, while many switches join.
+const ROUND_PAUSE: Duration = Duration::from_millis(300);
+
+/// What is wrong with calls to another switch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Fault {
+    NoRoute,
+    NoAudio,
+    /// They work, but both switches are managed, and TLS does not get through.
+    Unencrypted,
+}
+
+/// By the name of the other switch.
+pub type Faults = BTreeMap<String, Fault>;
+
+pub(crate) struct Ties {
+    pub(crate) catalog: Catalog,
+    pub(crate) random: Arc<dyn Random>,
+}
+
+impl Ties {
+    /// Keeps an attached switch's lines up to date and reports on them, until it is canceled.
+    pub(crate) async fn keep(&self, switch: &str, api: &SwitchApi, report: impl Fn(Faults)) {
+        let (mut catalog, mut sent, mut last_problem) = (self.catalog.watch(), String::new(), None);
+        loop {
+            let all = catalog.borrow_and_update().clone();
+            let Some(own) = all.get(switch).filter(|own| is_automatic(own, &all)) else {
+                let _never_closed = catalog.changed().await;
+                continue;
+            };
+            let done = self.round(own, &all, api, &mut sent).await.map(&report);
+            let problem = done.err().map(|error| error.to_string());
+            if problem.is_some() && problem != last_problem {
+                tracing::warn!(switch, problem, "cannot update the tie lines to other switches");
+            }
+            last_problem = problem;
+            sleep(ROUND_PAUSE).await;
+            let _is_due = timeout(CHECK_INTERVAL, catalog.changed()).await;
+        }
+    }
+
+    /// `sent` is the list of peers that the switch has got from this node.
+    async fn round(
+        &self,
+        own: &Listed,
+        all: &Switches,
+        api: &SwitchApi,
+        sent: &mut String,
+    ) -> Result<Faults, Error> {
+        let known = all.observed.get(&own.name).cloned().unwrap_or_default();
+        let sip = match own.origin {
+            Origin::Managed(_) => Sip::default(),
+            _ => discovery::addresses(api).await?.unwrap_or(known.sip),
+        };
+        let (mut found, mut faults) = (Observed { sip, ..Observed::default() }, Faults::new());
+        // The switch would log an error for each run of a script that it lacks.
+        let features = api.run("lua fipple_step.lua features").await?;
+        let has = |feature: &str| features.split_whitespace().any(|word| word == feature);
+        if own.sip.trunks.is_some() && has("ties") {
+            let secret = self.secret(api).await?;
+            let peers = peers::of(own, all, &secret);
+            let list: String = peers.iter().map(|peer| format!(" {peer}")).collect();
+            let list = format!("{}{list}", own.name);
+            let has_tls = own.home().is_some() && has("tie_tls");
+            let tls = has_tls.then(|| secret.certificate()).transpose();
+            let tls = tls.map_err(|it| Error::Usage(format!("cannot make a certificate: {it}")))?;
+            if sent.is_empty() && has_list(api, &list, has_tls).await? {
+                *sent = list;
+            } else if *sent != list {
+                if let Some((key, certificate)) = &tls {
+                    let own = to_hex(format!("{key}{certificate}").as_bytes());
+                    let trusted: String = peers.iter().filter_map(Peer::trust).collect();
+                    run(api, &format!("lua fipple_tie_tls.lua {own}{trusted}")).await?;
+                }
+                script(api, &format!("put {list}")).await?;
+                *sent = list;
+            }
+            found.tie_certificate = tls.map(|(_, certificate)| certificate);
+            let up;
+            (up, faults) = check(api, &peers).await?;
+            (found.tie_key, found.relays) = (Some(secret.public_key()), relays(known.relays, &up));
+        }
+        self.catalog.observe(&own.name, found).await?;
+        Ok(faults)
+    }
+
+    async fn secret(&self, api: &SwitchApi) -> Result<Secret, Error> {
+        let mut offered = [0; 32];
+        self.random.fill(&mut offered).map_err(Error::io("generate a key"))?;
+        let kept = script(api, &format!("secret {}", to_hex(&offered))).await?;
+        let damaged = || Error::Usage("delete the damaged file fipple_ties.secret there".into());
+        Secret::parse(&kept).ok_or_else(damaged)
+    }
+}
+
+/// A cluster with nothing but `[[switch]]` connects its switches by their `sip` settings, or not at
+/// all. A switch that has had peers has to learn that the last one is gone.
+fn is_automatic(own: &Listed, all: &Switches) -> bool {
+    own.origin == Origin::Added
+        || all.observed.contains_key(&own.name)
+        || all.iter().count() > 1 && all.iter().any(|it| it.origin != Origin::Configured)
+}
+
+/// Whether another node has set up these lines. With certificates, each takes a kilobyte to send.
+async fn has_list(api: &SwitchApi, list: &str, has_tls: bool) -> Result<bool, Error> {
+    let command = format!("lua fipple_ties.lua digests {}", if has_tls { "tls" } else { "plain" });
+    Ok(Digests::read(&api.run(&command).await?).had("peers", list))
+}
+
+async fn script(api: &SwitchApi, command: &str) -> Result<String, Error> {
+    run(api, &format!("lua fipple_ties.lua {command}")).await
+}
+
+async fn run(api: &SwitchApi, command: &str) -> Result<String, Error> {
+    let answer = api.run(command).await?;
+    let rest = answer.strip_prefix("+OK").map(|rest| rest.trim().to_owned());
+    rest.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
+}
+
+/// The possible relays whose lines are up, and the faults.
+async fn check<'a>(api: &SwitchApi, peers: &[Peer<'a>]) -> Result<(Vec<&'a str>, Faults), Error> {
+    let tested: Vec<_> = peers.iter().filter(|it| it.is_tested).map(|it| it.name).collect();
+    let answer = script(api, format!("check {}", tested.join(" ")).trim_end()).await?;
+    let states: BTreeMap<_, _> = answer.lines().filter_map(|line| line.split_once(' ')).collect();
+    let (mut up, mut faults) = (Vec::new(), Faults::new());
+    for peer in peers {
+        let state = states.get(peer.name).copied().unwrap_or_default();
+        up.extend((matches!(state, "up" | "plain") && peer.may_relay).then_some(peer.name));
+        let fault = match state {
+            "up" | "relayed" => continue,
+            "plain" => Fault::Unencrypted,
+            "silent" => Fault::NoAudio,
+            _ => Fault::NoRoute,
+        };
+        faults.insert(peer.name.to_owned(), fault);
+    }
+    Ok((up, faults))
+}
+
+/// The relays to publish. All switches hear of a change, so there is none while the first one
+/// works and there is no room for another.
+fn relays(mut known: Vec<String>, up: &[&str]) -> Vec<String> {
+    let new: Vec<_> = up.iter().filter(|name| !known.iter().any(|it| it == *name)).collect();
+    known.extend(new.into_iter().map(|name| (*name).to_owned()));
+    if known.first().is_some_and(|first| !up.contains(&first.as_str())) {
+        known.sort_by_key(|name| !up.contains(&name.as_str()));
+    }
+    known.truncate(RELAYS_MAX);
+    known
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn relays_change_only_when_callers_gain_from_it() {
+        let after = |known: &str, up: &[&str]| {
+            relays(known.chars().map(String::from).collect(), up).concat()
+        };
+        assert_eq!(after("", &["a", "b"]), "ab");
+        assert_eq!(after("ab", &[]), "ab");
+        assert_eq!(after("abcd", &["a", "e"]), "abcd");
+        assert_eq!(after("abcd", &["c", "e"]), "ceab");
+    }
+}

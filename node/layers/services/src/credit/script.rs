@@ -1,0 +1,78 @@
+//! The commands and answers of `fipple_credit.lua`.
+
+use std::time::Duration;
+
+use super::Credit;
+use super::pot::Pot;
+
+/// How long a switch may take. A caller waits three seconds for money, and one silent switch must
+/// not use them up.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// What a switch says about a pot.
+#[derive(Debug)]
+pub(super) enum State {
+    Open(Pot),
+    /// With the content of its file, if it has one.
+    Closed(Option<Pot>),
+}
+
+/// What a pot needs from a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Attention {
+    Copy,
+    /// To be opened, or money from other pots.
+    Money,
+}
+
+impl Credit {
+    /// Runs a command on a pot. None if the switch does not answer: the command may have run.
+    pub(super) async fn ask(
+        &self,
+        (account, switch): (&str, &str),
+        command: &str,
+        arguments: &str,
+    ) -> Option<State> {
+        let line = format!("lua fipple_credit.lua {command} {account} {arguments}");
+        let answer = self.stewards.run(switch, line.trim_end().to_owned(), PATIENCE).await.ok()?;
+        let (verdict, text) = answer.split_once('\n').unwrap_or((&answer, ""));
+        match (verdict, Pot::read(text)) {
+            ("+OK", Some(pot)) => Some(State::Open(pot)),
+            ("+CLOSED", file) => Some(State::Closed(file)),
+            _ => {
+                tracing::warn!(switch, account, verdict, "the switch cannot change a pot");
+                None
+            }
+        }
+    }
+
+    /// The same for a pot that has to be open.
+    pub(super) async fn change(
+        &self,
+        place: (&str, &str),
+        command: &str,
+        arguments: &str,
+    ) -> Option<Pot> {
+        match self.ask(place, command, arguments).await? {
+            State::Open(pot) => Some(pot),
+            State::Closed(_) => None,
+        }
+    }
+
+    /// Opens a pot with this copy, or with its file if that is later.
+    pub(super) async fn confirm(&self, place: (&str, &str), copy: &Pot) -> Option<Pot> {
+        self.change(place, "confirm", &copy.text().replace(' ', ",").replace('\n', ";")).await
+    }
+
+    /// The accounts whose pots on a switch need a node; none if the switch does not answer.
+    pub(super) async fn attention(&self, switch: &str) -> Option<Vec<(String, Attention)>> {
+        let command = "hash_dump db fipple_attention".to_owned();
+        let dump = self.stewards.run(switch, command, PATIENCE).await.ok()?;
+        let entries = dump.lines().filter_map(|line| {
+            let (account, reason) = line.strip_prefix("D/fipple_attention_")?.split_once('/')?;
+            let reason = if reason == "copy" { Attention::Copy } else { Attention::Money };
+            fipple_pbx::accounts::is_id(account).then(|| (account.to_owned(), reason))
+        });
+        Some(entries.collect())
+    }
+}

@@ -1,0 +1,42 @@
+//! What runs beside calls: credit, messaging, deliveries, monitoring and backups.
+//!
+//! Code belongs here if it builds on the `pbx`, which must work without it. Router builds leave
+//! most of it to other nodes.
+
+#![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+
+pub mod backup;
+#[cfg(feature = "server")]
+pub mod backup_schedule;
+pub mod copies;
+#[cfg(feature = "server")]
+pub mod credit;
+#[cfg(feature = "server")]
+mod delivery;
+pub mod emergency_alerts;
+#[cfg(feature = "server")]
+pub mod faxes;
+#[cfg(feature = "server")]
+pub mod https;
+#[cfg(all(unix, feature = "server"))]
+pub mod managed;
+pub mod notices;
+pub mod notifications;
+#[cfg(feature = "server")]
+pub mod outbox;
+#[cfg(feature = "server")]
+pub mod probes;
+pub mod purge;
+#[cfg(feature = "server")]
+pub mod sms;
+mod standby;
+mod start;
+#[cfg(feature = "server")]
+mod stewards;
+pub mod streams;
+#[cfg(feature = "server")]
+pub mod webhooks;
+#[cfg(feature = "server")]
+pub mod what_if;
+
+pub use start::{Inboxes, Services, Settings};

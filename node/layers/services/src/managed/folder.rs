@@ -1,0 +1,232 @@
+//! The folder of a managed switch, and the files through which its processes talk.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::keeper::PASS_FILE;
+use fipple_cluster::net::process::{self, Lock};
+use fipple_cluster::net::{DataDirectory, Disk};
+use fipple_pbx::catalog::PairMachine;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::pair::Role;
+use super::settings::Settings;
+
+/// A node needs up to 20 s to hand over its calls, and FreeSWITCH to hang up.
+const STOP_GRACE: Duration = Duration::from_secs(30);
+
+/// A JSON file in the folder. Each has one writer.
+pub trait File: Serialize + DeserializeOwned {
+    const NAME: &str;
+}
+
+/// What belongs to this machine, and not into a backup. `fipple up` writes it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Machine {
+    /// The switch's name.
+    pub name: String,
+    /// The Event Socket's password, which also authenticates directory lookups.
+    pub password: String,
+    pub event_socket: SocketAddr,
+    /// Where the keeper answers directory lookups.
+    pub directory: SocketAddr,
+    /// The FreeSWITCH binary.
+    pub freeswitch: PathBuf,
+    /// The sound files, unless they are the installation's own.
+    pub sounds: Option<PathBuf>,
+    /// The switch's address, if two machines share it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pair: Option<Ipv4Addr>,
+}
+
+impl File for Machine {
+    const NAME: &str = "machine.json";
+}
+
+/// What has been taken out of the cluster. The node writes it, and `fipple up` resets it.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Removed {
+    Switch,
+    /// The node too.
+    Machine,
+}
+
+impl File for Removed {
+    const NAME: &str = "removed.json";
+}
+
+/// What the cluster wants of the switch. The node writes it.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Desired {
+    pub settings: Settings,
+    pub certificate: Option<Certificate>,
+    /// The nodes on this machine. They get directory lookups in this order, before any standby.
+    pub nodes: Vec<NodeApi>,
+    /// The other machine of its pair.
+    pub partner: Option<PairMachine>,
+}
+
+impl File for Desired {
+    const NAME: &str = "desired.json";
+}
+
+/// The console's certificate.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Certificate {
+    pub name: String,
+    /// The chain and its key.
+    pub pem: String,
+}
+
+/// Where a node serves REST.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeApi {
+    pub address: SocketAddr,
+    /// Its certificate, if it uses TLS.
+    pub certificate_pem: Option<String>,
+}
+
+/// The processes of which only one runs for a folder.
+#[derive(Clone, Copy, Debug)]
+pub enum Process {
+    Keeper,
+    Node,
+    Switch,
+    /// Runs as root, in a pair.
+    Vrrp,
+    /// `fipple up` or `fipple down`.
+    Command,
+}
+
+#[derive(Clone, Debug)]
+pub struct Folder(PathBuf);
+
+impl Folder {
+    /// The folder in a data directory. The Debian package makes it a link to one that belongs to
+    /// the switch's own user.
+    pub fn of_node(data_dir: &Path) -> Self {
+        Self::at(&data_dir.join("switch"))
+    }
+
+    pub fn at(path: &Path) -> Self {
+        let full = path.canonicalize().or_else(|_| std::path::absolute(path));
+        Self(full.unwrap_or_else(|_| path.to_owned()))
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+
+    pub fn read<T: File>(&self) -> Result<Option<T>, Error> {
+        let path = self.0.join(T::NAME);
+        let damaged = |error: serde_json::Error| Error::Damaged {
+            file: path.display().to_string(),
+            detail: error.to_string(),
+        };
+        self.bytes(T::NAME)?
+            .map(|bytes| serde_json::from_slice(&bytes).map_err(damaged))
+            .transpose()
+    }
+
+    pub fn removed(&self) -> Option<Removed> {
+        self.read().ok().flatten()
+    }
+
+    /// None unless the machine has a switch in service.
+    pub fn machine(&self) -> Result<Option<Machine>, Error> {
+        Ok(self.read()?.filter(|_| self.removed().is_none()))
+    }
+
+    /// Sets aside what was said about an earlier switch.
+    pub fn start_over(&self) -> Result<(), Error> {
+        let mut left = [Desired::NAME, PASS_FILE, Removed::NAME, Role::NAME]
+            .into_iter()
+            .filter(|it| self.0.join(it).exists());
+        left.try_for_each(|name| {
+            let renamed = self.create("")?.rename(name, &format!("{name}.old"));
+            renamed.map_err(Error::io(format!("rename {}", self.0.join(name).display())))
+        })
+    }
+
+    pub fn write<T: File>(&self, content: &T) -> Result<(), Error> {
+        self.put(T::NAME, &format!("{:#}\n", json!(content)))
+    }
+
+    pub fn bytes(&self, name: &str) -> Result<Option<Vec<u8>>, Error> {
+        if !self.0.exists() {
+            return Ok(None);
+        }
+        let read = DataDirectory::open(&self.0).and_then(|folder| folder.read(name));
+        read.map_err(Error::io(format!("read {}", self.0.join(name).display())))
+    }
+
+    /// Replaces a file atomically. One that has this text already is left alone, so a full disk
+    /// does not keep the switch from starting.
+    pub fn put(&self, name: &str, text: &str) -> Result<(), Error> {
+        self.put_bytes(name, text.as_bytes())
+    }
+
+    pub fn put_bytes(&self, name: &str, bytes: &[u8]) -> Result<(), Error> {
+        if self.bytes(name).is_ok_and(|old| old.as_deref() == Some(bytes)) {
+            return Ok(());
+        }
+        let (parent, file) = name.rsplit_once('/').unwrap_or(("", name));
+        let written = self.create(parent)?.replace_shared(file, bytes);
+        written.map_err(Error::io(format!("write {}", self.0.join(name).display())))
+    }
+
+    /// The names in one of its directories.
+    pub fn names(&self, directory: &str) -> impl Iterator<Item = String> + use<> {
+        let entries = self.0.join(directory).read_dir().into_iter().flatten().flatten();
+        entries.filter_map(|entry| entry.file_name().into_string().ok())
+    }
+
+    /// Creates a directory in the folder, unless it exists.
+    pub fn create(&self, name: &str) -> Result<DataDirectory, Error> {
+        let path = self.0.join(name);
+        DataDirectory::open(&path).map_err(Error::io(format!("create {}", path.display())))
+    }
+
+    fn lock_file(&self, process: Process) -> PathBuf {
+        self.0.join(match process {
+            Process::Keeper => "keeper.lock",
+            Process::Node => "node.lock",
+            Process::Switch => "run/freeswitch.pid",
+            Process::Vrrp => "vrrp.lock",
+            Process::Command => "command.lock",
+        })
+    }
+
+    /// Makes this process the one of its kind; none if another one is.
+    pub fn lock(&self, process: Process) -> Result<Option<Lock>, Error> {
+        let path = self.lock_file(process);
+        Lock::take(&path).map_err(Error::io(format!("open {}", path.display())))
+    }
+
+    /// The ID of another process, if it is running.
+    pub fn pid(&self, process: Process) -> Result<Option<i32>, Error> {
+        let path = self.lock_file(process);
+        process::holder(&path).map_err(Error::io(format!("read {}", path.display())))
+    }
+
+    /// Ends another process, and waits for it. False if it was not running.
+    pub async fn stop(&self, process: Process) -> Result<bool, Error> {
+        self.end(process, STOP_GRACE).await
+    }
+
+    /// The same for a process that hangs.
+    pub async fn kill(&self, process: Process) -> Result<bool, Error> {
+        self.end(process, Duration::ZERO).await
+    }
+
+    async fn end(&self, process: Process, grace: Duration) -> Result<bool, Error> {
+        let stopped = process::stop(&self.lock_file(process), grace).await;
+        stopped.map_err(Error::io(format!("stop the {process:?}").to_lowercase()))
+    }
+}

@@ -1,0 +1,24 @@
+//! A managed switch: the FreeSWITCH that `fipple up` runs beside the node.
+//!
+//! Its `settings` are a `document`. The node and the switch's keeper share a `folder` and nothing
+//! else, so either works while the other is down, and they can run as different users. The node
+//! writes the settings there (`local`), and the keeper writes its `report`. Other members ask
+//! the node for that (`remote`).
+
+mod beside;
+pub mod document;
+pub(crate) mod emergency;
+pub mod fields;
+mod first_settings;
+pub mod folder;
+mod local;
+pub mod operator_files;
+pub mod pair;
+pub mod problem;
+mod remote;
+pub mod report;
+pub mod settings;
+
+pub use beside::Beside;
+pub use local::LocalSwitch;
+pub(crate) use remote::RemoteSwitches;

@@ -1,0 +1,147 @@
+//! Notices about branches: one that is cut off, or lacks what it would need then.
+
+use std::collections::BTreeSet;
+
+use fipple_cluster::MemberState;
+use fipple_pbx::accounts::reviews::Named;
+use fipple_pbx::catalog::Listed;
+use fipple_pbx::directory::{read_unknown_logins, unknown_logins_command};
+use fipple_rest::operator::ZoneAccount;
+use fipple_store::documents::database_of;
+use futures_util::future::join_all;
+
+use super::{Notice, Notices};
+
+/// How long a refused phone is reported, in milliseconds. Phones try again within half an hour.
+const REFUSAL_REPORTED_MS: u64 = 3_600_000;
+
+/// The cluster's notices that a site raises itself while it is cut off.
+const RAISED_LOCALLY: [&str; 3] = ["carriers", "emergency_calls", "resting_carriers"];
+
+impl Notices {
+    /// What only a branch's own node can know.
+    pub(super) async fn about_site(&self) -> Vec<Notice> {
+        let mut found = self.about_missing_media().await;
+        let members = self.cluster.members().borrow().clone();
+        let own = members.all.get(&self.cluster.local());
+        let Some(own) = own.filter(|_| !members.has_live_full_member()) else { return found };
+        let cut_off = |account: &str, site: &str| {
+            Notice::new(
+                format!("cut_off/{account}"),
+                format!("This site is cut off from the rest of the cluster: {site}"),
+                "Local calls and voicemail work, but other sites may be unreachable. Changes, \
+                 messages and CDRs are merged when the link is back.",
+                "Check this site's internet connection, and that a full member is running.",
+            )
+            .of_account(account)
+        };
+        let accounts = self.accounts.in_zone(&own.zone).await;
+        let site = |account: &ZoneAccount| format!("{} ({})", own.zone, account.name);
+        found.extend(accounts.iter().map(|account| cut_off(&account.id, &site(account))));
+        found.extend(accounts.is_empty().then(|| cut_off("", &own.zone)));
+        let all = self.about_accounts().await.unwrap_or_default();
+        found.extend(all.into_iter().filter(|notice| RAISED_LOCALLY.contains(&&*notice.key)));
+        found.extend(self.about_sip().await);
+        found
+    }
+
+    async fn about_missing_media(&self) -> Vec<Notice> {
+        let (switches, mut found) = (self.catalog.now(), Vec::new());
+        for (switch, account) in self.sounds.missing_media() {
+            if switches.get(&switch).is_some_and(|switch| switch.edge.is_some()) {
+                let name = self.accounts.name_or_id(&account).await;
+                let notice = Notice::new(
+                    format!("branch_media/{switch}/{account}"),
+                    format!("Switch {switch} lacks greetings or hold music of {name}"),
+                    "Callers do not hear them while the branch is cut off.",
+                    "Check the branch's link and disk space, or use shorter recordings.",
+                );
+                found.push(notice.of_account(&account));
+            }
+        }
+        found
+    }
+
+    /// What a full member finds wrong with the branches.
+    pub(super) async fn about_branches(&self) -> Vec<Notice> {
+        let switches = self.catalog.now();
+        let branches = switches.iter().filter(|switch| switch.edge.is_some());
+        let looks: Vec<_> = branches.map(|switch| self.about_branch(switch)).collect();
+        join_all(looks).await.concat()
+    }
+
+    async fn about_branch(&self, switch: &Listed) -> Vec<Notice> {
+        let (zone, members) = (&switch.zone, self.cluster.members().borrow().clone());
+        let accounts = self.accounts.in_zone(zone).await;
+        let mut found = Vec::from_iter(self.about_foreign_phones(switch).await);
+        // A self-managed switch may run flows that belong to no account.
+        if accounts.is_empty() && switch.home().is_some() {
+            let notice = Notice::new(
+                format!("branch_empty/{zone}"),
+                format!("Branch {zone} serves no account"),
+                "No phone can register there.",
+                format!("Run `fipple zones add {zone} ACCOUNT`."),
+            );
+            found.push(notice.critical());
+        }
+        let is_up =
+            members.all.values().any(|it| it.zone == *zone && it.state != MemberState::Down);
+        for ZoneAccount { id, name } in &accounts {
+            if !is_up {
+                let notice = Notice::new(
+                    format!("branch_down/{zone}/{id}"),
+                    format!("Branch {zone} of {name} is cut off or down"),
+                    "Its phones may be unreachable from other sites. If only its link is down, \
+                     local calls continue there.",
+                    "Check the branch's power and internet connection.",
+                );
+                found.push(notice.of_account(id));
+            }
+            let keepers = self.documents.keepers(&database_of(id)).unwrap_or_default();
+            if is_up && switch.edge.is_some_and(|edge| !keepers.contains(&edge)) {
+                found.push(Notice::new(
+                    format!("branch_partial/{zone}/{id}"),
+                    format!("Branch {zone} keeps only a part of {name}"),
+                    "Phones and calls that need the rest fail there.",
+                    "Remove the `keep` setting from its node, and restart the node.",
+                ));
+            }
+            let suppliers = self.accounts.suppliers(id).await.unwrap_or_default();
+            if suppliers.iter().any(|parent| !self.catalog.may_serve(&switch.name, parent)) {
+                let notice = Notice::new(
+                    format!("branch_trunks/{zone}/{id}"),
+                    format!("Branch {zone} lacks the parent account whose trunks {name} uses"),
+                    "Its outbound calls fail there.",
+                    format!("Give it its own trunk, or run `fipple zones add {zone} {id}`."),
+                );
+                found.push(notice.critical());
+            }
+        }
+        found
+    }
+
+    async fn about_foreign_phones(&self, Listed { name, zone, .. }: &Listed) -> Option<Notice> {
+        let notes = self.health.run(name, unknown_logins_command(None)).await?;
+        let (mut devices, mut phones) = (BTreeSet::new(), Named::default());
+        for login in read_unknown_logins(None, &notes) {
+            if self.log.now_ms().saturating_sub(login.at_ms) < REFUSAL_REPORTED_MS {
+                let device = self.directory.device_with(&login.realm, &login.username).await;
+                devices.extend(device.ok().flatten());
+            }
+        }
+        for (account, device) in devices {
+            if !self.catalog.may_serve(name, &account) {
+                let phone = self.name_of(&account, &device).await;
+                phones.add(|| phone.unwrap_or(device));
+            }
+        }
+        (phones.count > 0).then(|| {
+            Notice::new(
+                format!("branch_foreign/{name}"),
+                format!("Branch {zone} refuses phones of accounts it does not serve: {phones}"),
+                "They cannot register there, or make emergency calls.",
+                format!("If they belong there, run `fipple zones add {zone} ACCOUNT`."),
+            )
+        })
+    }
+}

@@ -1,0 +1,26 @@
+//! A clock by which this node deletes nothing.
+
+use fipple_cluster::Doubt;
+
+use super::Notice;
+
+/// For how long a node may wait for its peers unreported. Their absence has its own notice, and
+/// retention is counted in days.
+const UNWITNESSED_MS: u64 = 86_400_000;
+
+pub(super) fn unconfirmed(name: &str, doubt: Doubt) -> Option<Notice> {
+    let title = match doubt {
+        Doubt::Unwitnessed { uptime_ms } if uptime_ms < UNWITNESSED_MS => return None,
+        Doubt::Unset => format!("The clock of node {name} is not set"),
+        Doubt::Jumped { .. } => format!("The clock of node {name} has jumped"),
+        Doubt::Disputed | Doubt::Unwitnessed { .. } => {
+            format!("Too few full members confirm the clock of node {name}")
+        }
+    };
+    Some(Notice::new(
+        "clock_unconfirmed",
+        title,
+        "The node deletes nothing by age, so CDRs and recordings outlast their retention period.",
+        "Run `fipple clock` on its machine, which shows its time and what to do.",
+    ))
+}

@@ -1,0 +1,156 @@
+//! What a node finds wrong with itself.
+
+use std::time::Duration;
+
+use fipple_cluster::is_off;
+use fipple_cluster::net::Room;
+
+use super::{Notice, Notices, clock};
+
+/// How long before a certificate ends the node warns. By then no full member has renewed it for
+/// eight hours.
+pub const CERTIFICATE_WARNING_BEFORE_END: Duration = Duration::from_secs(48 * 3600);
+
+/// For how long a task that had to start again is reported.
+const RESTART_REPORTED: Duration = Duration::from_secs(24 * 3600);
+
+/// A disk with more room than this is not reported, however large it is: the records of some
+/// millions of calls fit.
+const ENOUGH_BYTES: u64 = 10_000_000_000;
+
+impl Notices {
+    pub(super) fn about_machine(&self) -> Vec<Notice> {
+        let (members, id) = (self.cluster.members().borrow().clone(), self.cluster.local());
+        let Some(own) = members.all.get(&id) else { return Vec::new() };
+        let name = &own.name;
+        let mut found = Vec::from_iter(self.host.disk.room().and_then(|room| disk(name, room)));
+        if let Some(skew_ms) = self.cluster.clock_skew_ms().filter(|skew_ms| is_off(*skew_ms)) {
+            found.push(Notice::new(
+                "clock",
+                format!("The clock of node {name} is off by {} s", skew_ms.abs() / 1_000),
+                "Opening hours and the times in records can be wrong.",
+                "Set the clock of its machine, and let NTP keep it.",
+            ));
+        }
+        let doubt = self.cluster.confirmed_time().err();
+        found.extend(doubt.and_then(|doubt| clock::unconfirmed(name, doubt)));
+        let warned_ms = self.log.now_ms() + CERTIFICATE_WARNING_BEFORE_END.as_millis() as u64;
+        if own.certificate_expires_at_ms < warned_ms {
+            found.push(Notice::new(
+                "certificate",
+                format!("No full member renews the certificate of node {name}"),
+                "Nobody notices yet. When it ends, the other nodes stop talking to this one.",
+                "Check that the node can reach a full member: `fipple members` on its machine.",
+            ));
+        }
+        #[cfg(feature = "server")]
+        for ((account, carrier), (label, problem)) in self.sms.problems() {
+            let lost = Notice::new(
+                format!("smsc/{account}/{carrier}"),
+                format!("A carrier's SMSC is not connected: {problem}"),
+                "No SMS arrive through it. Those to be sent wait for a day, or use another \
+                 carrier.",
+                format!("Check `smpp` of the carrier {label}, or ask the carrier."),
+            );
+            found.push(lost.of_account(&account));
+        }
+        found.extend(self.about_guessing());
+        found.extend(self.about_audio_store(name));
+        if self.cluster.is_copied() {
+            let copied = Notice::new(
+                "copied",
+                format!("Two machines run with the data directory of node {name}"),
+                "Both keep losing their connections, and their calls stall.",
+                "Stop one of them, delete its data directory, and let it join as a new node. \
+                 Then restart the other, which clears this notice.",
+            );
+            found.push(copied.critical());
+        }
+        for task in self.cluster.watchdog().restarted_within(RESTART_REPORTED) {
+            found.push(Notice::new(
+                format!("task_failed/{task}"),
+                format!("The task {task} of node {name} has failed, and was started again"),
+                "Its work was delayed, and stops if the task keeps failing.",
+                "This is a bug. Run `fipple support` on that machine, and report it.",
+            ));
+        }
+        for (switch, problem) in self.records.problems() {
+            found.push(Notice::new(
+                format!("records/{switch}"),
+                format!("Node {name} cannot collect the records of switch {switch}: {problem}"),
+                "Call records, stories and new voicemail wait on the switch, and fill its disk.",
+                format!("Mend the cause. `fipple switch check {switch}` examines the switch."),
+            ));
+        }
+        found.extend(self.about_switch_load());
+        #[cfg(feature = "server")]
+        found.extend(self.about_https_port(name));
+        #[cfg(all(unix, feature = "server"))]
+        found.extend(self.about_local_switch());
+        found
+    }
+
+    fn about_switch_load(&self) -> Vec<Notice> {
+        let mut found = Vec::new();
+        for (switch, shortage) in self.calls.busy_switches() {
+            found.push(Notice::new(
+                format!("switch_busy/{switch}"),
+                format!("Switch {switch} is short of CPU time: {shortage}"),
+                "Audio may break up, and new calls wait or go to the fallback.",
+                "Stop other programs on its machine, or limit its calls: see \
+                 docs/operator/sizing.md.",
+            ));
+        }
+        for switch in self.calls.overloaded_switches() {
+            found.push(Notice::new(
+                format!("switch_overloaded/{switch}"),
+                format!("Switch {switch} has rejected calls in an overload"),
+                "Excess calls got 503, and have no CDR.",
+                "Give it more CPU, or spread the calls: see docs/operator/sizing.md.",
+            ));
+        }
+        for (switch, limit) in self.calls.full_switches() {
+            found.push(Notice::new(
+                format!("switch_full/{switch}"),
+                format!("Switch {switch} has reached its limit of {limit} call legs"),
+                "While it is full, new calls get 503.",
+                "If it has CPU time to spare, raise max-sessions: see docs/operator/sizing.md.",
+            ));
+        }
+        found
+    }
+}
+
+fn disk(node: &str, Room { free_bytes, total_bytes }: Room) -> Option<Notice> {
+    let percent = free_bytes.saturating_mul(100).checked_div(total_bytes)?;
+    let notice = Notice::new(
+        "disk",
+        format!("The disk of node {node} has {percent} % free ({} MB)", free_bytes / 1_000_000),
+        "When it is full, the node takes no changes, CDRs or voicemail. A switch with its \
+         databases on that disk refuses new calls.",
+        "Make room on the disk with its data directory, or lower `record_days`.",
+    );
+    match percent {
+        _ if free_bytes > ENOUGH_BYTES => None,
+        0..2 => Some(notice.critical()),
+        2..10 => Some(notice),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fipple_rest::operator::Severity::{Critical, Warning};
+
+    use super::*;
+
+    #[test]
+    fn a_disk_is_reported_before_it_is_full() {
+        let severity = |(free_mb, total_mb): (u64, u64)| {
+            let room = Room { free_bytes: free_mb << 20, total_bytes: total_mb << 20 };
+            disk("west-1", room).map(|notice| notice.severity)
+        };
+        let disks = [(50, 100), (9, 100), (1, 100), (40_000, 4_000_000), (0, 0)];
+        assert_eq!(disks.map(severity), [None, Some(Warning), Some(Critical), None, None]);
+    }
+}

@@ -1,0 +1,338 @@
+//! Notices: one place for everything that needs attention.
+//!
+//! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
+//! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
+//! `sound`, `sip`, `dropped_calls`, `probes` and `fraud`. `board` decides when a finding becomes a
+//! notice. The log keeps it, so every node can list it, and `telling` sends the event, the webhook
+//! and the email.
+
+mod audio_store;
+#[cfg(feature = "server")]
+mod backup;
+mod board;
+mod branches;
+mod callbacks;
+mod callers;
+mod clock;
+mod collisions;
+mod copies;
+#[cfg(feature = "server")]
+mod credit;
+mod deliveries;
+#[cfg(feature = "server")]
+mod documents;
+mod dropped_calls;
+mod emergency;
+#[cfg(feature = "server")]
+mod fraud;
+#[cfg(feature = "server")]
+mod https;
+mod machine;
+#[cfg(all(unix, feature = "server"))]
+mod managed;
+mod members;
+mod namesakes;
+mod outages;
+mod outbound;
+#[cfg(feature = "server")]
+mod probes;
+mod scripts;
+mod sip;
+mod sound;
+mod storage;
+mod switches;
+mod telling;
+mod ties;
+mod trunks;
+mod unalerted;
+pub(crate) mod warnings;
+#[cfg(feature = "server")]
+mod web_certificates;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use board::{Board, RENEWAL_MS, Update};
+use fipple_base::Error;
+use fipple_cluster::net::Host;
+use fipple_cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
+use fipple_control::calls::Calls;
+use fipple_model::{Document, Fields};
+use fipple_pbx::accounts::Accounts;
+use fipple_pbx::carriers::Carriers;
+use fipple_pbx::catalog::Catalog;
+use fipple_pbx::directory::Directory;
+use fipple_pbx::events::Events;
+use fipple_pbx::media::Sounds;
+use fipple_pbx::records::Records;
+use fipple_pbx::routing::Router;
+use fipple_pbx::sip_health::Health;
+use fipple_pbx::webhook_events::Announcer;
+use fipple_protocol::NodeId;
+pub(crate) use fipple_rest::operator::Notice;
+use fipple_store::documents::{ACCOUNT_DATABASE, Documents, database_of};
+use fipple_store::journal::{Entry, Kind, Log, Search};
+pub use machine::CERTIFICATE_WARNING_BEFORE_END;
+pub(crate) use scripts::ScriptWatch;
+use serde_json::json;
+use tokio::time::sleep;
+
+use crate::emergency_alerts::Alerts;
+
+/// How often a node looks at what it has in memory.
+const ROUND: Duration = Duration::from_secs(15);
+
+/// In every so many rounds it also asks switches, accounts and the log.
+const THOROUGH_ROUNDS: u32 = 4;
+
+/// The notices of the cluster. Cloning is cheap: clones are the same notices.
+#[derive(Clone)]
+pub struct Notices {
+    pub(crate) host: Host,
+    pub(crate) cluster: Cluster,
+    pub(crate) calls: Calls,
+    pub documents: Documents,
+    pub catalog: Catalog,
+    pub(crate) router: Arc<Router>,
+    pub accounts: Accounts,
+    pub(crate) records: Records,
+    pub(crate) sounds: Sounds,
+    pub(crate) log: Log,
+    pub copies: crate::copies::Copies,
+    pub(crate) events: Events,
+    pub(crate) announcer: Announcer,
+    pub(crate) carriers: Carriers,
+    pub alerts: Alerts,
+    pub(crate) directory: Directory,
+    pub health: Health,
+    pub(crate) scripts: Arc<ScriptWatch>,
+    pub outages: fipple_base::outages::Outages,
+    #[cfg(feature = "server")]
+    pub backups: crate::backup_schedule::Scheduler,
+    #[cfg(feature = "server")]
+    pub(crate) stewards: crate::stewards::Stewards,
+    #[cfg(feature = "server")]
+    pub credit: crate::credit::Credit,
+    #[cfg(feature = "server")]
+    pub(crate) sms: crate::sms::Inbox,
+    #[cfg(feature = "server")]
+    pub probes: crate::probes::Probes,
+    #[cfg(feature = "server")]
+    pub https: crate::https::Https,
+    #[cfg(all(unix, feature = "server"))]
+    pub local_switch: Option<crate::managed::LocalSwitch>,
+    #[cfg(all(unix, feature = "server"))]
+    pub remote_switches: crate::managed::RemoteSwitches,
+}
+
+/// What a node remembers from round to round.
+#[derive(Default)]
+struct Watch {
+    board: Board,
+    /// Whether it looked at the cluster in the last round; none before the first.
+    was_lead: Option<bool>,
+    /// What it found when it last looked thoroughly.
+    thorough: Vec<Notice>,
+    /// When the switches' certificates are checked again; none if in the next thorough round.
+    #[cfg(feature = "server")]
+    certificates_due: Option<tokio::time::Instant>,
+    /// The accounts that may have a fraud alarm.
+    #[cfg(feature = "server")]
+    alarmed: std::collections::BTreeSet<String>,
+}
+
+impl Notices {
+    /// The open notices of one account or of all, the most urgent first. Also returns the nodes
+    /// that did not answer.
+    ///
+    /// # Errors
+    /// If this node's disk cannot be read, or is too busy.
+    pub async fn list(&self, account: Option<String>) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
+        let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
+        // The operator has one notice for the switch, instead of one for each tenant.
+        stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
+        let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
+        if account.is_none() {
+            self.add_own_storage(&mut notices);
+        }
+        notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
+        Ok((notices, unanswered))
+    }
+
+    /// The open notices among these entries, each with when it was stored last.
+    async fn stored(&self, among: Search) -> Result<(Vec<(Notice, u64)>, Vec<NodeId>), Error> {
+        let mut search = Search {
+            kind: Some(Kind::Notice.name().to_owned()),
+            since_ms: self.log.now_ms().saturating_sub(2 * RENEWAL_MS),
+            ..among
+        };
+        // What a clock that was ahead has stored would otherwise outlast its own clearing.
+        let now_ms = self.log.now_ms();
+        let is_past = |entry: &Entry| !is_off(entry.at_ms.saturating_sub(now_ms).cast_signed());
+        let mut latest = BTreeMap::new();
+        let unanswered = loop {
+            let page = self.log.page(search.clone()).await?;
+            for Entry { content, at_ms, .. } in page.entries().filter(is_past) {
+                let notice: Notice = serde_json::from_value(content.into()).unwrap_or_default();
+                latest.entry(notice.key.clone()).or_insert((notice, at_ms));
+            }
+            match page.next {
+                Some(next) => search.before = next,
+                None => break page.unanswered,
+            }
+        };
+        // A node that has been removed cannot clear what it said about itself.
+        let members = self.cluster.members().borrow().clone();
+        let is_member = |node: &str| node.parse().is_ok_and(|id| members.all.contains_key(&id));
+        let stands = |(notice, _): &(Notice, u64)| {
+            !notice.is_cleared && (notice.node.is_empty() || is_member(&notice.node))
+        };
+        Ok((latest.into_values().filter(stands).collect(), unanswered))
+    }
+
+    /// Looks for what needs attention, until it is canceled.
+    pub(crate) async fn run(self) {
+        let mut watch = Watch::default();
+        for round in (0..THOROUGH_ROUNDS).cycle() {
+            sleep(ROUND).await;
+            if let Err(error) = self.look(&mut watch, round == 0).await {
+                tracing::warn!(%error, "cannot update the notices, retrying");
+            }
+        }
+    }
+
+    async fn look(&self, watch: &mut Watch, is_thorough: bool) -> Result<(), Error> {
+        let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
+        // Another node may have been the lead meanwhile, as on the other side of a partition.
+        if watch.was_lead != Some(is_lead) || is_lead && is_thorough {
+            let all = Search { spares_edges: true, ..Search::all(None) };
+            let (stored, _) = self.stored(all).await?;
+            let is_own = |(notice, _): &(Notice, u64)| {
+                notice.node == own || is_lead && notice.node.is_empty()
+            };
+            watch.board.resume(stored.into_iter().filter(is_own));
+            watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
+            #[cfg(feature = "server")]
+            if is_lead {
+                watch.alarmed = self.alarmed().await?;
+            }
+            #[cfg(feature = "server")]
+            if is_lead {
+                let found = self.about_web_certificates(&mut watch.certificates_due).await;
+                watch.thorough.extend(found);
+            }
+            watch.was_lead = Some(is_lead);
+        }
+        let mut findings = self.about_machine();
+        findings.extend(self.about_outages());
+        findings.extend(self.scripts.findings(self.host.clock.unix_ms()));
+        findings.extend(self.about_site().await);
+        findings.extend(self.about_missing_policy().await);
+        for finding in &mut findings {
+            (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
+        }
+        if is_lead {
+            findings.extend(self.about_members_and_switches().await);
+            findings.extend(self.about_storage());
+            #[cfg(feature = "server")]
+            findings.extend(self.about_certificate());
+            #[cfg(feature = "server")]
+            findings.extend(self.about_fraud(&mut watch.alarmed).await?);
+            #[cfg(feature = "server")]
+            findings.extend(self.about_backups().await);
+            findings.extend(self.about_namesakes());
+            findings.extend(self.about_copies());
+            findings.extend(self.about_losses());
+            findings.extend(self.about_sip().await);
+            findings.extend(watch.thorough.iter().cloned());
+        }
+        let now_ms = self.log.now_ms();
+        let mut outcome = Ok(());
+        for update in watch.board.compare(findings, now_ms) {
+            // One that fails must not keep people from hearing of the others.
+            match self.carry_out(update, now_ms).await {
+                Ok(notice) => watch.board.stored(notice, now_ms),
+                Err(error) => outcome = Err(error),
+            }
+        }
+        outcome
+    }
+
+    async fn carry_out(&self, update: Update, now_ms: u64) -> Result<Notice, Error> {
+        // First, because a node with a full disk can still hand this to another one.
+        if let Update::Tell(notice) = &update {
+            self.tell(notice).await?;
+        }
+        let (Update::Tell(notice) | Update::Store(notice)) = update;
+        let content = json!(notice).as_object().cloned().unwrap_or_default();
+        let id = format!("{}@{now_ms}", notice.key);
+        let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
+        self.log.append(&[entry]).await?;
+        Ok(notice)
+    }
+
+    async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
+        let mut findings = self.about_accounts().await?;
+        findings.extend(self.about_emergency_calls().await?);
+        findings.extend(self.about_unalerted_calls().await?);
+        findings.extend(self.about_suspensions().await?);
+        findings.extend(self.about_deliveries().await?);
+        findings.extend(self.about_branches().await);
+        findings.extend(self.about_collisions().await?);
+        findings.extend(self.about_outbound_calls());
+        findings.extend(self.about_sound().await?);
+        findings.extend(self.about_dropped_calls().await?);
+        findings.extend(self.about_phones().await);
+        findings.extend(self.about_callers().await);
+        findings.extend(self.about_trunks().await);
+        #[cfg(feature = "server")]
+        findings.extend(self.about_probes().await?);
+        #[cfg(feature = "server")]
+        findings.extend(self.about_credit().await);
+        Ok(findings)
+    }
+
+    /// Whether this node looks at the cluster: the first living full member that has a log, and
+    /// that can store and keeps all accounts if any does.
+    fn is_lead(&self) -> bool {
+        let members = self.cluster.members().borrow().clone();
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
+        let able = members.all.values().filter(|member| {
+            member.role == Role::Full
+                && member.state != MemberState::Down
+                && member.log_format >= LOG_FORMAT
+        });
+        // Older releases choose without regard to stewards, and all have to agree.
+        let all_know = able.clone().all(|member| member.is_steward.is_some());
+        let is_small = |member: &Member| all_know && member.is_steward == Some(false);
+        let mut ranking: Vec<_> = able.collect();
+        ranking.sort_by_key(|it| (!keep_all.contains(&it.id), is_small(it), it.id));
+        let ranking: Vec<_> = ranking.iter().map(|member| member.id).collect();
+        self.cluster.elect(&ranking) == Some(self.cluster.local())
+    }
+
+    /// A document's fields; empty if this node does not have it.
+    pub async fn document(&self, database: &str, document: &str) -> Fields {
+        let entry = self.documents.get(database, document).await.ok().flatten();
+        entry.map(|entry| entry.fields()).unwrap_or_default()
+    }
+
+    /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
+    async fn name_of(&self, account: &str, document: &str) -> Option<String> {
+        let database = database_of(account);
+        let own = self.document(&database, document).await;
+        let owner = self.document(&database, account).await;
+        let (own, owner) = (Document(&own).name(), Document(&owner).name());
+        (!own.is_empty() && !owner.is_empty()).then(|| format!("{own} ({owner})"))
+    }
+
+    /// A gateway as people know it: by its carrier and account, if it has any.
+    pub(crate) async fn name_of_gateway(&self, gateway: &str) -> String {
+        let name = async {
+            let (account, rest) = gateway.split_once('-')?;
+            self.name_of(account, rest.rsplit_once('-')?.0).await
+        };
+        name.await.unwrap_or_else(|| gateway.to_owned())
+    }
+}

@@ -1,0 +1,57 @@
+//! Outside services that keep failing on this node.
+
+use fipple_base::outages::{Kind, Service};
+
+use super::{Notice, Notices};
+
+impl Notices {
+    pub(super) fn about_outages(&self) -> Vec<Notice> {
+        let all = [self.outages.lasting(), self.sounds.outages().lasting()].into_iter().flatten();
+        #[cfg(feature = "server")]
+        let all = all.chain(self.router.outages().lasting());
+        all.map(notice).collect()
+    }
+}
+
+fn notice((Service { kind, account, name }, problem): (Service, String)) -> Notice {
+    let key = |prefix: &str| format!("{prefix}/{:x}", md5::compute(format!("{account} {name}")));
+    let notice = match kind {
+        Kind::Store => Notice::new(
+            "audio_store",
+            format!("The S3 store for recordings fails: {problem}"),
+            "New audio stays on the nodes' disks. What has moved to the store may not play.",
+            "Check the bucket and its settings: `fipple docs get cluster recordings`.",
+        ),
+        Kind::Program => Notice::new(
+            key("stream"),
+            format!("The application at {name} fails: {problem}"),
+            "Its callers take the branch `failed`, and nothing is transcribed.",
+            "Start the application, or correct its URL.",
+        ),
+        Kind::Pivot => Notice::new(
+            key("pivot"),
+            format!("The pivot server at {name} fails: {problem}"),
+            "Its calls go on without its answer.",
+            "Repair the server, or correct its URL in the callflow.",
+        ),
+        Kind::Smsc => Notice::new(
+            key("smsc_refusing"),
+            format!("The SMSC of {name} refuses messages: {problem}"),
+            "They use another carrier, wait for up to a day, or fail.",
+            "Check your balance and your sender numbers with the carrier.",
+        ),
+        Kind::Pdu => Notice::new(
+            key("smsc_pdu"),
+            format!("An SMSC sends what fipple cannot take: {problem}"),
+            "A message or a receipt may be lost.",
+            "Give each of your numbers a callflow. For other causes, ask the carrier.",
+        ),
+        Kind::Sink => Notice::new(
+            key("sink"),
+            format!("The export to {name} fails: {problem}"),
+            "It gets nothing new. Call records wait on the nodes.",
+            "Check that server, and the output of the command that feeds it.",
+        ),
+    };
+    notice.of_account(&account)
+}

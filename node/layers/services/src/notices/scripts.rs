@@ -1,0 +1,112 @@
+//! Switches that fail their self-test, or whose scripts have had a Lua error. No call waits for
+//! these checks, or depends on them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_cluster::net::Locked;
+use fipple_control::switch::files::SCRIPTS;
+use fipple_control::switch::script_errors::{self, ScriptError, summary};
+use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::Fence;
+use fipple_protocol::peer::Refusal;
+use tokio::time::sleep;
+
+use super::Notice;
+
+/// Right after a takeover, the switch is busy with waiting calls.
+const FIRST_PAUSE: Duration = Duration::from_secs(5);
+
+/// Less than a finding has to last, so a test in the middle of an upgrade raises no notice.
+const INTERVAL: Duration = Duration::from_secs(20);
+
+/// How long a Lua error is a notice, in milliseconds. Nothing else shows that its cause is gone.
+const SHOWN_MS: u64 = 3_600_000;
+
+/// Watches the attached switches. Their entries lapse when this node detaches.
+#[derive(Default)]
+pub(crate) struct ScriptWatch(Mutex<BTreeMap<String, Weak<Mutex<Found>>>>);
+
+#[derive(Default)]
+struct Found {
+    self_test: Option<Notice>,
+    error: Option<ScriptError>,
+}
+
+#[async_trait]
+impl SwitchService for ScriptWatch {
+    async fn serve(&self, switch: &str, api: SwitchApi) {
+        let (found, connection) = (Arc::new(Mutex::new(Found::default())), api.0.connection());
+        self.0.locked().insert(switch.to_owned(), Arc::downgrade(&found));
+        let mut listening = script_errors::listen(connection).await;
+        sleep(FIRST_PAUSE).await;
+        loop {
+            if listening.is_err() {
+                listening = script_errors::listen(connection).await;
+            }
+            // A switch that does not answer keeps its findings.
+            if let Ok(notice) = self_test(switch, &api).await {
+                found.locked().self_test = notice;
+            }
+            if let Ok(error) = script_errors::latest(connection).await {
+                found.locked().error = error;
+            }
+            sleep(INTERVAL).await;
+        }
+    }
+}
+
+impl ScriptWatch {
+    pub(super) fn findings(&self, now_ms: u64) -> Vec<Notice> {
+        let mut notices = Vec::new();
+        self.0.locked().retain(|switch, found| {
+            let Some(found) = found.upgrade() else { return false };
+            let found = found.locked();
+            notices.extend(found.self_test.clone());
+            let recent = found.error.as_ref().filter(|it| now_ms.abs_diff(it.at_ms) < SHOWN_MS);
+            notices.extend(recent.map(|error| lua_error(switch, &error.text)));
+            true
+        });
+        notices
+    }
+}
+
+async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refusal> {
+    // Such a switch has the notice that it lacks the scripts.
+    if api.0.fence() != Fence::Strict {
+        return Ok(None);
+    }
+    let key = format!("switch_self_test/{switch}");
+    // Broken scripts name no feature at all.
+    if api.0.has_feature("callflow") && !api.0.has_feature("selftest") {
+        return Ok(Some(Notice::new(
+            key,
+            format!("Switch {switch} has older scripts, which cannot test themselves"),
+            "With BusyBox, no CDRs or voicemail arrive. With Lua 5.5, some calls fail.",
+            "Upgrade fipple on its machine, and run `fipple up` or `fipple switch install` there.",
+        )));
+    }
+    let names = SCRIPTS.map(|(it, _)| it.trim_start_matches("fipple_").trim_end_matches(".lua"));
+    let answer = api.run(&format!("lua fipple_selftest.lua run {}", names.join(" "))).await?;
+    let problem = summary(answer.trim_start_matches("-ERR "));
+    let failed = Notice::new(
+        key,
+        format!("Switch {switch} fails its self-test: {problem}"),
+        "Calls that need a broken script fail. CDRs, voicemail and texts may not arrive.",
+        "Fix the cause on its machine. To restore the scripts, run `fipple switch install`, or \
+         restart a managed switch.",
+    );
+    Ok((!answer.starts_with("+OK")).then(|| failed.critical()))
+}
+
+fn lua_error(switch: &str, error: &str) -> Notice {
+    Notice::new(
+        format!("switch_lua_error/{switch}"),
+        format!("A script has failed on switch {switch}: {error}"),
+        "A call may have failed, or a file was not collected.",
+        "See FreeSWITCH's log. Unless the disk or its permissions are the cause, report a bug. \
+         This notice clears an hour after the last error.",
+    )
+}

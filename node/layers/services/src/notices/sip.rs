@@ -1,0 +1,144 @@
+//! Notices about SIP on the switches: profiles, version, public address, phones and logins.
+
+use std::collections::BTreeMap;
+
+use fipple_control::switch::version::SECURE_VERSION;
+use fipple_model::Device;
+use fipple_pbx::accounts::reviews::Named;
+use fipple_pbx::directory::device_of_registration;
+use fipple_pbx::sip_health::{Report, StaleAddress};
+use fipple_store::documents::{BROWSER_DEVICE, database_of};
+
+use super::{Notice, Notices};
+
+impl Notices {
+    pub(super) async fn about_sip(&self) -> Vec<Notice> {
+        let reports = self.health.reports().await;
+        let each = reports.iter().flat_map(|(switch, report)| findings(switch, report));
+        each.chain(super::ties::findings(&self.catalog.now(), &reports)).collect()
+    }
+
+    /// One notice per account, so that a site's outage does not send an email for each phone.
+    pub(super) async fn about_phones(&self) -> Vec<Notice> {
+        let mut accounts: BTreeMap<String, Named> = BTreeMap::new();
+        for (switch, report) in self.health.reports().await {
+            let unreachable = self.health.unreachable(&switch, &report).await;
+            for name in unreachable.keys() {
+                if let Some((account, device)) = device_of_registration(name)
+                    && self.is_expected_at(&switch, account, device).await
+                    && let Some(name) = self.name_of(account, device).await
+                {
+                    accounts.entry(account.to_owned()).or_default().add(|| name);
+                }
+            }
+        }
+        let notice = |(account, phones): (String, Named)| {
+            Notice::new(
+                format!("phones_unreachable/{account}"),
+                format!("Phones are unreachable: {phones}"),
+                "They do not ring, and their callers get voicemail.",
+                "Check their power and network. If their router drops idle UDP mappings, switch \
+                 them to TCP or TLS. Disable phones that are no longer in use.",
+            )
+            .of_account(&account)
+        };
+        accounts.into_iter().map(notice).collect()
+    }
+
+    /// False for a browser tab, and for a phone that is disabled or has moved to another switch.
+    async fn is_expected_at(&self, switch: &str, account: &str, device: &str) -> bool {
+        let fields = self.document(&database_of(account), device).await;
+        !device.starts_with(BROWSER_DEVICE)
+            && Device::new(device, &fields).last_switch().is_none_or(|home| home == switch)
+            && self.directory.may_register(account, device).await.unwrap_or(true)
+    }
+
+    pub(super) fn about_guessing(&self) -> Option<Notice> {
+        let mut addresses = Named::default();
+        for address in self.directory.guard.guessers() {
+            addresses.add(|| address.to_string());
+        }
+        (addresses.count > 0).then(|| {
+            Notice::new(
+                "password_guessing",
+                format!("SIP passwords are being guessed from {addresses}"),
+                "The attempts are throttled. Registered phones and emergency calls keep working.",
+                "If the address is one of your sites, `fipple phones` shows which phone has a \
+                 wrong password. Otherwise block it in the firewall: see \
+                 docs/operator/security.md.",
+            )
+        })
+    }
+}
+
+fn findings(switch: &str, report: &Report) -> Vec<Notice> {
+    let version = report.insecure_version.as_ref().map(|version| {
+        Notice::new(
+            format!("switch_version/{switch}"),
+            format!("Switch {switch} runs FreeSWITCH {version}, which has known security faults"),
+            "Nothing, until an attacker exploits one, for example to change who pays for a call.",
+            format!("Install FreeSWITCH {SECURE_VERSION} or later, and restart it when idle."),
+        )
+    });
+    let address = report.stale_address.map(|StaleAddress { advertised, actual }| {
+        Notice::new(
+            format!("switch_address/{switch}"),
+            format!("Switch {switch} advertises {advertised}, but its public address is {actual}"),
+            "Inbound calls can fail, drop or have no audio, although the trunks are registered.",
+            format!(
+                "Run `fipple switch install --public {actual}` on its machine, and restart \
+                 FreeSWITCH. With `fipple up`, the switch follows its address automatically."
+            ),
+        )
+        .critical()
+    });
+    [sip_down(switch, report), version, address].into_iter().flatten().collect()
+}
+
+fn sip_down(switch: &str, report: &Report) -> Option<Notice> {
+    let profiles = Some(report.profiles_down.join(", ")).filter(|names| !names.is_empty())?;
+    let title = match report.is_sofia_missing {
+        true => format!("Switch {switch} has no SIP: mod_sofia is not loaded"),
+        false => format!("SIP profiles are down on switch {switch}: {profiles}"),
+    };
+    let effect = match report.serves_calls() {
+        true => "Phones and browsers that use these profiles cannot make or receive calls.",
+        false => "Calls fail there, including emergency calls.",
+    };
+    let remedy = match report.is_managed {
+        true => {
+            "Check that no other process uses the SIP ports, and that the machine has the address \
+             in `fipple switch show`. FreeSWITCH's log names the cause."
+        }
+        false => {
+            "fipple keeps trying to start SIP. FreeSWITCH's log names the cause: usually a port in \
+             use, a changed IP address, or a failed STUN lookup, which `fipple switch install` \
+             fixes."
+        }
+    };
+    Some(Notice::new(format!("sip_down/{switch}"), title, effect, remedy).critical())
+}
+
+#[cfg(test)]
+mod tests {
+    use fipple_rest::operator::Severity::{Critical, Warning};
+
+    use super::*;
+
+    #[test]
+    fn each_fault_of_a_switch_has_its_own_notice() {
+        assert_eq!(findings("fs1", &Report::default()), []);
+        let [advertised, actual] = [1, 2].map(|host| [203, 0, 113, host].into());
+        let report = Report {
+            profiles_down: vec!["external".to_owned()],
+            insecure_version: Some("1.10.12".to_owned()),
+            stale_address: Some(StaleAddress { advertised, actual }),
+            ..Report::default()
+        };
+        let [down, version, address] = &findings("fs1", &report)[..] else { panic!("three") };
+        assert_eq!([down, version, address].map(|it| it.severity), [Critical, Warning, Critical]);
+        assert!(down.title.ends_with("external") && down.effect.contains("emergency"));
+        assert!(version.title.contains("1.10.12") && version.remedy.contains(SECURE_VERSION));
+        assert!(address.remedy.contains("--public 203.0.113.2"));
+    }
+}

@@ -1,0 +1,39 @@
+//! Members that cannot store. The lead reports them, because they cannot store a notice either.
+
+use fipple_cluster::{Member, MemberState, Storage};
+
+use super::{Notice, Notices};
+
+impl Notices {
+    pub(super) fn about_storage(&self) -> Vec<Notice> {
+        let members = self.cluster.members().borrow().clone();
+        let up = members.all.values().filter(|member| member.state != MemberState::Down);
+        up.filter_map(|member| self.cannot_store(member)).collect()
+    }
+
+    /// Adds the notice about this node, for which there may be no healthy lead.
+    pub(super) fn add_own_storage(&self, notices: &mut Vec<Notice>) {
+        let members = self.cluster.members().borrow().clone();
+        let own = members.all.get(&self.cluster.local()).and_then(|own| self.cannot_store(own));
+        let missing = own.filter(|own| notices.iter().all(|listed| listed.key != own.key));
+        notices.extend(missing.map(|own| Notice { since_ms: self.log.now_ms(), ..own }));
+    }
+
+    fn cannot_store(&self, Member { id, name, .. }: &Member) -> Option<Notice> {
+        let title = match self.cluster.storage(*id)? {
+            Storage::Healthy => return None,
+            Storage::Full => format!("Node {name} cannot store: its disk is full"),
+            Storage::ReadOnly => format!("Node {name} cannot store: its disk is read-only"),
+            Storage::Failing => format!("Node {name} cannot store: its disk is failing"),
+        };
+        let notice = Notice::new(
+            format!("storage/{id}"),
+            title,
+            "Healthy nodes take over its work. Where none can, calls continue with old settings, \
+             and CDRs and voicemail wait on the switch.",
+            "Free up space or repair the disk with its data directory. The node then resumes by \
+             itself.",
+        );
+        Some(notice.critical())
+    }
+}

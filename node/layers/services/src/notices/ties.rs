@@ -1,0 +1,80 @@
+//! Notices about switches that are running, but cannot call each other, or not securely.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fipple_pbx::accounts::reviews::Named;
+use fipple_pbx::catalog::{Listed, Switches};
+use fipple_pbx::sip_health::Report;
+use fipple_pbx::tie_lines::{Fault, PORT_OFFSET};
+
+use super::Notice;
+
+/// One notice for each switch whose ports have to be opened: of a pair, the more central one.
+pub(super) fn findings(all: &Switches, reports: &BTreeMap<String, Report>) -> Vec<Notice> {
+    // A switch that is down has a notice of its own.
+    let running = |name: &str| reports.get(name).filter(|it| it.serves_calls()).and(all.get(name));
+    let mut pairs = Vec::new();
+    for (name, report) in reports {
+        for (other, fault) in &report.tie_faults {
+            let Some(mut pair) = running(name).zip(running(other)).map(<[_; 2]>::from) else {
+                continue;
+            };
+            pair.sort_by_key(|it| rank(it));
+            pairs.push((pair, *fault));
+        }
+    }
+    pairs.sort_by_key(|([central, _], fault)| (rank(central), *fault));
+    // Once a switch reaches one, that one relays its other calls.
+    let (mut named, mut groups) = (BTreeSet::new(), BTreeMap::new());
+    for ([central, remote], fault) in pairs {
+        if !named.contains(&central.name) && named.insert(&remote.name) {
+            let group = groups.entry((&central.name, fault));
+            group.or_insert_with(|| (central, Named::default())).1.add(|| remote.name.clone());
+        }
+    }
+    groups.iter().filter_map(|((_, fault), (it, others))| notice(it, others, *fault)).collect()
+}
+
+fn rank(switch: &Listed) -> (bool, u64, &str) {
+    (switch.edge.is_some(), switch.since_ms, &switch.name)
+}
+
+fn notice(switch: &Listed, others: &Named, fault: Fault) -> Option<Notice> {
+    let (name, address) = (&switch.name, switch.sip.trunks?);
+    let (ip, port) = (address.ip(), address.port());
+    let tls_port = port.saturating_add(PORT_OFFSET);
+    let notice = match fault {
+        Fault::Unencrypted => {
+            return Some(Notice::new(
+                format!("tie_plain/{name}"),
+                format!("Calls between switch {name} and {others} are not encrypted"),
+                "Anyone on the network between them can listen.",
+                format!(
+                    "In the router or firewall of {name}, forward TCP port {tls_port} to {ip}."
+                ),
+            ));
+        }
+        Fault::NoRoute => Notice::new(
+            format!("tie_down/{name}"),
+            format!("Calls between switch {name} and {others} fail"),
+            "Phones on the other switch do not ring, and their callers get voicemail. Each side \
+             has its own conferences, queues and parked calls.",
+            format!(
+                "In the router or firewall of {name}, forward UDP port {port}, TCP port \
+                 {tls_port} and the RTP ports (by default 16384-32768) to {ip}, or connect the \
+                 sites by a VPN. On a FreeSWITCH that you manage, also run `fipple switch install`."
+            ),
+        ),
+        Fault::NoAudio => Notice::new(
+            format!("tie_silent/{name}"),
+            format!("Calls between switch {name} and {others} have no audio"),
+            "Phones on the other switch ring, but people cannot hear each other.",
+            format!(
+                "In the router or firewall of {name}, forward the RTP ports (by default UDP \
+                 16384-32768) to {ip}. Over a VPN, add its range to the local networks of both \
+                 switches."
+            ),
+        ),
+    };
+    Some(notice.critical())
+}

@@ -1,0 +1,67 @@
+//! The certificates that self-managed switches show to browsers. Nobody renews them by itself.
+
+use std::time::Duration;
+
+use fipple_base::address::is_web_name;
+use fipple_base::external::{connect, handshake};
+use tokio::time::{Instant, timeout};
+
+use super::{Notice, Notices};
+
+/// Where the console's phone connects: see `profile.xml`.
+const WSS_PORT: u16 = 7443;
+
+const WARNING_DAYS: u64 = 14;
+
+/// How often the switches are checked while all is well, and how long each may take.
+const INTERVAL: Duration = Duration::from_secs(6 * 3_600);
+const PATIENCE: Duration = Duration::from_secs(3);
+
+impl Notices {
+    /// Looks at what each switch serves: it reads a new file only when it restarts.
+    pub(super) async fn about_web_certificates(&self, due: &mut Option<Instant>) -> Vec<Notice> {
+        if due.is_some_and(|due| due > Instant::now()) {
+            return Vec::new();
+        }
+        let switches: Vec<_> = self.health.reports().await.into_iter().map(|it| it.0).collect();
+        let checks = switches.iter().map(|switch| timeout(PATIENCE, self.web_certificate(switch)));
+        let found = futures_util::future::join_all(checks).await;
+        let found: Vec<_> = found.into_iter().flatten().flatten().collect();
+        *due = (found.is_empty() && !switches.is_empty()).then(|| Instant::now() + INTERVAL);
+        found
+    }
+
+    async fn web_certificate(&self, switch: &str) -> Option<Notice> {
+        let question = "global_getvar fipple_web_name".to_owned();
+        let answer = self.stewards.run(switch, question, PATIENCE).await.ok()?;
+        let name =
+            Some(answer.trim()).filter(|name| is_web_name(name) && !name.starts_with('-'))?;
+        if self.https.name().as_deref() == Some(name) {
+            // That certificate has a notice of its own.
+            return None;
+        }
+        let (stream, _) = connect(&*self.host.network, &format!("{name}:{WSS_PORT}")).await.ok()?;
+        let problem = match handshake(stream, name).await {
+            Ok(stream) => {
+                let own = stream.get_ref().1.peer_certificates()?.first()?;
+                let end_s = x509_parser::parse_x509_certificate(own).ok()?.1.validity().not_after;
+                let left_s =
+                    end_s.timestamp().cast_unsigned().saturating_sub(self.log.now_ms() / 1_000);
+                let days = Some(left_s.div_ceil(86_400)).filter(|days| *days <= WARNING_DAYS)?;
+                format!("the certificate expires within {days} days")
+            }
+            // Browsers may trust a CA that this machine does not.
+            Err(error) if error.to_string().contains("expired") => {
+                "the certificate has expired".into()
+            }
+            Err(_) => return None,
+        };
+        Some(Notice::new(
+            format!("switch_certificate/{switch}"),
+            format!("Switch {switch} needs a new certificate for browsers: {problem}"),
+            "Without a valid one, the console's phone and call buttons cannot connect.",
+            "Run `fipple switch install` there with the new --web-certificate and --web-key, and \
+             restart FreeSWITCH.",
+        ))
+    }
+}

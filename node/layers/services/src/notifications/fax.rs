@@ -1,0 +1,65 @@
+//! Sends a fax that has arrived by email, as a PDF.
+
+use fipple_base::email_address::addresses;
+use fipple_base::external::Problem;
+use fipple_callflow::local_time;
+use fipple_model::{Account, Audio, Fax, FaxStatus, User};
+use fipple_pbx::media::{SoundId, Sounds};
+use fipple_store::documents::ACCOUNT_DATABASE;
+
+use super::letter::{File, Letter};
+use super::mailer::Letters;
+use crate::outbox::Outbox;
+
+/// The subject and the text.
+fn words(fax: Fax<'_>, timezone: &str) -> (String, String) {
+    let (from, to) = (fax.from_number(), fax.to_number());
+    let pages = match fax.pages() {
+        1 => "1 page".to_owned(),
+        count => format!("{count} pages"),
+    };
+    let time = local_time(fax.timestamp(), timezone);
+    let body = format!("{from} has sent a fax of {pages} to {to} on {time}.\n");
+    match fax.status() {
+        Some(FaxStatus::Completed) => (format!("Fax from {from}"), body),
+        _ => {
+            let warning = format!("\nIt broke off, so pages may be missing: {}\n", fax.error());
+            (format!("Incomplete fax from {from}"), body + &warning)
+        }
+    }
+}
+
+/// The emails about a fax, one for each receiver. None if nobody wants them.
+pub(super) async fn letters(
+    outbox: &Outbox,
+    sounds: &Sounds,
+    (database, document): (&str, &str),
+) -> Result<Option<Letters>, Problem> {
+    let Some(fax) = outbox.fields(database, document).await? else { return Ok(None) };
+    let (file, fax) = (Audio(&fax), Fax(&fax));
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
+    let account = outbox.fields(database, account).await?.unwrap_or_default();
+    let owner = outbox.fields(database, fax.owner_id()).await?.unwrap_or_default();
+    let all = fax.emails().chain(User::new(fax.owner_id(), &owner).email()).flat_map(addresses);
+    let all: std::collections::BTreeSet<_> = all.collect();
+    if all.is_empty() {
+        return Ok(None);
+    }
+    let lost = || Problem::Final("the pages of the fax are lost".to_owned());
+    let pages = sounds
+        .read(&file.hash().and_then(|it| SoundId::new(database, it)).ok_or_else(lost)?)
+        .await?;
+    let pages = pages.ok_or_else(|| Problem::Later("no node that works has the fax".to_owned()))?;
+    let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
+    let (subject, text) = words(fax, Account::new("", &account).timezone());
+    let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });
+    let mut letters = Letters { shown_in: Some(document.to_owned()), ..Letters::default() };
+    for address in all {
+        let (subject, text, file) = (subject.clone(), text.clone(), file.clone());
+        match address.parse() {
+            Ok(receiver) => letters.letters.push(Letter { receiver, subject, text, file }),
+            Err(_) => letters.unreadable.push(address.to_owned()),
+        }
+    }
+    Ok(Some(letters))
+}

@@ -1,0 +1,218 @@
+//! A text message, and its entries in the log.
+
+use std::collections::BTreeMap;
+
+use fipple_base::Error;
+use fipple_callflow::GREGORIAN_1970_S;
+use fipple_pbx::webhook_events::{Announcement, INBOUND_SMS, SMS_STATE};
+use fipple_rates::Money;
+use fipple_store::journal::{Entry, Kind, Term};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::Sms;
+
+/// The word by which the SMS are found that count against an account's daily limit.
+pub(super) const SENT_OUT: &str = "o";
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Direction {
+    /// From a phone or a program to a phone of the same account.
+    #[default]
+    Internal,
+    Inbound,
+    Outbound,
+    /// Tells a phone that its message has failed. The switch has answered it with 202.
+    Report,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum State {
+    /// Parts of it are still to come from the SMSC.
+    Receiving,
+    #[default]
+    Queued,
+    /// The SMSC has it.
+    Sent,
+    Delivered,
+    Failed,
+    /// Nobody has said what became of it.
+    Unknown,
+}
+
+/// A part that an SMSC has accepted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Submitted {
+    /// The SMSC's name for it.
+    pub(super) id: String,
+    pub(super) is_delivered: bool,
+}
+
+/// The parts of a long message that have arrived.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Pieces {
+    pub(super) reference: u16,
+    pub(super) coding: u8,
+    /// In hex, by their numbers. A sender may have cut an emoji in two.
+    pub(super) bytes: BTreeMap<u8, String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Message {
+    pub(super) id: String,
+    pub(super) account: String,
+    pub(super) at_ms: u64,
+    pub(super) revision: u64,
+    pub(super) direction: Direction,
+    pub(super) from: String,
+    pub(super) to: String,
+    pub(super) body: String,
+    pub(super) parts: u8,
+    pub(super) state: State,
+    pub(super) reason: String,
+    pub(super) price: Option<Money>,
+    pub(super) currency: String,
+    /// The device that has written it, or that a report is for.
+    pub(super) device: String,
+    /// The prepaid accounts that have paid for it.
+    pub(super) payers: BTreeMap<String, Money>,
+    /// The postpaid accounts that owe something for it, with the currency.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) debtors: BTreeMap<String, (Money, String)>,
+    /// The carrier that has taken or delivered it, as `account/ID`.
+    pub(super) carrier: String,
+    pub(super) submitted: Vec<Submitted>,
+    /// How often a part went out and no answer came.
+    pub(super) unanswered: u8,
+    pub(super) pieces: Option<Pieces>,
+}
+
+impl Message {
+    /// None if this release cannot read the entry.
+    pub fn read(entry: Entry) -> Option<Self> {
+        serde_json::from_value(entry.content.into()).ok()
+    }
+
+    /// Finds the messages from or to a number.
+    pub fn with_number(number: &str) -> Vec<Term> {
+        vec![Term::whole(format!("n{number}"))]
+    }
+
+    /// Whether something is still to happen to it.
+    pub(super) fn is_open(&self) -> bool {
+        matches!(self.state, State::Receiving | State::Queued | State::Sent)
+    }
+
+    /// Whether it has failed before any part of it went out.
+    pub(super) fn is_free(&self) -> bool {
+        self.state == State::Failed && self.submitted.is_empty()
+    }
+
+    /// Ends a message from a backup, which may have been sent since. False if it was not open.
+    pub(crate) fn abandon(entry: &mut Entry) -> bool {
+        let Some(mut message) = Self::read(entry.clone()).filter(Self::is_open) else {
+            return false;
+        };
+        message.end(State::Unknown, "it was restored from a backup, and is not sent again");
+        entry.content = message.entry().content;
+        true
+    }
+
+    pub(super) fn end(&mut self, state: State, reason: impl Into<String>) {
+        (self.state, self.reason) = (state, reason.into());
+    }
+
+    /// As REST and webhooks show it.
+    pub fn shown(&self) -> Value {
+        let Self { id, account, direction, from, to, body, parts, state, reason, .. } = self;
+        json!({
+            "id": id,
+            "account_id": account,
+            "direction": direction,
+            "from": from,
+            "to": to,
+            "body": body,
+            "parts": parts,
+            "state": state,
+            "reason": reason,
+            "price": self.price,
+            "currency": self.currency,
+            "device_id": self.device,
+            "created": self.at_ms / 1_000 + GREGORIAN_1970_S,
+        })
+    }
+
+    fn entry(&self) -> Entry {
+        let content = json!(self).as_object().cloned().unwrap_or_default();
+        let mut entry = Entry::new(&self.account, Kind::Sms, &*self.id, self.at_ms, content);
+        entry.revision = self.revision;
+        entry.terms = vec![format!("n{}", self.from), format!("n{}", self.to)];
+        entry.terms.dedup();
+        // One that was refused has no parts.
+        let counts = self.direction == Direction::Outbound && self.parts > 0;
+        entry.terms.extend(counts.then(|| SENT_OUT.to_owned()));
+        entry.terms.extend(self.debtors.keys().map(|account| format!("m{account}")));
+        entry
+    }
+
+    /// What webhooks hear when it has come into its present state.
+    fn news(&self) -> Option<Announcement> {
+        let hook = match (self.direction, self.state) {
+            (Direction::Report, _)
+            | (_, State::Receiving)
+            | (Direction::Outbound, State::Queued) => {
+                return None;
+            }
+            (_, State::Queued) => INBOUND_SMS,
+            _ => SMS_STATE,
+        };
+        let mut event = self.shown();
+        event["hook_event"] = hook.into();
+        let id = format!("sms-{}-{:?}", self.id, self.state).to_lowercase();
+        let (account, group) = (self.account.clone(), self.id.clone());
+        Some(Announcement { account, id, group, switch: String::new(), event })
+    }
+
+    /// What tells the phone that has written it that it has failed.
+    fn report(&self, now_ms: u64) -> Option<Self> {
+        let is_from_phone = !self.device.is_empty() && self.direction != Direction::Report;
+        (is_from_phone && self.state == State::Failed).then(|| Self {
+            id: format!("{}-report", self.id),
+            account: self.account.clone(),
+            at_ms: now_ms,
+            direction: Direction::Report,
+            from: self.to.clone(),
+            to: self.from.clone(),
+            body: format!("Your message to {} was not delivered: {}.", self.to, self.reason),
+            device: self.device.clone(),
+            ..Self::default()
+        })
+    }
+}
+
+impl Sms {
+    /// Stores a message on two nodes. A new state is announced first, so that no notification is
+    /// lost if the node dies in between.
+    pub(super) async fn store(&self, message: &Message, is_news: bool) -> Result<(), Error> {
+        let report = message.report(self.outbox.log.now_ms()).filter(|_| is_news);
+        if is_news {
+            self.announcer.announce(message.news().into_iter().collect()).await?;
+            self.refund(message).await?;
+        }
+        let entries: Vec<_> = report.iter().chain([message]).map(Message::entry).collect();
+        self.outbox.log.append(&entries).await?;
+        report.iter().for_each(|report| self.hand_over(report));
+        Ok(())
+    }
+
+    /// The latest that any node knows of a message.
+    ///
+    /// # Errors
+    /// If the log cannot be read.
+    pub async fn get(&self, account: &str, id: &str) -> Result<Option<Message>, Error> {
+        Ok(self.outbox.log.get(account, Kind::Sms, id).await?.and_then(Message::read))
+    }
+}

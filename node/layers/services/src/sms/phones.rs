@@ -1,0 +1,113 @@
+//! Which phones get a message, and how it reaches them.
+
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_base::hex::to_hex;
+use fipple_callflow::user_of;
+use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
+use fipple_pbx::directory::registered_name;
+use fipple_store::documents::database_of;
+
+use super::message::Direction;
+use super::{Message, Sms};
+
+/// How long a switch may take to look a phone up, and to send: it waits 20 s for a silent one.
+const LOOK_PATIENCE: Duration = Duration::from_secs(3);
+const SEND_PATIENCE: Duration = Duration::from_secs(70);
+
+/// A phone that is registered.
+pub(super) struct Registered {
+    switch: String,
+    name: String,
+}
+
+impl Sms {
+    /// The devices that get an account's messages to a number or a SIP username. None if that is
+    /// nothing in the account. A phone number of the account need not lead to any device.
+    pub(super) async fn recipients(
+        &self,
+        account: &str,
+        number: &str,
+    ) -> Result<Option<Vec<(String, Fields)>>, Error> {
+        let (documents, database) = (&self.outbox.documents, database_of(account));
+        let callflow = documents.find(&database, "number", number, None, 1).await?.pop();
+        let callflow = self.fields(account, &callflow.unwrap_or_default()).await?;
+        let step = Callflow(&callflow).first_step().unwrap_or_default();
+        let mut wanted: Vec<String> =
+            step.sms_recipient_ids().into_iter().map(Into::into).collect();
+        for id in wanted.clone() {
+            let group = self.fields(account, &id).await?;
+            wanted.extend(Group(&group).members().keys().map(str::to_owned));
+        }
+        if wanted.is_empty() {
+            wanted = documents.find(&database, "sip_username", number, None, 1).await?;
+        }
+        if wanted.is_empty() {
+            return Ok((self.owner_of(number).await?.as_deref() == Some(account)).then(Vec::new));
+        }
+        let mut devices = self.all(account, "device").await?;
+        devices.retain(|(id, device)| {
+            is_enabled(device) && wanted.iter().any(|one| one == id || one == user_of(device))
+        });
+        Ok(Some(devices))
+    }
+
+    /// The devices that a message is for.
+    pub(super) async fn devices_for(
+        &self,
+        message: &Message,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        if message.direction != Direction::Report {
+            return Ok(self.recipients(&message.account, &message.to).await?.unwrap_or_default());
+        }
+        Ok(vec![(message.device.clone(), self.fields(&message.account, &message.device).await?)])
+    }
+
+    /// Those of these devices that are registered, each where it registered last.
+    pub(super) async fn registered(
+        &self,
+        account: &str,
+        devices: &[(String, Fields)],
+    ) -> Vec<Registered> {
+        let mut found = Vec::new();
+        for (id, device) in devices {
+            let Some(name) = registered_name(account, id) else { continue };
+            let mut switches = self.stewards.switches();
+            // An edge's switch must not get the messages of other customers by claiming a phone.
+            switches.retain(|switch| self.stewards.may_serve(switch, account));
+            if let Some(last) =
+                Device::new(id, device).last_switch().filter(|it| switches.contains(*it))
+            {
+                switches.retain(|switch| switch == last);
+            }
+            for switch in switches {
+                let answer =
+                    self.stewards.run(&switch, format!("sofia_contact */{name}"), LOOK_PATIENCE);
+                if answer.await.is_ok_and(|contacts| contacts.starts_with("sofia/")) {
+                    found.push(Registered { switch, name });
+                    break;
+                }
+            }
+        }
+        found
+    }
+
+    /// Sends a message to a phone. Returns its SIP status; 0 if none has come.
+    pub(super) async fn send_to(&self, phone: &Registered, message: &Message, realm: &str) -> u16 {
+        // A carrier can deliver any text as the sender.
+        let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || "+._-".contains(*letter);
+        let user: String = message.from.chars().filter(is_plain).collect();
+        let from = format!("<sip:{}@{realm}>", if user.is_empty() { "anonymous" } else { &user });
+        let [from, body] = [&from, &message.body].map(|text| to_hex(text.as_bytes()));
+        let command =
+            format!("lua fipple_messages.lua send {} {} {from} {body}", phone.name, message.id);
+        let answer =
+            self.stewards.run(&phone.switch, command, SEND_PATIENCE).await.unwrap_or_default();
+        let status = answer.trim().strip_prefix("+OK ").and_then(|status| status.parse().ok());
+        if status.is_none() && !answer.is_empty() {
+            tracing::warn!(switch = phone.switch, answer, "the switch cannot send a text message");
+        }
+        status.unwrap_or(0)
+    }
+}

@@ -1,0 +1,120 @@
+//! Tells each attached switch which nodes carry sound. The switch remembers them when all nodes
+//! that control its calls are dead.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
+use fipple_control::switch::service::{SwitchApi, SwitchService};
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// Where `fipple_stream.lua` looks.
+const PLACE: &str = "fipple_audio/nodes";
+
+/// How often the list is written again. Reloading mod_hash makes the switch forget it.
+const REPEAT: Duration = Duration::from_secs(60);
+
+/// The pause after a failed update of the switch.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The living nodes that carry sound for a switch: those in its zone, and the others. An edge gets
+/// only the callers of its own switches.
+pub fn carriers_of(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
+    let own = |member: &Member| member.switches.iter().any(|fact| fact.name == switch);
+    let facts = members.all.values().flat_map(|member| &member.switches);
+    let zone = { facts }.find(|fact| fact.name == switch).map(|fact| &fact.zone);
+    let has_full_member =
+        members.all.values().any(|one| one.role == Role::Full && one.has_switch(switch));
+    let mut lists = [Vec::new(), Vec::new()];
+    for member in members.all.values().filter(|member| member.state == MemberState::Alive) {
+        // An edge names its switches itself.
+        if member.role == Role::Full || own(member) && !has_full_member {
+            lists[usize::from(zone != Some(&member.zone))].extend(member.stream_address);
+        }
+    }
+    lists
+}
+
+/// The service. Cloning is cheap.
+#[derive(Clone, Default)]
+pub(crate) struct SoundNodes(Arc<OnceLock<Cluster>>);
+
+impl SoundNodes {
+    /// Call it before the node attaches to any switch.
+    pub(crate) fn run(&self, cluster: &Cluster) {
+        self.0.get_or_init(|| cluster.clone());
+    }
+}
+
+#[async_trait]
+impl SwitchService for SoundNodes {
+    async fn serve(&self, switch: &str, api: SwitchApi) {
+        let Some(cluster) = self.0.get() else { return std::future::pending().await };
+        // An empty list is only written over another one. Most clusters never have a stream.
+        let (mut members, mut told, mut due) = (cluster.members(), ";".to_owned(), Instant::now());
+        loop {
+            let mut list = String::new();
+            for (addresses, end) in
+                carriers_of(&members.borrow_and_update(), switch).iter().zip([";", ""])
+            {
+                list.extend(addresses.iter().map(|address| format!("{address},")));
+                list.push_str(end);
+            }
+            if Instant::now() >= due || list != told {
+                let is_news = list != ";" || list != told;
+                if is_news && api.run(&format!("hash insert/{PLACE}/{list}")).await.is_err() {
+                    sleep(RETRY_PAUSE).await;
+                    continue;
+                }
+                (told, due) = (list, Instant::now() + REPEAT);
+            }
+            if let Ok(Err(_stopped)) = timeout_at(due, members.changed()).await {
+                return std::future::pending().await;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use fipple_cluster::{SwitchFact, SwitchLink};
+    use fipple_protocol::NodeId;
+
+    use super::*;
+
+    #[test]
+    fn near_nodes_come_first_and_a_foreign_edge_gets_no_caller() {
+        let member = |port: u8, zone: &str, role, state, switch: &str| {
+            let id = NodeId::from_bytes([port; 16]);
+            let (name, zone) = (switch.to_owned(), zone.to_owned());
+            let switch = SwitchFact {
+                name,
+                zone: zone.clone(),
+                address: String::new(),
+                link: SwitchLink::Attached,
+                fence: None,
+                trouble: None,
+                run: None,
+                restarted_at_ms: None,
+            };
+            let stream_address = Some(SocketAddr::from(([192, 0, 2, 1], port.into())));
+            let switches = vec![switch];
+            (id, Member { zone, role, state, switches, stream_address, ..Member::example(id) })
+        };
+        let all = [
+            member(1, "west", Role::Full, MemberState::Alive, "fs1"),
+            member(2, "east", Role::Full, MemberState::Alive, "fs2"),
+            member(3, "west", Role::Full, MemberState::Down, "fs1"),
+            member(4, "shop", Role::Edge, MemberState::Alive, "fs3"),
+            member(5, "west", Role::Edge, MemberState::Alive, "fs1"),
+        ];
+        let members = Members { all: all.into() };
+        let ports = |switch| -> [Vec<u16>; 2] {
+            carriers_of(&members, switch).map(|all| all.iter().map(SocketAddr::port).collect())
+        };
+        assert_eq!(ports("fs1"), [vec![1], vec![2]]);
+        assert_eq!(ports("fs3"), [vec![4], vec![1, 2]]);
+    }
+}

@@ -1,0 +1,84 @@
+//! Finds out sooner than the next round whether other members have what this node has written.
+
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::Cluster;
+use fipple_crdt::SyncMessage;
+use fipple_protocol::NodeId;
+use tokio::time::sleep;
+
+use super::replication::{others_alive, send_sync};
+use super::{CLUSTER_DATABASE, Documents, Inner};
+
+/// How often, and with which pause, a node asks whether its new key has arrived. A member that
+/// needs over two seconds is cut off, and no write may depend on it.
+const KEY_ASKS_MAX: u32 = 20;
+const KEY_PAUSE: Duration = Duration::from_millis(100);
+
+/// Makes a member say what it has. It would not answer an overview that is equal to its own.
+pub(super) fn ask(cluster: &Cluster, member: NodeId) {
+    send_sync(cluster, member, &SyncMessage::Overview { digest: Default::default() });
+}
+
+impl Documents {
+    /// Whether this node has just joined, and has not yet had the same cluster database as a full
+    /// member. If so, it compares them.
+    pub fn is_catching_up(&self, cluster: &Cluster) -> bool {
+        /// After this, a node is established, and works without the others.
+        const NEW_MS: u64 = 3_600_000;
+        let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());
+        let Some(enrolled) = registry.member(own) else { return false };
+        let age_ms = self.inner.host.clock.unix_ms().saturating_sub(enrolled.enrolled_at_ms);
+        let mut full = others_alive(&cluster.members().borrow(), own);
+        full.retain(|member| cluster.is_full(*member));
+        let is_behind = enrolled.enrolled_by != own
+            && age_ms < NEW_MS
+            && full.iter().all(|member| self.inner.heard_by(*member, CLUSTER_DATABASE) == 0);
+        if let Some(member) = full.first().filter(|_| is_behind) {
+            ask(cluster, *member);
+        }
+        is_behind
+    }
+
+    /// Whether this node has had the same cluster database as a full member that is up, or is the
+    /// only full member. If not, it compares them.
+    pub fn is_in_touch(&self, cluster: &Cluster) -> bool {
+        let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());
+        let mut full = others_alive(&cluster.members().borrow(), own);
+        full.retain(|member| cluster.is_full(*member));
+        let has_compared = |member: &NodeId| {
+            let acknowledged = self.inner.acknowledged();
+            acknowledged.get(CLUSTER_DATABASE).is_some_and(|heard| heard.contains_key(member))
+        };
+        let is_in_touch = full.iter().any(has_compared)
+            || registry.members().all(|(member, _)| member == own || !cluster.is_full(member));
+        if let Some(member) = full.first().filter(|_| !is_in_touch) {
+            ask(cluster, *member);
+        }
+        is_in_touch
+    }
+
+    /// Waits briefly until another full member has the cluster's keys, if one is alive.
+    pub(super) async fn wait_for_second_holder(&self, cluster: &Cluster) -> Result<(), Error> {
+        let others = others_alive(&cluster.members().borrow(), cluster.local());
+        let Some(other) = others.into_iter().find(|it| cluster.is_full(*it)) else { return Ok(()) };
+        for _ in 0..KEY_ASKS_MAX {
+            ask(cluster, other);
+            sleep(KEY_PAUSE).await;
+            let heard = self.inner.heard_by(other, CLUSTER_DATABASE);
+            if self.changes(CLUSTER_DATABASE, heard, 1).await?.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Inner {
+    /// The latest change of a database that a member has acknowledged.
+    pub(super) fn heard_by(&self, member: NodeId, database: &str) -> u64 {
+        let acknowledged = self.acknowledged();
+        acknowledged.get(database).and_then(|heard| heard.get(&member)).copied().unwrap_or_default()
+    }
+}

@@ -1,0 +1,343 @@
+//! Restores the second copy of each entry after a member has died, left or lost a file.
+//!
+//! Each node answers for its own files. It checks every line once (`placement`), and remembers for
+//! each day which members have the copies (`audit`). A day is checked again only if one of them is
+//! gone, or its file has a new generation. Copies are never moved: the files only grow, and expire.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use fipple_base::Error;
+use fipple_cluster::REPAIR_DELAY;
+use fipple_cluster::net::Locked;
+use fipple_cluster::planted::Planted;
+use fipple_protocol::NodeId;
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::Log;
+use super::audit::{Checksum, Coverage, Partner};
+use super::census::{CopyReport, Counts, Survey, digest_of};
+use super::nodes::{Answer, Holder, Question};
+use super::placement::Peers;
+use super::series::Series;
+use super::transfer::DayFile;
+
+/// The time between rounds unless something prompts one.
+const ROUND_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Changes of membership come in bursts, which one round should cover.
+const SETTLING: Duration = Duration::from_secs(1);
+
+/// The pause after a round that a member has held up.
+const RETRY_PAUSE: Duration = Duration::from_secs(3);
+
+/// How long a member that is up but does not answer holds up rounds. It is usually just busy, and
+/// without its answers everything that it has would be copied a third time.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// How often entries that no member took are offered to the same members again.
+const REOFFER_INTERVAL: Duration = Duration::from_secs(10 * 60);
+
+/// Parts that are verified against their checksums in each round: 64 MB, or 90 GB a day.
+const SCRUBBED_PARTS: usize = 256;
+const SCRUB_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
+
+/// What a node remembers from one round to the next.
+#[derive(Default)]
+pub(super) struct Repair {
+    /// The other members' files.
+    files: BTreeMap<NodeId, Vec<DayFile>>,
+    /// Since when members have been down, or have failed to answer.
+    absent: BTreeMap<NodeId, Instant>,
+    /// To which members entries without a copy were last offered, and when.
+    offered: Option<(Vec<Holder>, Instant)>,
+    /// The files that are left to verify, the next one last.
+    unscrubbed: Vec<(DayFile, Checksum)>,
+    scrubbed: Option<Instant>,
+}
+
+/// Why a round is run.
+#[derive(Clone, Copy)]
+pub(super) enum Purpose<'a> {
+    Upkeep,
+    /// This node leaves. The function is told how many of how many bytes are done.
+    Handover(&'a (dyn Fn(u64, u64) + Sync)),
+}
+
+impl Repair {
+    fn has_been_absent(&self, node: NodeId, time: Duration) -> bool {
+        self.absent.get(&node).is_some_and(|since| since.elapsed() >= time)
+    }
+
+    /// Whether a member can still be taken to have its copies of a file's entries.
+    fn trusts(&self, peers: &Peers, file: DayFile, node: NodeId, partner: Partner) -> bool {
+        if !peers.present.iter().any(|peer| peer.node == node) {
+            return peers.awaited.contains(&node);
+        }
+        let files = self.files.get(&node).map_or(&[][..], Vec::as_slice);
+        let found = files.binary_search_by_key(&(file.series, file.day), |it| (it.series, it.day));
+        found.map_or(0, |index| files[index].generation) == partner.generation
+    }
+
+    /// Starts a file's coverage over, unless it still holds.
+    fn revise(&self, peers: &Peers, file: DayFile, coverage: &mut Coverage, offers_again: bool) {
+        let lost = coverage.partners.iter().filter(|it| !self.trusts(peers, file, *it.0, *it.1));
+        let lost: u64 = lost.map(|(_, partner)| partner.entries).sum();
+        let can_improve = coverage.single > 0 && !peers.present.is_empty()
+            || coverage.is_in_one_zone && peers.has_other_zone();
+        if lost > 0 || coverage.wanted < peers.wanted || offers_again && can_improve {
+            let expected = coverage.single + coverage.expected + lost;
+            *coverage = Coverage { expected, ..Coverage::default() };
+        }
+    }
+}
+
+/// Refuses new copies and stops sending, until it is dropped.
+pub struct Closed(Log);
+
+impl Drop for Closed {
+    fn drop(&mut self) {
+        self.0.inner.is_closed.store(false, Ordering::Relaxed);
+    }
+}
+
+impl Log {
+    pub(super) fn repair_soon(&self) {
+        self.inner.repair_due.notify_one();
+    }
+
+    /// Repairs until the task is aborted.
+    pub(super) async fn keep_repairing(self) {
+        self.load_census().await;
+        loop {
+            sleep(SETTLING).await;
+            let pause = match self.repair(Purpose::Upkeep).await {
+                Ok(Some(_)) => ROUND_INTERVAL,
+                Ok(None) => RETRY_PAUSE,
+                Err(error) => {
+                    tracing::warn!(%error, "cannot check the copies of the log, retrying");
+                    ROUND_INTERVAL
+                }
+            };
+            let _elapsed = timeout(pause, self.inner.repair_due.notified()).await;
+        }
+    }
+
+    /// Copies everything to the members that stay, and returns what none of them took. If it is
+    /// canceled, the next call continues from there.
+    ///
+    /// # Errors
+    /// If this node's disk cannot be read.
+    pub async fn hand_over_all(
+        &self,
+        progress: &(dyn Fn(u64, u64) + Sync),
+    ) -> Result<Counts, Error> {
+        loop {
+            self.share_positions().await;
+            if let Some(single) = self.repair(Purpose::Handover(progress)).await? {
+                return Ok(single);
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    /// For the end of a handover.
+    pub fn close(&self) -> Closed {
+        self.inner.is_closed.store(true, Ordering::Relaxed);
+        Closed(self.clone())
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.inner.is_closed.load(Ordering::Relaxed)
+    }
+
+    /// Runs one round, and returns what is left without a second copy. None if it was held up.
+    pub(super) async fn repair(&self, purpose: Purpose<'_>) -> Result<Option<Counts>, Error> {
+        let repair = &mut *self.inner.repair.lock().await;
+        self.scrub(repair).await?;
+        for series in Series::ALL {
+            // A full disk cannot note its progress. The check below needs no writes.
+            if let Err(error) = self.copy_rest(series).await {
+                tracing::debug!(%error, "cannot copy the latest entries of the log");
+            }
+        }
+        let files = self.own_inventory().await?;
+        let told = self.copy_report(self.inner.node);
+        let answered = self.survey(repair, &files).await;
+        let Some(mut peers) = self.peers(repair, &answered, purpose) else { return Ok(None) };
+        let checked = self.check_files(repair, &mut peers, &files, purpose).await;
+        repair.absent.retain(|node, _| !answered.contains(node) || peers.failed.contains(node));
+        for node in &peers.failed {
+            repair.absent.entry(*node).or_insert_with(Instant::now);
+        }
+        if self.copy_report(self.inner.node) != told {
+            self.survey(repair, &files).await;
+        }
+        for series in Series::ALL {
+            let save = |days: &mut super::Days| {
+                days.audits.save();
+                Ok(())
+            };
+            self.on_disk(series, save).await?;
+        }
+        self.save_census().await;
+        checked
+    }
+
+    pub fn other_full_members(&self) -> Vec<Holder> {
+        self.holders().into_iter().filter(|it| it.is_full && it.node != self.inner.node).collect()
+    }
+
+    /// Exchanges reports and inventories with the full members. Returns those that answered.
+    async fn survey(&self, repair: &mut Repair, files: &[DayFile]) -> BTreeSet<NodeId> {
+        let up = self.other_full_members().into_iter().filter(|holder| holder.is_up);
+        let (able, older): (Vec<_>, Vec<_>) = up.partition(|holder| holder.can_transfer);
+        repair.files.retain(|node, _| able.iter().any(|holder| holder.node == *node));
+        let mut asked = Vec::new();
+        for holder in &able {
+            let survey = Survey {
+                report: self.copy_report(self.inner.node),
+                digest: digest_of(files),
+                known: repair.files.get(&holder.node).map_or(0, |files| digest_of(files)),
+            };
+            asked.push(self.ask(holder.node, Question::Survey(survey)));
+        }
+        let answers = join_all(asked).await;
+        let mut answered: BTreeSet<_> = older.iter().map(|holder| holder.node).collect();
+        for (holder, answer) in able.iter().zip(answers) {
+            if let Some(Answer::Surveyed(report, files)) = answer {
+                self.note_report(holder.node, report);
+                repair.files.extend(files.map(|files| (holder.node, files)));
+                answered.insert(holder.node);
+            }
+        }
+        answered
+    }
+
+    /// The members that a round works with. None if it should wait for one.
+    fn peers(
+        &self,
+        repair: &mut Repair,
+        answered: &BTreeSet<NodeId>,
+        purpose: Purpose<'_>,
+    ) -> Option<Peers> {
+        let is_handover = matches!(purpose, Purpose::Handover(_));
+        let mut all = self.other_full_members();
+        repair.absent.retain(|node, _| all.iter().any(|holder| holder.node == *node));
+        // Two members that leave together must not rely on each other.
+        all.retain(|holder| !(is_handover && holder.is_draining));
+        let (mut present, absent): (Vec<_>, Vec<_>) =
+            all.into_iter().partition(|holder| answered.contains(&holder.node));
+        for holder in &absent {
+            repair.absent.entry(holder.node).or_insert_with(Instant::now);
+        }
+        if absent.iter().any(|it| it.is_up && !repair.has_been_absent(it.node, PATIENCE)) {
+            return None;
+        }
+        present.sort_by_key(|it| {
+            (!it.can_transfer, it.is_draining, it.is_near, it.node < self.inner.node, it.node)
+        });
+        let awaited = absent.iter().map(|holder| holder.node);
+        let awaited =
+            awaited.filter(|it| !is_handover && !repair.has_been_absent(*it, REPAIR_DELAY));
+        let unreliable =
+            answered.iter().copied().filter(|it| repair.has_been_absent(*it, PATIENCE));
+        let is_full = self.others()?.is_full(self.inner.node);
+        let bugs = self.inner.host.bugs();
+        let is_planted = bugs.has(Planted::NeverRepairs) || bugs.has(Planted::ForgetsUncopied);
+        Some(Peers {
+            wanted: if is_handover && is_full { present.len().clamp(1, 2) } else { 1 },
+            is_edge: !is_full,
+            awaited: awaited.collect(),
+            unreliable: unreliable.collect(),
+            failed: BTreeSet::new(),
+            refusing: if is_planted && !is_handover { answered.clone() } else { BTreeSet::new() },
+            present,
+        })
+    }
+
+    async fn check_files(
+        &self,
+        repair: &mut Repair,
+        peers: &mut Peers,
+        files: &[DayFile],
+        purpose: Purpose<'_>,
+    ) -> Result<Option<Counts>, Error> {
+        let offers_again = matches!(purpose, Purpose::Handover(_))
+            || repair.offered.as_ref().is_none_or(|(members, at)| {
+                *members != peers.present || at.elapsed() >= REOFFER_INTERVAL
+            });
+        let mut work = Vec::new();
+        // The queue first, and the latest days: they are the least likely to be in a backup.
+        for &file in files.iter().rev() {
+            let read = move |days: &mut super::Days| Ok(days.audits.of(file.day)?.coverage.clone());
+            let mut coverage = self.on_disk(file.series, read).await?;
+            repair.revise(peers, file, &mut coverage, offers_again);
+            work.push((file, coverage));
+        }
+        let untaken = self.untaken().await;
+        let total = files.iter().map(|file| file.bytes).sum();
+        let mut unreadable = None;
+        for index in 0..work.len() {
+            while work[index].1.bytes < work[index].0.bytes || !work[index].1.is_complete {
+                self.publish(&work, untaken);
+                if let Purpose::Handover(progress) = purpose {
+                    progress(work.iter().map(|(file, it)| it.bytes.min(file.bytes)).sum(), total);
+                }
+                let (file, coverage) = &mut work[index];
+                match self.check_part(peers, *file, coverage).await {
+                    Ok(true) => {}
+                    Ok(false) => return Ok(None),
+                    // One bad file must not keep the others from being copied.
+                    Err(error) => {
+                        unreadable = Some(error);
+                        break;
+                    }
+                }
+            }
+        }
+        if !peers.refusing.is_empty() || !peers.failed.is_empty() {
+            repair.offered = None;
+        } else if offers_again {
+            repair.offered = Some((peers.present.clone(), Instant::now()));
+        }
+        if let Purpose::Handover(progress) = purpose {
+            progress(total, total);
+        }
+        let single = self.publish(&work, untaken);
+        unreadable.map_or(Ok(Some(single)), Err)
+    }
+
+    /// Updates this node's report, and returns what has no second copy.
+    fn publish(&self, work: &[(DayFile, Coverage)], untaken: u64) -> Counts {
+        let first_day = work.iter().map(|(file, _)| file.day).min();
+        let mut report = CopyReport { first_day, ..CopyReport::default() };
+        report.single.queued = untaken;
+        for (file, coverage) in work {
+            report.is_counting |= !coverage.is_complete;
+            *report.single.of(file.series) += coverage.single + coverage.expected;
+            for (node, partner) in &coverage.partners {
+                *report.partners.entry(*node).or_default().of(file.series) += partner.entries;
+            }
+        }
+        self.inner.census.locked().own.insert(report).single
+    }
+
+    /// Verifies the next few parts of this node's files.
+    async fn scrub(&self, repair: &mut Repair) -> Result<(), Error> {
+        let is_due = repair.scrubbed.is_none_or(|at| at.elapsed() >= SCRUB_INTERVAL);
+        if is_due && repair.unscrubbed.is_empty() {
+            let files = self.own_inventory().await?.into_iter();
+            repair.unscrubbed = files.map(|file| (file, Checksum::default())).collect();
+            repair.scrubbed = Some(Instant::now());
+        }
+        for _ in 0..SCRUBBED_PARTS {
+            let Some((file, done)) = repair.unscrubbed.pop() else { break };
+            let done = self.on_disk(file.series, move |days| days.scrub(file, done)).await?;
+            repair.unscrubbed.extend(done.map(|done| (file, done)));
+        }
+        Ok(())
+    }
+}
