@@ -32,7 +32,7 @@ local POLL_MS = 200
 -- How long a busy switch may need to connect a phone that has answered.
 local TAKE_MS = 3000
 
--- The time to press 1 on a forwarded call. Keep in line with node/callflow/src/dial.rs.
+-- The time to press 1 on a forwarded call. Same in Rust: tests/fixtures/rules.
 local CONFIRM_SECONDS = 15
 
 -- No telephone has this digit. It takes callers out of the queue.
@@ -269,7 +269,7 @@ end
 
 local function offer(account, agent, queue, caller, rings, rests, most)
   local logins, state = Common.words_from(9), Agents.state(agent)
-  local features = Common.script("fipple_features.lua").read(account)
+  local features = Common.script("fipple_account.lua").read(account)
   local text = legs_of(features, logins, rings, state.faults)
   local leg, cause = ring(account, text, queue, caller, agent, tonumber(rings), logins[1])
   if leg then

@@ -25,7 +25,7 @@ end
 -- How many keys a call remembers. fipple has at most two unanswered commands for each call.
 local KEYS_MAX = 8
 
--- The causes with which a bridge ends that has not failed. Keep in line with outcomes.rs.
+-- The causes with which a bridge ends that has not failed. Same in Rust: tests/fixtures/rules.
 local NO_FAILURE = { [""] = true, SUCCESS = true, ORIGINATOR_CANCEL = true, PICKED_OFF = true }
 
 local api = freeswitch.API()

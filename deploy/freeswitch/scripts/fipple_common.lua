@@ -169,6 +169,13 @@ function Common.unescape(word)
   return (word:gsub("~(%x%x)", Common.from_hex))
 end
 
+-- A value between the brackets of a dial string, and whether it is unchanged. FreeSWITCH splits the
+-- string five times, and only the escapes for | and the comma survive that.
+function Common.bracketed(value)
+  local plain = value:gsub("'", "’"):gsub("[%c%[%]{}\\]", " "):gsub(":_", ": ")
+  return plain:gsub("[|,]", "\\%0"), plain == value
+end
+
 function Common.sql_string(text)
   return "'" .. (text:find("'", 1, true) and text:gsub("'", "''") or text) .. "'"
 end

@@ -4,7 +4,7 @@
 local FINAL = {
   FACILITY_NOT_SUBSCRIBED = true, INVALID_NUMBER_FORMAT = true, NO_ANSWER = true,
   NO_USER_RESPONSE = true, NUMBER_CHANGED = true, OUTGOING_CALL_BARRED = true,
-  UNALLOCATED_NUMBER = true, USER_BUSY = true,
+  UNALLOCATED_NUMBER = true, USER_BUSY = true, ALLOTTED_TIMEOUT = true, ORIGINATOR_CANCEL = true,
 }
 
 local api = freeswitch.API()

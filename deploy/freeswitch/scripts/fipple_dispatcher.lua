@@ -20,7 +20,7 @@ local ALIVE_MS = 30000
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local Agents, Features = Common.script("fipple_agents.lua"), Common.script("fipple_features.lua")
+local Agents, Account = Common.script("fipple_agents.lua"), Common.script("fipple_account.lua")
 local Presence, get = Common.script("fipple_presence.lua"), Common.variable_of
 local queues, turns, running =
   Common.realm("fipplequeue"), Common.realm("fippleturns"), Common.realm("fippledispatch")
@@ -188,7 +188,7 @@ end
 
 -- Returns whether there is more to do.
 local function dispatch(now)
-  features = Features.read(account, features)
+  features = Account.read(account, features)
   local all, is_active = waiting(now)
   local present, round = {}, {}
   for _, caller in ipairs(all) do

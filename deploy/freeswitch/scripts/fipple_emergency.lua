@@ -91,7 +91,7 @@ end
 local function is_elsewhere(route)
   local owner = settings("trunk", route.name).owner
   return owner and not is_relayed
-    and Common.script("fipple_features.lua").read(owner).trunk[route.name]
+    and Common.script("fipple_account.lua").read(owner).trunk[route.name]
 end
 
 local function has_gateway(all)
@@ -214,11 +214,11 @@ end
 
 -- The same through each switch that has the gateway.
 local function attempt_elsewhere(route)
-  local trunk, Trunk, tried = settings("trunk", route.name), Common.script("fipple_trunk.lua"), {}
+  local trunk, Home, tried = settings("trunk", route.name), Common.script("fipple_home.lua"), {}
   local number = variable("fipple_emergency_number")
   local words = { "emergency", route.name, number, caller_id(route, trunk) }
   while true do
-    local variables, target, switch = Trunk.leg(trunk.owner, route.name, words, tried)
+    local variables, target, switch = Home.trunk_leg(trunk.owner, route.name, words, tried)
     if not variables or bridge(route, ("[%s,%s]%s"):format(LEG, variables, target)) then
       return variables ~= nil
     end

@@ -1,6 +1,5 @@
 -- Keeps what a switch knows about an account's queues and other switches. It is in a file, so it
--- holds without any node. fipple_home.lua, fipple_trunk.lua, fipple_presence.lua and the scripts of
--- queues load this file.
+-- holds without any node. fipple_account.lua describes the file and reads it.
 --
 --   API: lua fipple_features.lua put <account> [<text in hex>]
 --          Replaces the file STORAGE_DIR/fipple_features.<account>.txt, or deletes it.
@@ -9,74 +8,15 @@
 --   API: lua fipple_features.lua digests
 --          The digests of the files that were put since the switch started: see fipple_files.lua.
 --   API: lua fipple_features.lua version
---
--- Each line is a key and words:
---
---   realm <realm>
---   switch <name>               this one
---   keys <key>...               they sign calls between the account's switches
---   homes <switch>...           where to carry conferences, queues and parking, in this order
---   sites <switch>...           the others that have its phones
---   music <file>                its music on hold
---   permits <Unix seconds>      until when agents may be forwarded to the PSTN
---   address <switch> <address>  for a switch without a tie line
---   trunk <gateway> <switch>... where to carry this gateway's calls
---   offers <gateway>            other switches may call through it
---   queue <name> <strategy> +<agent>+... <ring time> <wrap-up time> <longest wait> <word>...
---                               the last words are those of `fipple_queue.lua wait`
---   phone <login> <agent> <presence ID> ready|dnd [<forwarded leg>[|<spare leg>]...]...
---   login <queue>/<login> join|pause|leave <when>
---   number <number> <queue>
 
 local VERSION = "fipple_features 1"
 
--- These keys occur once for each of their first words.
-local TABLES = { "address", "trunk", "offers", "queue", "phone", "login", "number" }
-local LISTS = { "realm", "switch", "keys", "homes", "sites", "music", "permits" }
-
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
-local Files = Common.script("fipple_files.lua")
-local folder = api:execute("global_getvar", "storage_dir")
+local Account = Common.script("fipple_account.lua")
+local path_of, parse = Account.path_of, Account.parse
 
-local function path_of(account)
-  return folder .. "/fipple_features." .. account .. ".txt"
-end
-
-local function parse(text)
-  local features, is_table = { text = text }, {}
-  for _, key in ipairs(LISTS) do
-    features[key] = {}
-  end
-  for _, key in ipairs(TABLES) do
-    features[key], is_table[key] = {}, true
-  end
-  for key, rest in text:gmatch("(%l+) ?([^\n]*)\n") do
-    local words = Common.words(rest)
-    if is_table[key] and words[1] then
-      features[key][table.remove(words, 1)] = words
-    elseif not is_table[key] then
-      features[key] = words
-    end
-  end
-  return features
-end
-
-local Features = {}
-
--- Without a file, all is empty. `known` is an earlier result, which saves parsing the same text.
-function Features.read(account, known)
-  local text = account:find("^[%w_-]+$") and Files.read(path_of(account)) or ""
-  return known and known.text == text and known or parse(text)
-end
-
-function Features.accounts()
-  local accounts = {}
-  for _, file in ipairs(assert(Files.list(folder))) do
-    accounts[#accounts + 1] = file:match("^fipple_features%.(.+)%.txt$")
-  end
-  return accounts
-end
+local Features = { read = Account.read, accounts = Account.all }
 
 -- Only what has changed counts: a phone that was logged out here for not answering stays so.
 local function apply_logins(account, old, new)
@@ -104,6 +44,12 @@ function Features.restore_logins(account, features)
   end
 end
 
+if argv[0] ~= "fipple_features.lua" then
+  return Features
+end
+
+local Files = Common.script("fipple_files.lua")
+
 local function put(account, hex)
   local old, new = Features.read(account), parse(Common.from_hex(hex or ""))
   Features.restore_logins(account, old)
@@ -128,9 +74,7 @@ local function put(account, hex)
   return reply
 end
 
-if argv[0] ~= "fipple_features.lua" then
-  return Features
-elseif argv[1] == "version" then
+if argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 elseif argv[1] == "list" then
   stream:write("+OK " .. table.concat(Features.accounts(), " ") .. "\n")

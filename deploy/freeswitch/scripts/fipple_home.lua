@@ -17,7 +17,7 @@ local AWAY_SECONDS = 10
 
 local LOOK_SECONDS, SILENT_LOOKS_MAX = 2, 3
 
--- Keep in line with SESSION_S in node/layers/pbx/src/directory/admission.rs.
+-- Same in Rust: tests/fixtures/rules.
 local SESSION_TIMER = "sofia_session_timeout=90"
 
 local SILENT = { RECOVERY_ON_TIMER_EXPIRE = true, NO_ANSWER = true, ALLOTTED_TIMEOUT = true }
@@ -71,10 +71,28 @@ function Home.leg(account, features, switch, words, label)
   return tie and variables .. tie, target
 end
 
+-- A leg to the first switch with this gateway that is not `skipped`: its variables, its target and
+-- the switch. Returns nil if the call has to use the gateway here.
+function Home.trunk_leg(owner, gateway, words, skipped)
+  local features = Common.script("fipple_account.lua").read(owner)
+  -- A standby that has taken the registration over.
+  if api:execute("sofia", "xmlstatus gateway " .. gateway):find("<state>REGED<", 1, true) then
+    return nil
+  end
+  for _, switch in ipairs(features.trunk[gateway] or {}) do
+    if not skipped[switch] then
+      local variables, target = Home.leg(owner, features, switch, words)
+      if variables then
+        return variables .. ",fipple_gateway=" .. gateway, target, switch
+      end
+    end
+  end
+end
+
 -- A header's account, its features and the words; nil unless one of its switches has signed it.
 function Home.open(header)
   local account, signed, request = header:match("^([%w_-]+)/(%x+)/(.+)$")
-  local features = Common.script("fipple_features.lua").read(account or "")
+  local features = Common.script("fipple_account.lua").read(account or "")
   for _, key in ipairs(features.keys) do
     if signature(key, request) == signed then
       local words = {}
@@ -158,9 +176,8 @@ local function carry_to(account, features, switch, service, words)
     "sip_h_X-fipple-phone=home,execute_on_originate_fipple_link=lua fipple_legs.lua link",
     "execute_on_blind_transfer_fipple=lua fipple_arrival.lua",
   }
-  local bracketed = Common.script("fipple_legs.lua").bracketed
   for _, part in ipairs({ "name", "number" }) do
-    local shown = bracketed(variable("fipple_party_" .. part))
+    local shown = Common.bracketed(variable("fipple_party_" .. part))
     if shown ~= "" then
       variables[#variables + 1] = "origination_caller_id_" .. part .. "=" .. shown
     end
@@ -175,7 +192,7 @@ end
 function Home.account()
   local account = variable("fipple_account")
   account = account ~= "" and account or variable("fipple_called_account")
-  local features = Common.script("fipple_features.lua").read(account)
+  local features = Common.script("fipple_account.lua").read(account)
   if variable("fipple_hosted") ~= "" then
     features.homes, features.sites = {}, {}
   end

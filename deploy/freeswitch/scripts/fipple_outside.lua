@@ -40,7 +40,7 @@ local FAILURES = "fipple_failures/"
 -- The hash has "<account> <number if abroad, or -> <Unix seconds>" for each leg, for so long.
 local DIALLED, ABROAD_KEPT_SECONDS = "fipple_outside", 900
 
--- Keep in line with node/callflow/src/carriers/failover.rs.
+-- Same in Rust: tests/fixtures/rules.
 local NO_CREDIT = "FACILITY_NOT_SUBSCRIBED"
 
 local api = freeswitch.API()

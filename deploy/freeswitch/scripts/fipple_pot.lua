@@ -67,7 +67,7 @@ local function charged(rate, seconds)
   return rate.minimum + math.ceil(math.max(0, seconds - rate.minimum) / increment) * increment
 end
 
--- Keep in line with node/rates/src/rate.rs.
+-- Same in Rust: tests/fixtures/rules.
 local function price(rate, seconds)
   return seconds > 0 and rate.fee + math.ceil(rate.per_minute * charged(rate, seconds) / 60) or 0
 end

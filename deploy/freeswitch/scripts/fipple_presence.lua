@@ -87,7 +87,7 @@ if argv[0] ~= "fipple_presence.lua" then
   return Presence
 end
 
-local Features, Home = Common.script("fipple_features.lua"), Common.script("fipple_home.lua")
+local Account, Home = Common.script("fipple_account.lua"), Common.script("fipple_home.lua")
 
 -- By account: `calls` and `links` have, for each lamp, the states of its calls here and the legs to
 -- a phone elsewhere. `sites` has the last message of each switch, `shown` what follows from them,
@@ -249,7 +249,7 @@ end
 local function flush(now_ms, is_review)
   for account, office in pairs(offices) do
     if office.has_changed or is_review then
-      office.has_changed, office.features = false, Features.read(account, office.features)
+      office.has_changed, office.features = false, Account.read(account, office.features)
       show(office, office.features, publish(account, office, office.features, now_ms), now_ms)
       local is_idle = office.repeats == 0
       for _ in pairs(lit_by(office.links, is_review)) do

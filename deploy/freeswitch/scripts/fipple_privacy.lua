@@ -7,7 +7,7 @@
 -- so that is what this script changes. The CDR gets the real values from
 -- fipple_withheld_<name or number>_<end of the uuid>.
 
--- Keep in line with node/callflow/src/privacy.rs.
+-- Same in Rust: tests/fixtures/rules.
 local MODE = "account_caller_id_privacy"
 local ANONYMOUS = { anonymous = true, private = true, restricted = true, withheld = true }
 local PRIVATE = { id = true, user = true, header = true }
@@ -15,7 +15,7 @@ local MODES = { full = "full", yes = "full", name = "name", number = "number", u
 
 -- Returns full, name, number or nil.
 local function mode_of(variable)
-  local chosen = MODES[variable(MODE)]
+  local chosen = MODES[variable(MODE):lower()]
   -- The headers of an outbound leg describe the other party.
   if variable("direction") == "outbound" then
     return chosen

@@ -8,7 +8,7 @@
 
 local PROFILE = "fipple_ties"
 
--- Above the trunk port and its TLS port. Keep in line with tie_lines/certificate.rs.
+-- Above the trunk port and its TLS port. Same in Rust: tests/fixtures/rules.
 local PORT_OFFSET = 2
 
 -- TCP keepalives show both ends that an idle connection is cut. Linux closes it after nine. If that

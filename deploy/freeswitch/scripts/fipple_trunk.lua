@@ -1,5 +1,5 @@
--- Calls through a trunk that another switch has registered. fipple_legs.lua and
--- fipple_emergency.lua load this file on the caller's switch, and fipple_host.lua on the trunk's.
+-- Calls through a trunk that another switch has registered. fipple_legs.lua loads this file on the
+-- caller's switch, and fipple_host.lua on the trunk's.
 --
 -- The caller's switch applies limits and credit to its leg, and that leg's CDR has the price. The
 -- trunk's switch only passes the call on.
@@ -22,27 +22,10 @@ local function is_for_carrier(assignment)
   return FOR_CARRIER[name] or name:find("^sip_h_[XxPp]%-")
 end
 
-local Trunk = {}
+-- An older fipple_emergency.lua uses `leg` until its call ends.
+local Trunk = { leg = Home.trunk_leg }
 
--- A leg to the first switch with this gateway that is not `skipped`: its variables, its target and
--- the switch. Returns nil if the call has to use the gateway here.
-function Trunk.leg(owner, gateway, words, skipped)
-  local features = Common.script("fipple_features.lua").read(owner)
-  -- A standby that has taken the registration over.
-  if api:execute("sofia", "xmlstatus gateway " .. gateway):find("<state>REGED<", 1, true) then
-    return nil
-  end
-  for _, switch in ipairs(features.trunk[gateway] or {}) do
-    if not skipped[switch] then
-      local variables, target = Home.leg(owner, features, switch, words)
-      if variables then
-        return variables .. ",fipple_gateway=" .. gateway, target, switch
-      end
-    end
-  end
-end
-
--- The same for a leg that a node has decided, with its variables and its target.
+-- Sends a leg that a node has decided to the trunk's switch. Returns what `Home.trunk_leg` does.
 function Trunk.redirect(owner, variables, target, skipped)
   local gateway, number = target:match("^sofia/gateway/([^/]+)/(.*)$")
   local words = { "trunk", gateway, number }
@@ -52,7 +35,7 @@ function Trunk.redirect(owner, variables, target, skipped)
       return ""
     end
   end)
-  local own, link, switch = Trunk.leg(owner, gateway, words, skipped)
+  local own, link, switch = Home.trunk_leg(owner, gateway, words, skipped)
   return own and own .. rest, link, switch
 end
 
