@@ -5,9 +5,10 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 57] = [
+pub const SCRIPTS: [(&str, Packed); 58] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
+    ("fipple_account.lua", packed!("fipple_account.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
