@@ -16,6 +16,7 @@ pub mod emergency;
 mod failover;
 mod gateway;
 mod lifeline;
+#[cfg(feature = "server")]
 pub mod ping;
 pub mod presets;
 mod server;

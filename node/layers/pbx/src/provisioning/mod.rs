@@ -7,6 +7,7 @@
 mod brands;
 mod clock;
 pub mod dns;
+#[cfg(feature = "server")]
 pub mod linphone;
 mod office;
 mod phone;

@@ -48,7 +48,7 @@ pub struct Settings {
     pub local_networks: Vec<IpNet>,
     pub sip_port: u16,
     pub trunk_port: u16,
-    pub(crate) trunk_tls_port: Option<u16>,
+    pub trunk_tls_port: Option<u16>,
     pub trunk_tls_check: String,
     pub tls: bool,
     pub tls_port: u16,

@@ -129,12 +129,10 @@ mod tests {
     fn each_fault_of_a_switch_has_its_own_notice() {
         assert_eq!(findings("fs1", &Report::default()), []);
         let [advertised, actual] = [1, 2].map(|host| [203, 0, 113, host].into());
-        let report = Report {
-            profiles_down: vec!["external".to_owned()],
-            insecure_version: Some("1.10.12".to_owned()),
-            stale_address: Some(StaleAddress { advertised, actual }),
-            ..Report::default()
-        };
+        let mut report = Report::default();
+        report.profiles_down = vec!["external".to_owned()];
+        report.insecure_version = Some("1.10.12".to_owned());
+        report.stale_address = Some(StaleAddress { advertised, actual });
         let [down, version, address] = &findings("fs1", &report)[..] else { panic!("three") };
         assert_eq!([down, version, address].map(|it| it.severity), [Critical, Warning, Critical]);
         assert!(down.title.ends_with("external") && down.effect.contains("emergency"));
