@@ -3,6 +3,8 @@
 //! This is the top layer: [`cli`], [`config`], and [`Node`], which puts the crates in `node/layers`
 //! together. Those are internal. Only what this crate re-exports is a public interface.
 
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
+
 pub mod cli;
 pub mod config;
 pub mod limits;

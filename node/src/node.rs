@@ -18,10 +18,6 @@ use fipple_pbx::catalog::stored::Announced;
 use fipple_pbx::catalog::{PairClaim, Sip};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
-#[cfg(feature = "server")]
-use fipple_services::backup::machines::{Machines, Paths};
-#[cfg(feature = "server")]
-use fipple_services::streams::Port;
 use fipple_services::{Inboxes, Services};
 use fipple_store::Store;
 use fipple_store::disk_health::StorageWatch;
@@ -52,11 +48,10 @@ pub(crate) struct Surroundings {
     /// Whether it runs inside `fipple restore`, and must not act on what it stores.
     pub(crate) is_restoring: bool,
     #[cfg(feature = "server")]
-    pub(crate) files: Paths,
+    pub(crate) machine: fipple_services::server::Machine,
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
-    #[cfg(all(unix, feature = "server"))]
-    pub(crate) local_switch: Option<fipple_services::managed::LocalSwitch>,
+    pub(crate) pair: Option<PairClaim>,
 }
 
 impl Node {
@@ -98,11 +93,8 @@ impl Node {
     ) -> Result<Self, Error> {
         host.bugs().admit();
         let storage = StorageWatch::install(&mut host);
-        #[cfg(all(unix, feature = "server"))]
-        let pair = surroundings.local_switch.as_ref().and_then(|local| local.pair_claim());
-        #[cfg(not(all(unix, feature = "server")))]
-        let pair = None;
-        let own_switches = own_switches(&config, surroundings.managed_switch.as_deref(), pair);
+        let own_switches =
+            own_switches(&config, surroundings.managed_switch.as_deref(), surroundings.pair);
         let log = surroundings.log;
         let missing = || Error::NotInitialised { directory: "the data directory".into() };
         let identity = Identity::load(&host)?.ok_or_else(missing)?;
@@ -124,17 +116,13 @@ impl Node {
         }
         let store = Store::open(&host, &identity, config.keep, config.record_days, words::of_call)?;
         let pbx = Pbx::new(&host, id, store, calls, own_switches);
-        let inboxes = Inboxes::new(
-            &pbx,
-            #[cfg(feature = "server")]
-            Machines::new(surroundings.files, config.record_days),
-        );
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
+        let inboxes = &mut Inboxes::new(&host, &pbx);
         #[cfg(feature = "server")]
-        let port = match config.streams {
-            Some(address) => Some(Port::bind(&host, address).await?),
-            None => None,
-        };
+        let server = surroundings
+            .machine
+            .prepare(&host, &pbx, inboxes, config.streams, config.record_days)
+            .await?;
         // A full disk must keep no node from taking calls.
         if let Err(error) =
             PublishedApi::of(listening.address(), config.api_tls.as_ref()).write(&host)
@@ -155,10 +143,7 @@ impl Node {
             api_address: Some(listening.address().to_string()),
             is_sender: cfg!(feature = "server"),
             is_steward: cfg!(feature = "server"),
-            #[cfg(feature = "server")]
-            stream_address: port.as_ref().map(|port| port.address),
-            #[cfg(not(feature = "server"))]
-            stream_address: None,
+            stream_address: inboxes.stream_address,
         };
         let dispatch = Arc::new(Dispatch { pbx: pbx.clone(), services: inboxes.clone() });
         let cluster = Cluster::start(host.clone(), cluster_config, identity, dispatch).await?;
@@ -183,11 +168,7 @@ impl Node {
             only_zone,
             paired,
             #[cfg(feature = "server")]
-            stream_port: port,
-            #[cfg(all(unix, feature = "server"))]
-            local_switch: surroundings.local_switch,
-            #[cfg(all(unix, feature = "server"))]
-            find_api: |host| PublishedApi::read(host).ok()?.map(Into::into),
+            server,
         };
         let services = Services::start(&pbx, &lookups, inboxes, settings, &tasks, &mut metrics);
         let settings = ApiSettings {
@@ -197,7 +178,6 @@ impl Node {
             cors: config.api_cors,
             proxies: config.api_proxies,
             metrics_key: config.metrics_key,
-            #[cfg(feature = "server")]
             https_address: config.https,
         };
         let api = Api::start(pbx.clone(), lookups, services, settings, tasks, metrics);

@@ -140,16 +140,6 @@ pub(super) enum Command {
     /// Run a node. With --seed and --token, a new node joins a cluster first
     #[command(after_help = NODE_EXAMPLES)]
     Node(Box<Node>),
-    /// Print a link to the web console, with which you become an operator
-    #[cfg(feature = "server")]
-    #[command(after_help = super::console::HELP)]
-    Console,
-    /// List the operators who can log in to the console, or remove one
-    #[cfg(feature = "server")]
-    Operators {
-        #[command(subcommand)]
-        command: Option<super::console::Operators>,
-    },
     /// Create and manage the tokens with which new nodes join
     #[command(subcommand)]
     Token(Token),
@@ -216,16 +206,6 @@ pub(super) enum Command {
     /// Create accounts
     #[command(subcommand)]
     Account(super::phones::Account),
-    /// Add, change or remove a person with phone, mailbox and numbers
-    #[cfg(feature = "server")]
-    #[command(subcommand, after_help = super::people::EXAMPLES)]
-    Person(super::people::Person),
-    /// List the people of an account
-    #[cfg(feature = "server")]
-    People {
-        /// The account's name or ID
-        account: String,
-    },
     /// Add phones
     #[command(subcommand)]
     Phone(super::phones::Phone),
@@ -248,52 +228,15 @@ pub(super) enum Command {
     /// Print live events of calls and phones
     #[command(after_help = super::events::EXAMPLES)]
     Events(super::events::Options),
-    /// Run a relay beside a program that talks to callers, which hides the death of nodes from it
     #[cfg(feature = "server")]
-    #[command(after_help = super::agent::HELP)]
-    Agent(super::agent::Agent),
-    /// Hand events to a RabbitMQ server, and take commands from it
-    #[cfg(feature = "server")]
-    #[command(after_help = super::rabbitmq::EXAMPLES)]
-    Rabbitmq(super::rabbitmq::Options),
-    /// Import rate decks, and say who uses them
-    #[cfg(feature = "server")]
-    #[command(after_help = super::rates::EXAMPLES)]
-    Rates(super::rates::Options),
-    /// Prepaid credit: balances, payments and the ledger
-    #[cfg(feature = "server")]
-    #[command(after_help = super::credit::EXAMPLES)]
-    Credit(super::credit::Options),
-    /// Show or clear an account's fraud alarm
-    #[cfg(feature = "server")]
-    #[command(subcommand)]
-    Fraud(super::credit::Fraud),
-    /// Emergency calls: addresses, callback numbers and whom to alert
-    #[cfg(feature = "server")]
-    #[command(subcommand, after_help = super::emergency::EXAMPLES)]
-    Emergency(Box<super::emergency::Command>),
+    #[command(flatten)]
+    Server(super::server::Command),
     /// Show how a call would be routed, without placing it
     #[command(after_help = super::route::EXAMPLES)]
     Route(super::route::Options),
-    /// Test calls: the up-time, delay and loss of each path
-    #[cfg(feature = "server")]
-    #[command(after_help = super::probes::EXAMPLES)]
-    Probes(super::probes::Options),
-    /// Draw a PDF as a fax. A node runs this for each one
-    #[cfg(feature = "server")]
-    #[command(name = fipple_services::faxes::COMMAND, hide = true)]
-    DrawFax,
     /// List the records of ended calls, or print new ones as calls end
     #[command(after_help = super::records::HELP)]
     Records(Box<super::records::Options>),
-    /// Show or change how long each kind of data is kept
-    #[cfg(feature = "server")]
-    #[command(after_help = super::retention::HELP)]
-    Retention(super::retention::Options),
-    /// Erase a caller or an account on all nodes
-    #[cfg(feature = "server")]
-    #[command(subcommand, after_help = super::erase::HELP)]
-    Erase(super::erase::Command),
     /// Save an account to a file
     #[command(after_help = super::accounts::EXPORT_HELP)]
     Export(super::accounts::Export),
@@ -502,23 +445,9 @@ changed, and files that you edit are kept.";
 
 #[derive(Subcommand)]
 pub(super) enum Switch {
-    /// Show the settings and status of a switch that `fipple up` runs
     #[cfg(all(unix, feature = "server"))]
-    Show(super::switch_settings::Show),
-    /// Change its settings: addresses, local networks, TLS, codecs, emergency gateways
-    #[cfg(all(unix, feature = "server"))]
-    #[command(after_help = super::switch_settings::HELP)]
-    Set(super::switch_settings::Set),
-    /// Run its keeper, which supervises FreeSWITCH. `fipple up` or a service manager starts this
-    #[cfg(all(unix, feature = "server"))]
-    Run(super::up::Run),
-    /// Move a pair's switch and its calls to the standby machine
-    #[cfg(all(unix, feature = "server"))]
-    #[command(after_help = super::pair::MOVE_HELP)]
-    Move(super::pair::Move),
-    /// Run a pair's keepalived, as root. `fipple up --pair` or a service manager starts this
-    #[cfg(all(unix, feature = "server"))]
-    Vrrp(super::vrrp::Run),
+    #[command(flatten)]
+    Managed(super::managed::Command),
     /// Add a FreeSWITCH that you manage yourself. All full members can then control it
     #[command(after_help = super::added_switches::ADD_HELP)]
     Add(super::added_switches::Add),

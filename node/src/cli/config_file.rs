@@ -26,7 +26,6 @@ pub(super) fn with_setting(toml: &str, key: &str, value: &Value) -> String {
     with_line(toml, key, &format!("{key} = {value}"))
 }
 
-#[cfg(feature = "server")]
 pub(super) fn without_setting(toml: &str, key: &str) -> String {
     with_line(toml, key, "").trim_start().to_owned()
 }

@@ -71,10 +71,14 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let surroundings = Surroundings {
         log,
         #[cfg(feature = "server")]
-        files: fipple_services::backup::machines::Paths {
-            config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
-            #[cfg(all(unix, feature = "server"))]
-            switch: Some(fipple_services::managed::folder::Folder::of_node(data_dir)),
+        machine: fipple_services::server::Machine {
+            files: fipple_services::backup::machines::Paths {
+                config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),
+                #[cfg(unix)]
+                switch: Some(fipple_services::managed::folder::Folder::of_node(data_dir)),
+            },
+            #[cfg(unix)]
+            managed: None,
         },
         ..Surroundings::default()
     };
@@ -83,11 +87,8 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     #[cfg(all(unix, feature = "server"))]
     let beside = fipple_services::managed::Beside::open(data_dir)?;
     #[cfg(all(unix, feature = "server"))]
-    let (surroundings, switch_removed) = {
-        let local_switch = beside.switch.clone();
-        let managed_switch = local_switch.as_ref().map(|local| local.name.clone());
-        (Surroundings { managed_switch, local_switch, ..surroundings }, beside.switch_removed())
-    };
+    let (surroundings, switch_removed) =
+        (with_keeper(surroundings, &beside), beside.switch_removed());
     let node = Node::start_with(host, loaded.clone(), surroundings).await;
     #[cfg(all(unix, feature = "server"))]
     if matches!(node, Err(Error::Excluded(_))) {
@@ -98,7 +99,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     service.ready();
     #[cfg(feature = "server")]
     if loaded.seeds.is_empty()
-        && let Err(error) = super::console::welcome(data_dir).await
+        && let Err(error) = super::server::console::welcome(data_dir).await
     {
         tracing::debug!(%error, "cannot print a link to the console");
     }
@@ -135,4 +136,20 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
 
 fn named(error: Error, data_dir: &Path) -> Error {
     error.in_directory(data_dir)
+}
+
+#[cfg(all(unix, feature = "server"))]
+fn with_keeper(
+    mut surroundings: Surroundings,
+    beside: &fipple_services::managed::Beside,
+) -> Surroundings {
+    if let Some(local) = &beside.switch {
+        surroundings.managed_switch = Some(local.name.clone());
+        surroundings.pair = local.pair_claim();
+        surroundings.machine.managed = Some(fipple_services::server::Managed {
+            local: local.clone(),
+            find_api: |host| fipple_api::PublishedApi::read(host).ok()?.map(Into::into),
+        });
+    }
+    surroundings
 }

@@ -265,7 +265,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             if json!(fields)["enabled"] == false
                 && database == fipple_store::documents::database_of(&document)
             {
-                super::emergency::warn_of_callbacks(client, &document).await;
+                super::server::emergency::warn_of_callbacks(client, &document).await;
             }
             let revision = or_dash(read::<Envelope>(&written)?.revision);
             if json {
@@ -280,8 +280,12 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
         Docs::History { database, document } => history(client, &database, &document, json).await,
         #[cfg(feature = "server")]
         Docs::EraseHistory { database, document } => {
-            super::erasing::erase_history(client, (&path_of(&database, &document), &document), json)
-                .await
+            super::server::erasing::erase_history(
+                client,
+                (&path_of(&database, &document), &document),
+                json,
+            )
+            .await
         }
         Docs::Restore { database, document, change } => {
             let path = path_of_change(client, &database, &document, &change).await?;

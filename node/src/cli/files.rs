@@ -39,7 +39,6 @@ pub(super) fn read(path: &Path) -> Result<String, Error> {
 }
 
 /// Reads a whole file as it is.
-#[cfg(feature = "server")]
 #[expect(clippy::disallowed_methods, reason = "the user's own file, not a node's")]
 pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(Error::io(format!("read {}", path.display())))

@@ -10,8 +10,6 @@ mod accounts;
 mod added_switches;
 #[cfg(feature = "server")]
 mod agent;
-#[cfg(feature = "server")]
-mod allow;
 mod arguments;
 pub(crate) mod backup;
 mod belonging;
@@ -21,26 +19,14 @@ mod carriers;
 mod check;
 mod clock;
 mod config_file;
-#[cfg(feature = "server")]
-mod console;
 mod copies;
-#[cfg(feature = "server")]
-mod credit;
 mod daemon;
 #[cfg(feature = "demo")]
 pub mod demo;
 pub(crate) mod documents;
 mod drain;
 mod edit;
-#[cfg(feature = "server")]
-mod emergency;
-#[cfg(feature = "server")]
-mod erase;
-#[cfg(feature = "server")]
-mod erasing;
 mod events;
-#[cfg(feature = "server")]
-mod example;
 mod failover;
 mod features;
 mod files;
@@ -55,45 +41,31 @@ pub(crate) mod listings;
 pub mod log_filter;
 mod logging;
 mod lookup;
+#[cfg(all(unix, feature = "server"))]
+mod managed;
 #[cfg(feature = "manual")]
 mod manual;
 mod notices;
 #[cfg(all(unix, feature = "server"))]
 mod pair;
-#[cfg(feature = "server")]
-mod people;
-#[cfg(feature = "server")]
-mod people_import;
 mod permissions;
 mod phones;
-#[cfg(feature = "server")]
-mod probes;
 mod provision;
-#[cfg(feature = "server")]
-mod rabbitmq;
-#[cfg(feature = "server")]
-mod rates;
 mod records;
 mod registrations;
-#[cfg(feature = "server")]
-mod retention;
 mod route;
+#[cfg(feature = "server")]
+mod server;
 mod service;
 mod setup;
 #[cfg(feature = "server")]
-mod sink;
-#[cfg(feature = "server")]
 mod sinks;
-#[cfg(feature = "server")]
-mod spreadsheets;
 mod status;
 mod story;
 mod support;
 #[cfg(all(unix, feature = "server"))]
 mod switch_settings;
 pub(crate) mod terminal;
-#[cfg(feature = "server")]
-mod totals;
 mod trace;
 #[cfg(all(unix, feature = "server"))]
 mod up;
@@ -192,19 +164,9 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         #[cfg(all(unix, feature = "server"))]
         Command::Down => up::down(&data_dir, json).await,
         #[cfg(all(unix, feature = "server"))]
-        Command::Switch(Switch::Run(wanted)) => up::run_keeper(&data_dir, wanted).await,
-        #[cfg(all(unix, feature = "server"))]
-        Command::Switch(Switch::Vrrp(wanted)) => vrrp::run(&data_dir, wanted).await,
-        #[cfg(all(unix, feature = "server"))]
-        Command::Switch(Switch::Move(wanted)) => pair::move_switch(client()?, wanted, json).await,
-        #[cfg(all(unix, feature = "server"))]
-        Command::Switch(Switch::Show(wanted)) => {
-            switch_settings::show(&client()?, wanted, json).await
-        }
-        #[cfg(all(unix, feature = "server"))]
-        Command::Switch(Switch::Set(wanted)) => {
-            switch_settings::set(&client()?, wanted, json).await
-        }
+        Command::Switch(Switch::Managed(command)) => managed::run(&data_dir, command, json).await,
+        #[cfg(feature = "server")]
+        Command::Server(command) => server::run(&data_dir, command, json).await,
         Command::Init(init) => setup::init(&data_dir, init).await,
         Command::Token(token) => belonging::token(&data_dir, token, json).await,
         Command::Node(node) => daemon::run(&data_dir, *node).await,
@@ -257,17 +219,6 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             phones::phone(&client()?, &host, wanted, json).await
         }
-        #[cfg(feature = "server")]
-        Command::Person(wanted) => {
-            let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
-            people::person(&client()?, &host, wanted, json).await
-        }
-        #[cfg(feature = "server")]
-        Command::People { account } => people::people(&client()?, &account, json).await,
-        #[cfg(feature = "server")]
-        Command::Console => console::link(&client()?, json).await,
-        #[cfg(feature = "server")]
-        Command::Operators { command } => console::operators(&client()?, command, json).await,
         Command::Carrier(wanted) => {
             let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
             carriers::carrier(&client()?, &host, wanted, json).await
@@ -276,30 +227,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Phones { account } => registrations::list(&client()?, account, json).await,
         Command::Flow(wanted) => flow::run(&data_dir, wanted, json).await,
         Command::Events(wanted) => events::listen(&client()?, wanted).await,
-        #[cfg(feature = "server")]
-        Command::Agent(wanted) => agent::run(wanted).await,
-        #[cfg(feature = "server")]
-        Command::Rabbitmq(wanted) => rabbitmq::run(&client()?, &data_dir, wanted).await,
-        #[cfg(feature = "server")]
-        Command::Rates(wanted) => rates::run(&client()?, wanted, json).await,
-        #[cfg(feature = "server")]
-        Command::Credit(wanted) => credit::run(&client()?, wanted, json).await,
-        #[cfg(feature = "server")]
-        Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
-        #[cfg(feature = "server")]
-        Command::Emergency(command) => emergency::run(&client()?, *command, json).await,
-        #[cfg(feature = "server")]
-        Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
-        #[cfg(feature = "server")]
-        Command::DrawFax => fipple_services::faxes::serve(),
-        #[cfg(feature = "server")]
-        Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
-        #[cfg(feature = "server")]
-        Command::Erase(command) => erase::run(&client()?, command, json).await,
         Command::Records(wanted) => match *wanted {
             #[cfg(feature = "server")]
             records::Options { command: Some(command), .. } => {
-                sink::run(&client()?, &data_dir, command, json).await
+                server::sink::run(&client()?, &data_dir, command, json).await
             }
             wanted => records::show(&client()?, wanted, json).await,
         },

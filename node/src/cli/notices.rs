@@ -41,7 +41,6 @@ pub(super) async fn show(client: &Client, json: bool) -> Result<(), Error> {
 }
 
 /// Tells the node how an export is doing, so that a lasting problem raises a notice.
-#[cfg(feature = "server")]
 pub(super) async fn report_export(client: &Client, url: &str, problem: Option<&str>) {
     let without_login = url.split('?').next().and_then(|it| it.rsplit('@').next());
     let status = serde_json::json!({ "name": without_login, "problem": problem });

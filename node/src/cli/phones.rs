@@ -49,8 +49,8 @@ pub(super) enum Account {
     },
     /// Add an example company: a main number with hours, holidays, night service and a menu
     #[cfg(feature = "server")]
-    #[command(after_help = super::example::HELP)]
-    Example(super::example::Example),
+    #[command(after_help = super::server::example::HELP)]
+    Example(super::server::example::Example),
     /// Limit the simultaneous calls through carriers. Emergency calls do not count
     #[command(after_help = LIMIT_EXAMPLES)]
     Limit {
@@ -62,8 +62,8 @@ pub(super) enum Account {
     },
     /// Let the account's streams and webhooks reach an address that is not public
     #[cfg(feature = "server")]
-    #[command(after_help = super::allow::HELP)]
-    Allow(super::allow::Allow),
+    #[command(after_help = super::server::allow::HELP)]
+    Allow(super::server::allow::Allow),
     /// Let desk phones fetch their configuration
     #[command(after_help = super::provision::EXAMPLES)]
     Provision(super::provision::Site),
@@ -141,9 +141,9 @@ pub(super) async fn account(
         Account::Limit { account, calls } => return limit(client, &account, calls, json).await,
         Account::Features { account } => return super::features::add(client, &account, json).await,
         #[cfg(feature = "server")]
-        Account::Example(wanted) => return super::example::add(client, wanted, json).await,
+        Account::Example(wanted) => return super::server::example::add(client, wanted, json).await,
         #[cfg(feature = "server")]
-        Account::Allow(wanted) => return super::allow::run(client, wanted, json).await,
+        Account::Allow(wanted) => return super::server::allow::run(client, wanted, json).await,
         Account::Switches(wanted) => return account_switches::switches(client, wanted, json).await,
         Account::Dns(wanted) => return account_switches::dns(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
@@ -344,7 +344,7 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
     }
     #[cfg(feature = "server")]
     if !json {
-        super::emergency::warn_of_callbacks(client, &account.id).await;
+        super::server::emergency::warn_of_callbacks(client, &account.id).await;
     }
     removed["deleted_callflows"] = json!(deleted);
     removed["named_by"] = json!(kept);

@@ -52,11 +52,11 @@ Examples:
 pub(super) struct Options {
     #[cfg(feature = "server")]
     #[command(subcommand)]
-    pub(super) command: Option<super::sink::Command>,
+    pub(super) command: Option<super::server::sink::Command>,
     /// Add up prices, taxes and costs instead, such as --by month,account
     #[cfg(feature = "server")]
     #[arg(long, value_delimiter = ',', requires = "since", conflicts_with = "follow")]
-    by: Vec<super::totals::By>,
+    by: Vec<super::server::totals::By>,
     /// Print new records as calls end
     #[arg(long)]
     follow: bool,
@@ -229,8 +229,8 @@ async fn add_up<'a>(
     client: &Client,
     wanted: &'a Options,
     query: &str,
-) -> Result<super::totals::Adder<'a>, Error> {
-    let mut adder = super::totals::Adder::new(&wanted.by, &wanted.timezone);
+) -> Result<super::server::totals::Adder<'a>, Error> {
+    let mut adder = super::server::totals::Adder::new(&wanted.by, &wanted.timezone);
     let filters = [&wanted.user, &wanted.number, &wanted.find, &wanted.call];
     let is_whole = !wanted.missed && filters.into_iter().all(Option::is_none);
     // Earlier releases lack the route.

@@ -10,7 +10,6 @@ use fipple_services::Inboxes;
 
 pub(super) struct Dispatch {
     pub(super) pbx: Pbx,
-    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "routers lack them"))]
     pub(super) services: Inboxes,
 }
 
@@ -30,18 +29,7 @@ impl Handler for Dispatch {
             Some((Topic::Log, rest)) => self.pbx.store.log.receive(from, rest),
             Some((Topic::Lookups, rest)) => self.pbx.lookup_inbox.receive(from, rest),
             Some((Topic::Sounds, rest)) => self.pbx.sounds.receive(from, rest),
-            #[cfg(feature = "server")]
-            Some((Topic::Texts, rest)) => self.services.sms.receive(from, rest),
-            #[cfg(not(feature = "server"))]
-            Some((Topic::Texts, _)) => {}
-            #[cfg(all(unix, feature = "server"))]
-            Some((Topic::Managed, rest)) => self.services.remote_switches.receive(from, rest),
-            #[cfg(not(all(unix, feature = "server")))]
-            Some((Topic::Managed, _)) => {}
-            #[cfg(feature = "server")]
-            Some((Topic::Backup, rest)) => self.services.machines.receive(from, rest),
-            #[cfg(not(feature = "server"))]
-            Some((Topic::Backup, _)) => {}
+            Some((topic, rest)) => self.services.receive(topic, from, rest),
             None => self.pbx.store.documents.receive(from, message),
         }
     }

@@ -7,8 +7,10 @@
 //! `router` and `authentication`. Each of the other folders has the handlers of one subject.
 
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
 mod accounts;
+#[cfg(feature = "server")]
 mod billing;
 mod calls;
 pub mod cluster;
@@ -37,8 +39,6 @@ use fipple_cluster::net::Host;
 use fipple_pbx::Pbx;
 use fipple_pbx::directory_lookups::Lookups;
 use fipple_services::Services;
-#[cfg(feature = "server")]
-use fipple_services::what_if::Failover;
 pub use http::admin_key::{
     AdminKey, CHALLENGE_HEADER, KeyDigest, PROOF, TOKEN_HEADER, ensure_admin_key, read_admin_key,
 };
@@ -48,9 +48,7 @@ use http::metrics::ApiMetrics;
 pub use http::published::PublishedApi;
 pub use http::server::Listening;
 use http::server::Server;
-pub use http::tls::TlsMaterial;
-#[cfg(feature = "server")]
-pub use http::tls::{ShownCertificate, acceptor};
+pub use http::tls::{ShownCertificate, TlsMaterial, acceptor};
 use phones::switch_login::Phones;
 use prometheus_client::registry::Registry;
 use state::ApiState;
@@ -76,7 +74,6 @@ pub struct ApiSettings {
     /// The key that `GET /metrics` needs, if any.
     pub metrics_key: Option<KeyDigest>,
     /// Where it serves HTTPS with the certificate of the cluster.
-    #[cfg(feature = "server")]
     pub https_address: SocketAddr,
 }
 
@@ -102,7 +99,6 @@ impl Api {
         mut registry: Registry,
     ) -> Self {
         let Tasks { host, cluster, leaving, .. } = tasks;
-        let notices = services.notices;
         let metrics = Arc::new(ApiMetrics::new());
         metrics.register(&mut registry);
         let routes = routes::all();
@@ -117,12 +113,11 @@ impl Api {
             cors: settings.cors,
             proxies: settings.proxies,
             metrics_key: settings.metrics_key,
-            #[cfg(feature = "server")]
             https_address: settings.https_address,
             documents: pbx.store.documents,
             log: pbx.store.log,
-            #[cfg(feature = "server")]
             retention: pbx.store.retention,
+            health: lookups.health.clone(),
             phones: Phones::new(lookups, pbx.provisioning, pbx.calls.clone()),
             calls: pbx.calls,
             accounts: pbx.accounts,
@@ -131,23 +126,13 @@ impl Api {
             records: pbx.records,
             events: pbx.events,
             sounds: pbx.sounds,
-            #[cfg(feature = "server")]
             rates: pbx.rates,
             #[cfg(feature = "server")]
-            backup: services.backup,
-            #[cfg(feature = "server")]
-            purge: services.purge,
-            #[cfg(feature = "server")]
-            sms: services.sms,
-            #[cfg(feature = "server")]
-            faxes: services.faxes,
-            #[cfg(feature = "server")]
-            credit: notices.credit.clone(),
-            #[cfg(feature = "server")]
-            https: notices.https.clone(),
-            #[cfg(feature = "server")]
-            failover: Failover::new(notices.clone(), notices.credit.clone()),
-            notices,
+            server: services.server,
+            notices: services.notices,
+            alerts: services.alerts,
+            copies: services.copies,
+            outages: pbx.outages,
             places: Places::default(),
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),

@@ -46,38 +46,8 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::export::routes(),
         super::switches::dispatcher::routes(),
         super::switches::added::routes(),
-        #[cfg(all(unix, feature = "server"))]
-        super::switches::managed::routes(),
         #[cfg(feature = "server")]
-        super::console::routes(),
-        #[cfg(feature = "server")]
-        super::billing::ratedecks::routes(),
-        #[cfg(feature = "server")]
-        super::billing::charges::routes(),
-        #[cfg(feature = "server")]
-        super::billing::statements::routes(),
-        #[cfg(feature = "server")]
-        super::billing::ledgers::routes(),
-        #[cfg(feature = "server")]
-        super::billing::fraud::routes(),
-        #[cfg(feature = "server")]
-        super::calls::probes::routes(),
-        #[cfg(feature = "server")]
-        super::messages::sms::routes(),
-        #[cfg(feature = "server")]
-        super::calls::streams::routes(),
-        #[cfg(feature = "server")]
-        super::accounts::allowed_addresses::routes(),
-        #[cfg(feature = "server")]
-        super::messages::faxes::routes(),
-        #[cfg(feature = "server")]
-        super::data::document_history::routes(),
-        #[cfg(feature = "server")]
-        super::data::backup_schedule::routes(),
-        #[cfg(feature = "server")]
-        super::data::erasures::routes(),
-        #[cfg(feature = "server")]
-        super::data::retention::routes(),
+        of_servers(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();
@@ -88,4 +58,28 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::kinds::routes().into_iter().filter(|route| !taken.contains(&key(route))),
     );
     all
+}
+
+#[cfg(feature = "server")]
+fn of_servers() -> Vec<Route> {
+    let declared = [
+        #[cfg(unix)]
+        super::switches::managed::routes(),
+        super::console::routes(),
+        super::billing::ratedecks::routes(),
+        super::billing::charges::routes(),
+        super::billing::statements::routes(),
+        super::billing::ledgers::routes(),
+        super::billing::fraud::routes(),
+        super::calls::probes::routes(),
+        super::messages::sms::routes(),
+        super::calls::streams::routes(),
+        super::accounts::allowed_addresses::routes(),
+        super::messages::faxes::routes(),
+        super::data::document_history::routes(),
+        super::data::backup_schedule::routes(),
+        super::data::erasures::routes(),
+        super::data::retention::routes(),
+    ];
+    declared.into_iter().flatten().collect()
 }

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use axum::body::Bytes;
+use fipple_base::outages::Outages;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, Role};
 use fipple_control::calls::Calls;
@@ -12,8 +13,11 @@ use fipple_pbx::catalog::Catalog;
 use fipple_pbx::events::Events;
 use fipple_pbx::media::Sounds;
 use fipple_pbx::records::Records;
+use fipple_pbx::sip_health::Health;
 use fipple_protocol::NodeId;
 use fipple_rest::UnansweredNode;
+use fipple_services::copies::Copies;
+use fipple_services::emergency_alerts::Alerts;
 use fipple_services::notices::Notices;
 use fipple_store::documents::Documents;
 use fipple_store::journal::Log;
@@ -45,30 +49,19 @@ pub(crate) struct ApiState {
     pub(super) metrics_key: Option<KeyDigest>,
     pub(super) phones: Phones,
     pub(super) router: Arc<fipple_pbx::routing::Router>,
-    #[cfg(feature = "server")]
     pub(super) rates: fipple_pbx::rates::Rates,
-    #[cfg(feature = "server")]
-    pub(super) credit: fipple_services::credit::Credit,
-    #[cfg(feature = "server")]
-    pub(super) sms: fipple_services::sms::Sms,
-    #[cfg(feature = "server")]
-    pub(super) faxes: fipple_services::faxes::Faxes,
     pub(super) records: Records,
-    #[cfg(feature = "server")]
     pub(super) retention: fipple_store::retention::Retention,
-    #[cfg(feature = "server")]
-    pub(super) purge: fipple_services::purge::Purge,
     pub(super) log: Log,
     pub(super) sounds: Sounds,
-    #[cfg(feature = "server")]
-    pub(super) backup: fipple_services::backup::Engine,
     pub(super) events: Events,
     pub(super) notices: Notices,
+    pub(super) alerts: Alerts,
+    pub(super) copies: Copies,
+    pub(super) health: Health,
+    pub(super) outages: Outages,
     #[cfg(feature = "server")]
-    pub(super) failover: fipple_services::what_if::Failover,
-    #[cfg(feature = "server")]
-    pub(super) https: fipple_services::https::Https,
-    #[cfg(feature = "server")]
+    pub(super) server: fipple_services::server::Server,
     pub(super) https_address: std::net::SocketAddr,
     pub(super) places: Places,
     /// What `GET /v2` returns.
@@ -101,7 +94,7 @@ impl ApiState {
 
     /// Adds the names of nodes that did not answer.
     pub(super) fn with_names(&self, nodes: &[NodeId]) -> Vec<UnansweredNode> {
-        let name = |id: &NodeId| Some(self.notices.copies.name_of(*id));
+        let name = |id: &NodeId| Some(self.copies.name_of(*id));
         nodes.iter().map(|id| UnansweredNode { id: id.to_string(), name: name(id) }).collect()
     }
 }

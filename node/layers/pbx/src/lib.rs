@@ -4,6 +4,7 @@
 //! `store` and `control`, and reads documents through the views of `fipple_model`.
 
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
 pub mod accounts;
 pub mod ancestors;

@@ -4,6 +4,7 @@
 //! most of it to other nodes.
 
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
+#![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
 pub mod backup;
 #[cfg(feature = "server")]
@@ -16,27 +17,32 @@ mod delivery;
 pub mod emergency_alerts;
 #[cfg(feature = "server")]
 pub mod faxes;
+mod health;
 #[cfg(feature = "server")]
 pub mod https;
 #[cfg(all(unix, feature = "server"))]
 pub mod managed;
+mod mwi;
 pub mod notices;
+#[cfg(feature = "server")]
 pub mod notifications;
 #[cfg(feature = "server")]
 pub mod outbox;
-#[cfg(feature = "server")]
 pub mod probes;
 pub mod purge;
 #[cfg(feature = "server")]
 pub mod sms;
+pub mod sound_nodes;
 mod standby;
 mod start;
-#[cfg(feature = "server")]
 mod stewards;
+#[cfg(feature = "server")]
 pub mod streams;
 #[cfg(feature = "server")]
 pub mod webhooks;
 #[cfg(feature = "server")]
 pub mod what_if;
 
+#[cfg(feature = "server")]
+pub use start::server;
 pub use start::{Inboxes, Services, Settings};

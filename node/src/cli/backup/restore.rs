@@ -62,11 +62,9 @@ pub(super) struct Plan {
     summary: Summary,
     records_by_day: BTreeMap<u32, u64>,
     /// The one that this machine replaces comes first.
-    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "only a server replaces one"))]
     pub(super) machines: Vec<Machine>,
     keys: Vec<String>,
     /// Those, and the node's own.
-    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "they open a machine's files"))]
     pub(super) all_keys: BackupKeys,
 }
 

@@ -157,7 +157,6 @@ pub(super) async fn to_repository(
     if summary.is_complete() { Ok(()) } else { Err(incomplete("rely on this backup")) }
 }
 
-#[cfg(feature = "server")]
 pub(super) fn create_key(key_file: &Path) -> Result<(), Error> {
     use fipple_services::backup::RecoveryKey;
 

@@ -18,7 +18,8 @@ use super::settings::is_local;
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::listings::all_switches;
-use crate::cli::{credit, files, setup, switch_settings};
+use crate::cli::server::credit;
+use crate::cli::{files, setup, switch_settings};
 
 /// Where `fipple restore` leaves the inheritance for `fipple up`.
 const PENDING: &str = "restored-switch.json";

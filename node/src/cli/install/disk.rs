@@ -89,7 +89,6 @@ impl Disk {
 
     /// Writes a file that only its owner can read. That is the owner of the old file, or else of
     /// its folder.
-    #[cfg(feature = "server")]
     pub(super) fn put_key(&mut self, path: &Path, text: &str) -> Result<(), Error> {
         if !path.exists() {
             write(path, "", path.parent())?;

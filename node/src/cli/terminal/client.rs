@@ -95,7 +95,6 @@ impl Client {
     }
 
     /// Where this machine reaches the node, and whether over HTTPS.
-    #[cfg(feature = "server")]
     pub(crate) fn address(&self) -> (SocketAddr, bool) {
         (reachable(self.api.address), self.api.certificate_pem.is_some())
     }

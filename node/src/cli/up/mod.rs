@@ -24,11 +24,12 @@ use super::backup::empty_machine::check_finished;
 use super::backup::successor::Inheritance;
 use super::client::Client;
 use super::listings::all_switches;
+use super::logging;
 use super::output::{agrees, print, print_json};
+use super::server::console;
 use super::signals::StopSignals;
 use super::switch_settings::{self, Flags};
 use super::table::counted;
-use super::{console, logging};
 use crate::Error;
 use crate::config::{Config, Settings};
 

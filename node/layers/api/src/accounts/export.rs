@@ -85,7 +85,8 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "server")]
-    let balance = request.state.credit.balance(account).await?.exported(request.state.log.now_ms());
+    let balance =
+        request.state.server.credit.balance(account).await?.exported(request.state.log.now_ms());
     #[cfg(not(feature = "server"))]
     let balance = None;
     let [with_secrets, with_audio] =

@@ -274,7 +274,6 @@ impl AccountRequest {
     }
 
     /// Whether the client sends a file instead of JSON.
-    #[cfg(feature = "server")]
     pub(crate) fn is_upload(&self) -> bool {
         self.upload.locked().is_some()
     }
@@ -322,7 +321,6 @@ impl AccountRequest {
     }
 
     /// A query parameter that is `true` or `false`.
-    #[cfg(feature = "server")]
     pub(crate) fn is_on(&self, name: &str) -> Result<bool, Failure> {
         let wrong = || fipple_pbx::accounts::Problems::one(name, "type", "must be true or false");
         let value = self.parameter(name).unwrap_or("false").parse();

@@ -48,7 +48,7 @@ async fn clear(request: AccountRequest) -> Result<Response, Failure> {
         check_above(&request)?;
     }
     if alarm.is_raised {
-        request.state.notices.clear_fraud(request.account()).await?;
+        request.state.server.fraud.clear(request.account()).await?;
     }
     get(request).await
 }

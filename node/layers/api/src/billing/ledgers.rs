@@ -105,7 +105,7 @@ pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let service = request.path.get(3).map(String::as_str);
     let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
-    let page = request.state.credit.ledger(search, service, until_ms).await?;
+    let page = request.state.server.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
     for entry in &mut entries {
         entry.account = Some(LedgerAccount { id: request.account().to_owned() });
@@ -114,7 +114,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn total(request: AccountRequest) -> Result<Response, Failure> {
-    let balance = request.state.credit.balance(request.account()).await?.balance;
+    let balance = request.state.server.credit.balance(request.account()).await?.balance;
     Ok(Success::ok(&json!({ "amount": balance.to_number() }))?.into_response())
 }
 
@@ -132,14 +132,14 @@ async fn is_prepaid(request: &AccountRequest) -> Result<bool, Failure> {
 
 async fn credit(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
-    let balance = state.credit.balance(account).await?;
+    let balance = state.server.credit.balance(account).await?;
     let credit = balance.shown(is_prepaid(&request).await?, state.rates.currency(account).await?);
     Ok(Success::ok(&credit)?.into_response())
 }
 
 async fn write_off(request: AccountRequest) -> Result<Response, Failure> {
     let switch = request.path.get(3).map_or("", String::as_str);
-    request.state.credit.write_off(request.account(), switch).await?;
+    request.state.server.credit.write_off(request.account(), switch).await?;
     credit(request).await
 }
 
@@ -188,6 +188,7 @@ async fn record(request: AccountRequest) -> Result<Response, Failure> {
     }
     let payment = Payment { amount, is_debit, source, description, switch, at_ms: 0, details };
     let requester = request.requester()?.describe();
-    let recorded = request.state.credit.record(request.account(), payment, requester).await?;
+    let recorded =
+        request.state.server.credit.record(request.account(), payment, requester).await?;
     Ok(Success::ok(&recorded.shown())?.status(StatusCode::CREATED).into_response())
 }

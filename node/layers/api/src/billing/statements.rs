@@ -96,7 +96,7 @@ async fn statement(request: AccountRequest) -> Result<Response, Failure> {
         "is_final": period.times.end <= request.state.host.clock.unix_ms(),
         "lines": lines,
         "totals": totals,
-        "payments": request.state.credit.payments_in(own, &period.times).await?,
+        "payments": request.state.server.credit.payments_in(own, &period.times).await?,
     });
     Ok(Success::ok(&statement)?.into_response())
 }
@@ -122,7 +122,7 @@ async fn lines_of(
             lines.entry(heading).or_default().add(&line);
         }
     }
-    let (booked, unanswered) = state.credit.booked_without_cdrs(search.clone()).await?;
+    let (booked, unanswered) = state.server.credit.booked_without_cdrs(search.clone()).await?;
     check_whole(request, &unanswered)?;
     let currency = state.rates.currency(own).await?;
     for (item, Amounts([quantity, billed_seconds, price, ..])) in booked {
@@ -133,6 +133,6 @@ async fn lines_of(
         let heading = ("sms", own.to_owned(), currency.to_owned());
         lines.entry(heading).or_default().add(&Line { quantity: 1, price, ..Line::default() });
     };
-    check_whole(request, &state.sms.each_postpaid(search, unpaid).await?)?;
+    check_whole(request, &state.server.sms.each_postpaid(search, unpaid).await?)?;
     Ok(lines)
 }

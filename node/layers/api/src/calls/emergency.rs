@@ -38,14 +38,14 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
-    let (notices, account) = (&request.state.notices, request.account());
-    let office = Office::read(&notices.documents, account).await?;
-    let phones = notices.alerts.phones(account).await?;
-    let surveyed = notices.survey(Some(account)).await;
-    let problems = notices.emergency_problems(&office, &phones, &surveyed).await?;
+    let (state, account) = (&request.state, request.account());
+    let office = Office::read(&state.documents, account).await?;
+    let phones = state.alerts.phones(account).await?;
+    let surveyed = state.notices.survey(Some(account)).await;
+    let problems = state.notices.emergency_problems(&office, &phones, &surveyed).await?;
     let emails = office.emails(&phones).await?;
     let standard = match standard_test_number(&country(&office.fields)) {
-        Some(number) if !notices.accounts.has_callflow(account, number).await? => Some(number),
+        Some(number) if !state.accounts.has_callflow(account, number).await? => Some(number),
         _ => None,
     };
     let switches = surveyed.iter().map(|switch| EmergencySwitch {
@@ -70,16 +70,16 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn calls(request: AccountRequest) -> Result<Response, Failure> {
-    let (notices, account) = (&request.state.notices, request.account());
+    let (state, account) = (&request.state, request.account());
     let days = request.parameter("days").map_or(Ok(30), str::parse::<u16>);
     let days = days.map_err(|_| malformed("days must be a number from 0 to 65535"))?;
     let may_see = match request.rights()? {
         Rights::All => true,
         Rights::Own(user) => {
-            Office::read(&notices.documents, account).await?.users().await?.contains_key(user)
+            Office::read(&state.documents, account).await?.users().await?.contains_key(user)
         }
     };
     let age_ms = u64::from(days) * 86_400_000;
-    let calls = if may_see { notices.alerts.list(account, age_ms).await? } else { Vec::new() };
+    let calls = if may_see { state.alerts.list(account, age_ms).await? } else { Vec::new() };
     Ok(Success::ok(&calls)?.into_response())
 }

@@ -42,7 +42,6 @@ pub(crate) fn search_of(request: &AccountRequest) -> Result<Search, Failure> {
 }
 
 /// Where the requested time ends, on every page.
-#[cfg(feature = "server")]
 pub(crate) fn until_ms(request: &AccountRequest) -> Result<u64, Failure> {
     let last_s = number(request, "created_to")?.unwrap_or(u64::MAX);
     Ok(last_s.saturating_sub(GREGORIAN_1970_S - 1).saturating_mul(1_000))

@@ -1,6 +1,5 @@
 //! Routes for live calls, their events and their CDRs.
 
-#[cfg(feature = "server")]
 pub(super) mod blackhole;
 pub(super) mod channels;
 pub(super) mod conferences;

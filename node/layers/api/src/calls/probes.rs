@@ -99,13 +99,13 @@ fn refused((field, why): Invalid) -> Failure {
 
 async fn stored(request: &AccountRequest) -> Result<Stored, Failure> {
     let (account, id) = place(request);
-    let found = request.state.notices.probes.get(account, id).await?;
+    let found = request.state.server.probes.get(account, id).await?;
     Ok(found.ok_or_else(|| Rejection::Unknown(format!("probe {id:?}")))?)
 }
 
 /// The paths of all probes in the request's place.
 async fn paths(request: &AccountRequest) -> Result<Vec<Path>, Failure> {
-    let probes = &request.state.notices.probes;
+    let probes = &request.state.server.probes;
     Ok(probes.paths(&probes.list(Some(place(request).0)).await?).await?)
 }
 
@@ -116,7 +116,7 @@ async fn shown(
 ) -> Result<rest::Probe, Failure> {
     let mut own = Vec::new();
     for path in all.iter().filter(|path| path.of == *stored) {
-        own.push(request.state.notices.probes.history.summary(path).await?);
+        own.push(request.state.server.probes.history.summary(path).await?);
     }
     Ok(stored.clone().shown(own))
 }
@@ -126,7 +126,7 @@ async fn answer(request: &AccountRequest, stored: &Stored) -> Result<Success, Fa
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let probes = &request.state.notices.probes;
+    let probes = &request.state.server.probes;
     let all = probes.list(Some(place(&request).0).filter(|account| !account.is_empty())).await?;
     let (paths, mut listed) = (probes.paths(&all).await?, Vec::new());
     for stored in &all {
@@ -168,7 +168,7 @@ async fn checked(request: &AccountRequest, mut probe: Probe) -> Result<Probe, Fa
         let own = own.map(|entry| entry.fields()).unwrap_or_default();
         probe.to = normalized(&probe.to, &account_country(&own));
     }
-    state.notices.probes.check(account, &probe).await?.map_or(Ok(probe), |why| Err(refused(why)))
+    state.server.probes.check(account, &probe).await?.map_or(Ok(probe), |why| Err(refused(why)))
 }
 
 async fn write(request: &AccountRequest, stored: &Stored, edit: Edit) -> Result<(), Failure> {
@@ -179,7 +179,7 @@ async fn write(request: &AccountRequest, stored: &Stored, edit: Edit) -> Result<
 
 /// Refuses a second probe between the same switches, which would never call, and too many.
 async fn check_room(request: &AccountRequest, new: &Stored) -> Result<(), Failure> {
-    let mut others = request.state.notices.probes.list(Some(&new.account)).await?;
+    let mut others = request.state.server.probes.list(Some(&new.account)).await?;
     others.retain(|other| other.id != new.id);
     let ends = |it: &Stored| BTreeSet::from([it.probe.from.clone(), it.probe.to.clone()]);
     if !new.account.is_empty() && others.len() >= PROBES_MAX {
@@ -225,7 +225,7 @@ async fn page(request: AccountRequest, period: Period) -> Result<Response, Failu
         return Err(invalid("path", "must be one of the probe's paths, such as fs1~fs2"));
     };
     let search = search_of(&request)?;
-    let history = &request.state.notices.probes.history;
+    let history = &request.state.server.probes.history;
     if period == Period::Call {
         let (calls, next, unanswered) = history.calls(path, search).await?;
         return log_page(&request, &calls, next, &unanswered);
@@ -241,6 +241,6 @@ async fn get_cost(request: AccountRequest) -> Result<Response, Failure> {
     let mut probe = Probe { to, through: text("through"), ..Probe::default() };
     probe.every_minutes = number(&request, "every_minutes")?.unwrap_or(probe.every_minutes);
     let probe = checked(&request, probe).await?;
-    let cost = request.state.notices.probes.cost(request.account(), &probe).await?;
+    let cost = request.state.server.probes.cost(request.account(), &probe).await?;
     Ok(Success::ok(&cost)?.into_response())
 }

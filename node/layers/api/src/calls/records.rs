@@ -247,7 +247,6 @@ async fn follow(
 }
 
 /// Selects the next records of a feed.
-#[cfg(feature = "server")]
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WantedFeed {
@@ -257,7 +256,6 @@ pub(crate) struct WantedFeed {
 }
 
 /// `GET /v2/records/feed`
-#[cfg(feature = "server")]
 async fn feed(
     State(state): State<Arc<ApiState>>,
     Parameters(WantedFeed { account, after }): Parameters<WantedFeed>,

@@ -13,7 +13,7 @@ use fipple_control::switch::commands::{invalid, judge, word};
 use fipple_pbx::accounts::{Caller, Rights};
 use fipple_pbx::stream_ticket::{SCRIPT_FEATURE, seal};
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
-use fipple_services::streams::carriers_of;
+use fipple_services::sound_nodes::carriers_of;
 use serde_json::{Map, Value, json};
 
 use crate::accounts::request::basic_login;

@@ -34,7 +34,7 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn copies(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.notices.copies.redundancy())
+    Success::ok(&state.copies.redundancy())
 }
 
 async fn accept_loss(
@@ -67,7 +67,7 @@ impl Drop for Resume {
 
 /// Leaves, and returns what was left behind by force; none if that is not known.
 pub(crate) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts>, Failure> {
-    let leaving = state.notices.copies.begin_leaving().ok_or_else(|| {
+    let leaving = state.copies.begin_leaving().ok_or_else(|| {
         conflict("handing_over", "This node is already handing over its data.".to_owned())
     })?;
     // This may take hours, so the node keeps working. The second pass covers what came meanwhile.
@@ -85,7 +85,7 @@ pub(crate) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts
     let left = hand_over(state, &leaving, force).await?;
     if left.is_none_or(|left| left.cdrs + left.log_entries > 0) {
         let node = state.cluster.local();
-        let loss = state.log.loss_of(node, state.notices.copies.name_of(node));
+        let loss = state.log.loss_of(node, state.copies.name_of(node));
         state.log.record_loss(node, loss).await;
     }
     let cluster = state.cluster.clone();
@@ -134,7 +134,7 @@ fn obstacles(state: &ApiState) -> String {
         } else {
             "did not take it (check its log, and that its record_days is not lower)"
         };
-        format!("{} {why}", state.notices.copies.name_of(member.node))
+        format!("{} {why}", state.copies.name_of(member.node))
     });
     others.collect::<Vec<_>>().join(", ")
 }

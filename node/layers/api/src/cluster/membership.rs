@@ -137,7 +137,7 @@ async fn act(
     }
     let is_enrolled = state.cluster.registry().borrow().member(node).is_some();
     let mut may_be_lost = match is_final && is_enrolled {
-        true => state.notices.copies.only_on(node),
+        true => state.copies.only_on(node),
         false => Some(Counts::default()),
     };
     let new_state = match action {
@@ -231,7 +231,7 @@ async fn exclude(
                        members` shows which nodes are.";
         return Err(conflict("not_a_full_member", message));
     }
-    let loss = state.log.loss_without(node, state.notices.copies.name_of(node));
+    let loss = state.log.loss_without(node, state.copies.name_of(node));
     // Connections are made on that thread, and none may slip through.
     let cluster = state.cluster.clone();
     let exclude = async move { cluster.exclude(node, reason, &admin_key) };

@@ -106,7 +106,7 @@ async fn ready(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
         }
     });
     let switches_unreachable = unreachable.map(|it| it.switch.name.as_str()).collect();
-    let mut reports = state.notices.health.reports().await;
+    let mut reports = state.health.reports().await;
     reports.retain(|_, report| !report.profiles_down.is_empty());
     Success::ok(&Ready {
         members_alive: members.all.keys().filter(|id| members.is_alive(**id)).count(),

@@ -67,7 +67,7 @@ async fn sink(request: AccountRequest) -> Result<Response, Failure> {
     }
     let status: Status = request.data()?;
     let problem = status.problem.as_ref().map(|it| it as _);
-    request.state.notices.outages.note(Kind::Sink.of("", &status.name), problem);
+    request.state.outages.note(Kind::Sink.of("", &status.name), problem);
     Ok(Success::ok(&status)?.into_response())
 }
 

@@ -133,7 +133,7 @@ fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEn
 
 /// `GET /v2/cluster/switches`
 async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let mut reports = state.notices.health.reports().await;
+    let mut reports = state.health.reports().await;
     let members = state.cluster.members().borrow().clone();
     // The list matters most when something is broken, such as the disk.
     let drained = drained_switches(&state.documents).await.unwrap_or_default();
@@ -191,7 +191,7 @@ fn switch_entry(control: &Control<'_>) -> Switch {
 /// `GET /v2/cluster/failover`
 #[cfg(feature = "server")]
 async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.failover.machines().await?)
+    Success::ok(&state.server.failover.machines().await?)
 }
 
 /// `POST /v2/cluster/switches/{name}/api`

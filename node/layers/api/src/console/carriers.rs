@@ -39,7 +39,7 @@ pub(super) async fn switches_of(request: &AccountRequest) -> Result<Switches, Fa
     let mut switches = Switches::new();
     let mut failures = ask_all(state, FAILURES).await;
     for (switch, answer) in ask_attached(state, GATEWAYS).await? {
-        if !state.notices.catalog.may_serve(&switch, account) {
+        if !state.catalog.may_serve(&switch, account) {
             continue;
         }
         let failures = failures.remove(&switch).flatten().and_then(Result::ok);

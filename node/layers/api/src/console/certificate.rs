@@ -28,7 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// `GET /v2/https`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let mut shown = request.state.https.shown();
+    let mut shown = request.state.server.https.shown();
     shown["url"] = json!(listener::url(&request.state));
     shown["listen"] = json!(request.state.https_address);
     Ok(Success::ok(&shown)?.into_response())
@@ -36,12 +36,12 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `PUT /v2/https`
 async fn turn_on(request: AccountRequest) -> Result<Response, Failure> {
-    request.state.https.turn_on(request.data()?).await?;
+    request.state.server.https.turn_on(request.data()?).await?;
     get(request).await
 }
 
 /// `DELETE /v2/https`
 async fn turn_off(request: AccountRequest) -> Result<Response, Failure> {
-    request.state.https.turn_off().await?;
+    request.state.server.https.turn_off().await?;
     get(request).await
 }

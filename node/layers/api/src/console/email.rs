@@ -33,7 +33,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         to: String,
     }
     let (Wish { to }, state) = (request.data()?, &request.state);
-    let mailer = Mailer::new(super::outbox(state), state.sounds.clone());
+    let mailer = Mailer::new(state.server.outbox.clone(), state.sounds.clone());
     let sent = timeout(PATIENCE, Box::pin(mailer.test(to.trim(), &state.accounts.new_id()?))).await;
     let problem = sent.unwrap_or(Err(Problem::TimedOut)).err().map(|problem| problem.to_string());
     Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())

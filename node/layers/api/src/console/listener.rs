@@ -42,7 +42,7 @@ impl ResolvesServerCert for Certificates {
 
 /// Where browsers reach the cluster, if it has a certificate.
 pub(crate) fn url(state: &ApiState) -> Option<String> {
-    let name = state.https.name()?;
+    let name = state.server.https.name()?;
     Some(match state.https_address.port() {
         443 => format!("https://{name}"),
         port => format!("https://{name}:{port}"),
@@ -64,18 +64,18 @@ pub(crate) async fn run(state: Arc<ApiState>, mut router: Router) {
 
 async fn keep_serving(state: &ApiState, router: Router) {
     loop {
-        state.https.turned(true).await;
+        state.server.https.turned(true).await;
         match listen(state).await {
             Ok(listening) => {
-                state.https.set_listen_problem(None);
+                state.server.https.set_listen_problem(None);
                 let server = listening.serve(&state.host, router.clone(), state.metrics.clone());
-                state.https.turned(false).await;
+                state.server.https.turned(false).await;
                 server.stop().await;
             }
             Err(error) => {
-                state.https.set_listen_problem(Some(error.to_string()));
-                if timeout(RETRY_PAUSE, state.https.turned(false)).await.is_ok() {
-                    state.https.set_listen_problem(None);
+                state.server.https.set_listen_problem(Some(error.to_string()));
+                if timeout(RETRY_PAUSE, state.server.https.turned(false)).await.is_ok() {
+                    state.server.https.set_listen_problem(None);
                 }
             }
         }
@@ -84,7 +84,7 @@ async fn keep_serving(state: &ApiState, router: Router) {
 
 async fn listen(state: &ApiState) -> Result<Listening, Error> {
     let protocols = vec![b"http/1.1".to_vec(), ACME.to_vec()];
-    let tls = acceptor(Arc::new(Certificates(state.https.clone())), protocols)?;
+    let tls = acceptor(Arc::new(Certificates(state.server.https.clone())), protocols)?;
     let what = format!("serve HTTPS on {}", state.https_address);
     Listening::open(&state.host, state.https_address, Some(tls), &what).await
 }

@@ -31,14 +31,12 @@ use std::collections::BTreeMap;
 
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
-use fipple_services::outbox::Outbox;
 use serde_json::{Map, Value};
 
 use super::accounts::request::AccountRequest;
 use super::crossbar::kind;
 use super::http::outcome::Failure;
 use super::http::route::Route;
-use super::state::ApiState;
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [
@@ -72,17 +70,6 @@ async fn all_of(
     collection: &str,
 ) -> Result<BTreeMap<String, Map<String, Value>>, Failure> {
     Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind(collection)?).await?)
-}
-
-/// What a test of a webhook or of the mail server sends with.
-fn outbox(state: &ApiState) -> Outbox {
-    Outbox {
-        host: state.host.clone(),
-        documents: state.documents.clone(),
-        cluster: state.cluster.clone(),
-        log: state.log.clone(),
-        outages: state.notices.outages.clone(),
-    }
 }
 
 /// The time zone of the request's account.

@@ -31,7 +31,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let mut event = event.and_then(|event| event.as_object().cloned()).unwrap_or_default();
     event.insert("account_id".into(), place.account.into());
     event.insert("test".into(), true.into());
-    let client = WebClient::new(super::outbox(state));
+    let client = WebClient::new(state.server.outbox.clone());
     let id = state.accounts.new_id()?;
     let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
     let problem = problem.map(|problem| problem.to_string());

@@ -53,7 +53,7 @@ impl RequestData for Summary {
 type Node = State<Arc<ApiState>>;
 
 async fn status(state: Node) -> Result<Success, Failure> {
-    Success::ok(&state.notices.backups.status().await?)
+    Success::ok(&state.server.backups.status().await?)
 }
 
 async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {
@@ -62,12 +62,12 @@ async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {
 }
 
 async fn set_up(state: Node, _: NoKey, Data(setup): Data<Setup>) -> Result<Success, Failure> {
-    state.notices.backups.set_up(setup).await?;
+    state.server.backups.set_up(setup).await?;
     status(state).await
 }
 
 async fn turn_off(state: Node, _: NoKey) -> Result<Success, Failure> {
-    state.notices.backups.turn_off().await?;
+    state.server.backups.turn_off().await?;
     status(state).await
 }
 
@@ -80,7 +80,7 @@ async fn verify(state: Node, _: NoKey) -> Result<Success, Failure> {
 }
 
 async fn request(state: Node, job: Job) -> Result<Success, Failure> {
-    state.notices.backups.request(job).await?;
+    state.server.backups.request(job).await?;
     Ok(status(state).await?.status(StatusCode::ACCEPTED))
 }
 
@@ -89,6 +89,6 @@ async fn note_manual(
     _: NoKey,
     Data(summary): Data<Summary>,
 ) -> Result<Success, Failure> {
-    state.notices.backups.note_manual(summary.clone()).await?;
+    state.server.backups.note_manual(summary.clone()).await?;
     Success::ok(&summary)
 }

@@ -113,7 +113,8 @@ async fn erase(state: &ApiState, wanted: Wanted) -> Result<Success, Failure> {
             try_again("clock_unconfirmed", message.to_owned())
         })?;
     let mut order = Order { at_ms, account, subject };
-    let preview = state.purge.preview(&mut order, &wanted.number.unwrap_or_default()).await?;
+    let preview =
+        state.server.purge.preview(&mut order, &wanted.number.unwrap_or_default()).await?;
     let answer = ErasurePreview { out_of_reach: OUT_OF_REACH.map(str::to_owned).into(), ..preview };
     if !wanted.confirm {
         return Success::ok(&answer);

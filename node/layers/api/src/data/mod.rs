@@ -5,7 +5,6 @@ pub(super) mod backup;
 pub(super) mod backup_contents;
 #[cfg(feature = "server")]
 pub(super) mod backup_schedule;
-#[cfg(feature = "server")]
 pub(super) mod document_history;
 pub mod documents;
 #[cfg(feature = "server")]

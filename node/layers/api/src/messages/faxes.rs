@@ -116,7 +116,7 @@ async fn read(request: AccountRequest) -> Result<Response, Failure> {
 async fn download(request: AccountRequest) -> Result<Response, Failure> {
     let fax = fax(&request, id_in(&request)).await?;
     let missing = "No running node has this fax yet: try again.";
-    let pdf = request.state.faxes.pdf(request.account(), &fax).await?;
+    let pdf = request.state.server.faxes.pdf(request.account(), &fax).await?;
     let pdf = pdf.ok_or_else(|| try_again("fax_unavailable", missing.to_owned()))?;
     let headers = [
         (CONTENT_TYPE, "application/pdf"),
@@ -167,13 +167,14 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
         requester: request.requester()?.describe(),
     };
     let (pdf, id) = (request.upload(PDF_MAX_BYTES).await?, state.accounts.new_id()?);
-    let id = state.faxes.accept((account, &id), order, pdf).await.map_err(|it| match it {
-        Rejected::Invalid(name, why) => {
-            Rejection::Invalid(Problems::one(name, "invalid", why)).into()
-        }
-        Rejected::Full(why) => conflict("quota_exceeded", sentence(&why)),
-        Rejected::Node(error) => Failure::from(error),
-    })?;
+    let id =
+        state.server.faxes.accept((account, &id), order, pdf).await.map_err(|it| match it {
+            Rejected::Invalid(name, why) => {
+                Rejection::Invalid(Problems::one(name, "invalid", why)).into()
+            }
+            Rejected::Full(why) => conflict("quota_exceeded", sentence(&why)),
+            Rejected::Node(error) => Failure::from(error),
+        })?;
     Ok(Success::ok(&shown(&id, &fax(&request, &id).await?))?
         .status(StatusCode::CREATED)
         .into_response())

@@ -73,7 +73,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.path.get(3).map_or("", String::as_str);
-    let message = request.state.sms.get(request.account(), id).await?;
+    let message = request.state.server.sms.get(request.account(), id).await?;
     let message = message.ok_or_else(|| Rejection::Unknown(format!("text message {id:?}")))?;
     Ok(Success::ok(&message.shown())?.into_response())
 }
@@ -89,6 +89,6 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
     let Given { from, to, body } = request.data()?;
     let (id, account) = (request.state.accounts.new_id()?, request.account().to_owned());
     let draft = Draft { id, account, from, to, body, ..Draft::default() };
-    let message = request.state.sms.accept(&draft).await?;
+    let message = request.state.server.sms.accept(&draft).await?;
     Ok(Success::ok(&message.shown())?.status(StatusCode::CREATED).into_response())
 }

@@ -82,11 +82,11 @@ impl Registrations {
     /// Asks each switch once, about one account or about all.
     pub(crate) async fn ask(state: &ApiState, account: Option<&str>) -> Self {
         let (mut found, mut answered) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-        let mut reports = state.notices.health.reports().await;
+        let mut reports = state.health.reports().await;
         for (switch, answer) in ask_about(state, account).await {
             let Some(Ok(answer)) = answer else { continue };
             let report = reports.remove(&switch).unwrap_or_default();
-            let unreachable = state.notices.health.unreachable(&switch, &report).await;
+            let unreachable = state.health.unreachable(&switch, &report).await;
             for (phone, row) in all_rows(&answer) {
                 let address = format!("{}:{}", row.network_ip, row.network_port);
                 let since_ms = unreachable.get(&row.reg_user).copied();
@@ -105,7 +105,6 @@ impl Registrations {
         Self { found, answered }
     }
 
-    #[cfg(feature = "server")]
     pub(crate) fn is_reachable(&self, account: &str, device: &str) -> bool {
         let bindings = self.found.get(&(account.to_owned(), device.to_owned()));
         bindings.into_iter().flatten().any(|binding| binding.absence.is_none())

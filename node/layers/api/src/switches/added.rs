@@ -164,7 +164,7 @@ async fn remove(
     _: NoKey,
 ) -> Result<Success, Failure> {
     #[cfg(all(unix, feature = "server"))]
-    if let Some(local) = state.notices.local_switch.as_ref().filter(|local| local.name == name) {
+    if let Some(local) = state.server.local_switch.as_ref().filter(|local| local.name == name) {
         if state.catalog.now().get(&name).and_then(|it| it.standby()) != Some(state.cluster.local())
         {
             check_idle(&state, &name).await?;

@@ -60,7 +60,7 @@ async fn list(
     }
     let drained = drained_switches(&state.documents).await?;
     let members = state.cluster.members().borrow().clone();
-    let reports = state.notices.health.reports().await;
+    let reports = state.health.reports().await;
     let is_in_service = |switch: &str| {
         is_alive(&members, switch)
             && !drained.contains(switch)

@@ -47,7 +47,7 @@ pub(crate) fn routes() -> Vec<Route> {
 const CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
 
 fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
-    state.notices.local_switch.as_ref().filter(|local| local.name == name)
+    state.server.local_switch.as_ref().filter(|local| local.name == name)
 }
 
 fn place<'a>(state: &'a ApiState, all: &'a Switches, name: &str) -> Result<Place<'a>, Failure> {
@@ -71,7 +71,7 @@ async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
             Some((local.status(), is_applying))
         }
         (_, Some(home)) => {
-            state.notices.remote_switches.status(&state.cluster, home, &settings).await
+            state.server.remote_switches.status(&state.cluster, home, &settings).await
         }
         (None, None) => None,
     };

@@ -85,7 +85,6 @@ impl Accounts {
     /// Assigns a number to a sub-account without a trunk, which gets no calls to it otherwise. The
     /// number must be free or a spare one of an account above, and the requester entitled to it.
     /// Returns false if the account still needs it.
-    #[cfg(feature = "server")]
     pub(super) async fn assign_number(
         &self,
         requester: &Requester,

@@ -42,7 +42,6 @@ pub fn checked(
 
 impl Accounts {
     /// Replaces or removes a field that clients cannot write.
-    #[cfg(feature = "server")]
     pub(super) async fn set_private(
         &self,
         requester: &Requester,

@@ -51,7 +51,6 @@ impl<'a> Place<'a> {
         Self { account: id, kind: account_kind(), id }
     }
 
-    #[cfg(feature = "server")]
     pub fn of_user(account: &'a str, id: &'a str) -> Self {
         Self { account, kind: &TYPES[1], id }
     }

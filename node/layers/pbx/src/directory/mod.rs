@@ -9,7 +9,6 @@ mod absences;
 mod admission;
 mod answer;
 mod book;
-#[cfg(feature = "server")]
 mod browsers;
 mod changes;
 mod copies;
@@ -35,7 +34,6 @@ pub use absences::{notes_command, read_notes, read_unknown_logins, unknown_login
 pub use answer::NOT_FOUND;
 use answer::{User, document, domain};
 use book::Book;
-#[cfg(feature = "server")]
 pub use browsers::BrowserLogin;
 pub use changes::{log_out, read_configuration};
 use fipple_base::Error;
@@ -240,7 +238,6 @@ impl Directory {
         Ok(Some(Entry { parameters, variables }))
     }
 
-    #[cfg(feature = "server")]
     fn now_s(&self) -> u64 {
         self.documents.now_ms().unwrap_or_default() / 1_000
     }

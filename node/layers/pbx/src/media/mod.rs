@@ -57,9 +57,7 @@ pub use self::others::examples;
 use self::others::{Answer, Message, Question};
 pub use self::spreading::AudioCopies;
 pub use self::uploading::Refused;
-pub use self::wav::seconds;
-#[cfg(feature = "server")]
-pub use self::wav::telephone_sound;
+pub use self::wav::{seconds, telephone_sound};
 use crate::catalog::Catalog;
 
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it

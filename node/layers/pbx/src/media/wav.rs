@@ -82,7 +82,6 @@ pub(super) fn compressed(file: Vec<u8>) -> Vec<u8> {
 }
 
 /// A file with one channel of these samples, so many a second.
-#[cfg(any(feature = "server", test))]
 pub(super) fn pcm(rate: u32, samples: impl Iterator<Item = i16>) -> Vec<u8> {
     let sound: Vec<u8> = samples.flat_map(i16::to_le_bytes).collect();
     write(PCM, 2, rate, &sound)
@@ -121,7 +120,6 @@ pub fn seconds(file: &[u8]) -> Option<usize> {
 
 /// A recording as mu-law with 8,000 samples a second. The switch records at the rate of the
 /// caller's codec, which is a multiple of that.
-#[cfg(feature = "server")]
 pub fn telephone_sound(file: &[u8]) -> Option<Vec<u8>> {
     let (rate, samples) = samples(file).filter(|(rate, _)| *rate > 0 && rate % 8_000 == 0)?;
     let count = (rate / 8_000) as usize;
@@ -189,7 +187,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(feature = "server")]
     fn a_wideband_recording_keeps_its_length_for_a_program() {
         let wide = pcm(16_000, [900, 1_100, 0, 0].into_iter());
         assert_eq!(telephone_sound(&wide), telephone_sound(&wav(&[1_000, 0])));

@@ -15,7 +15,6 @@ use super::Rates;
 
 /// The field of a list's document with a [`Stored`]. It is one text, so that two imports at the
 /// same time cannot be merged into a third list.
-#[cfg(feature = "server")]
 pub(super) const LIST: &str = "pvt_list";
 
 /// The kind of the documents with the parts.

@@ -12,7 +12,6 @@ mod charges;
 pub mod closed;
 mod collecting;
 pub mod csv;
-#[cfg(feature = "server")]
 pub mod daily;
 mod damaged;
 mod events;
@@ -32,7 +31,6 @@ pub(crate) mod steps;
 pub mod taxes;
 #[cfg(test)]
 mod tests;
-#[cfg(feature = "server")]
 pub mod totals;
 pub mod words;
 mod xml;

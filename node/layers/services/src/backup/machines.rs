@@ -74,7 +74,7 @@ impl Machines {
         Self { paths, record_days, questions: Arc::default(), asked: Arc::default() }
     }
 
-    pub fn receive(&self, from: NodeId, bytes: &[u8]) {
+    pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) {
         match serde_json::from_slice(bytes) {
             Ok(Message::Ask(number)) => {
                 if let Some(asked) = &*self.asked.locked() {

@@ -12,7 +12,6 @@ mod item;
 pub mod machines;
 pub mod policy;
 mod reading;
-#[cfg(feature = "server")]
 mod repository;
 #[cfg(feature = "server")]
 mod restoring;
@@ -27,16 +26,11 @@ mod writing;
 use std::time::Duration;
 
 use fipple_base::Error;
-#[cfg(feature = "server")]
-pub use item::hash_of;
-pub use item::{Audio, Head, Item, Machine, Source};
+pub use item::{Audio, Head, Item, Machine, Source, hash_of};
 pub use reading::{Input, Reader};
-#[cfg(feature = "server")]
 pub use repository::{ObjectStore, RecoveryKey, Repository, Snapshot};
 pub use summary::{Summary, Tally, check};
-#[cfg(feature = "server")]
-pub use writing::Encoder;
-pub use writing::{FileOutput, write};
+pub use writing::{Encoder, FileOutput, write};
 
 /// How often a step is tried while a node is busy, and the pause in between. A burst of writes
 /// must not end hours of work.

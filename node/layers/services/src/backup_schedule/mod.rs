@@ -5,6 +5,7 @@
 //! (`status`, `metrics`). `jobs` does the work. There is no election: if two nodes start at once,
 //! the repository just gets two snapshots.
 
+mod health;
 mod jobs;
 mod metrics;
 mod plan;

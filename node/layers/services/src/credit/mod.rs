@@ -11,6 +11,7 @@ mod books;
 mod carried;
 mod checkpoints;
 mod copies;
+mod health;
 mod ledger;
 mod moves;
 mod payments;

@@ -7,8 +7,10 @@
 mod acme;
 mod certificate;
 mod client;
+mod health;
 mod schedule;
 mod stored;
+pub(crate) mod switches;
 
 use std::sync::Arc;
 use std::time::Duration;

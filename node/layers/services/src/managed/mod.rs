@@ -11,6 +11,7 @@ pub(crate) mod emergency;
 pub mod fields;
 mod first_settings;
 pub mod folder;
+mod health;
 mod local;
 pub mod operator_files;
 pub mod pair;

@@ -51,7 +51,7 @@ impl RemoteSwitches {
         ask(&self.questions, home, question).await
     }
 
-    pub fn receive(&self, from: NodeId, bytes: &[u8]) {
+    pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) {
         match serde_json::from_slice(bytes) {
             Ok(Message::Ask { number, settings }) => {
                 if let Some(asked) = &*self.asked.locked() {

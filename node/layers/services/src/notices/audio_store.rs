@@ -1,10 +1,12 @@
 //! Problems with the audio on this node's disk.
 
-use super::{Notice, Notices};
+use fipple_pbx::media::Sounds;
 
-impl Notices {
-    pub(super) fn about_audio_store(&self, node: &str) -> Vec<Notice> {
-        let state = self.sounds.store_state();
+use crate::health::{HealthCheck, Notice};
+
+impl HealthCheck for Sounds {
+    fn on_node(&self, node: &str) -> Vec<Notice> {
+        let state = self.store_state();
         let migration = state.migration.unwrap_or_default();
         let room = migration.needs_free_bytes.map(|bytes| {
             let megabytes = bytes.div_ceil(1_000_000);

@@ -5,19 +5,24 @@
 //! read what it stops.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_callflow::FRAUD_ALARM;
 use fipple_callflow::number::country_code;
+use fipple_cluster::net::Locked;
 use fipple_model::{Account, FraudAlarm, FraudLimits, Limits, Stop};
-use fipple_pbx::records::Record;
-use fipple_store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
-use fipple_store::journal::{Search, Term};
+use fipple_pbx::records::{Record, Records};
+use fipple_pbx::routing::Router;
+use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
+use fipple_store::journal::{Log, Search, Term};
 use futures_util::future::join_all;
 use serde_json::json;
 
-use super::{Notice, Notices};
+use crate::health::{HealthCheck, Notice, fields};
+use crate::stewards::Stewards;
 
 /// The `pvt_type` of an alarm.
 const ALARM: &str = "fraud_alarm";
@@ -65,26 +70,33 @@ fn too_many(legs: &[Leg], limits: FraudLimits<'_>) -> Option<(String, Stop)> {
     }
 }
 
-impl Notices {
-    /// Raises alarms, and returns a notice for each active one. `alarmed` are the accounts that may
-    /// have one.
-    pub(super) async fn about_fraud(
-        &self,
-        alarmed: &mut BTreeSet<String>,
-    ) -> Result<Vec<Notice>, Error> {
+pub struct Fraud {
+    pub(crate) documents: Documents,
+    pub(crate) log: Log,
+    pub(crate) records: Records,
+    pub(crate) router: Arc<Router>,
+    pub(crate) stewards: Stewards,
+    /// The accounts that may have an alarm.
+    pub(crate) alarmed: Mutex<BTreeSet<String>>,
+}
+
+#[async_trait]
+impl HealthCheck for Fraud {
+    /// Raises alarms, and returns a notice for each active one.
+    async fn in_cluster(&self) -> Result<Vec<Notice>, Error> {
         for (account, legs) in self.with_sub_accounts(self.outside_legs().await).await? {
             match self.judge(&account, legs).await {
-                Ok(true) => drop(alarmed.insert(account)),
+                Ok(true) => drop(self.alarmed.locked().insert(account)),
                 Ok(false) | Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {}
                 Err(error) => return Err(error),
             }
         }
-        let mut found = Vec::new();
-        for account in alarmed.iter() {
+        let (alarmed, mut found) = (self.alarmed.locked().clone(), Vec::new());
+        for account in &alarmed {
             let database = database_of(account);
-            let alarm = self.document(&database, FRAUD_ALARM).await;
+            let alarm = fields(&self.documents, &database, FRAUD_ALARM).await;
             let Some(reason) = FraudAlarm(&alarm).reason() else { continue };
-            let fields = self.document(&database, account).await;
+            let fields = fields(&self.documents, &database, account).await;
             let name = Some(Account::new(account, &fields).name()).filter(|name| !name.is_empty());
             let effect = match FraudAlarm(&alarm).stops() {
                 Some(Stop::All) => {
@@ -106,14 +118,17 @@ impl Notices {
         Ok(found)
     }
 
-    /// The accounts that have ever had an alarm.
-    pub(super) async fn alarmed(&self) -> Result<BTreeSet<String>, Error> {
+    /// Finds the accounts that have ever had an alarm, which another lead may have raised.
+    async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
         let found = self.documents.find_everywhere(TYPE_INDEX, ALARM).await?;
         let accounts =
             found.iter().filter_map(|(database, _)| database.strip_prefix(ACCOUNT_DATABASE));
-        Ok(accounts.map(str::to_owned).collect())
+        *self.alarmed.locked() = accounts.map(str::to_owned).collect();
+        Ok(Vec::new())
     }
+}
 
+impl Fraud {
     /// The legs of all switches, by account.
     async fn outside_legs(&self) -> BTreeMap<String, Vec<Leg>> {
         let asked = self.stewards.switches().into_iter().map(async |switch| {
@@ -150,7 +165,7 @@ impl Notices {
         let mut all = own.clone();
         for (account, legs) in own {
             for ancestor in self.router.chains.ancestors(&account).await? {
-                let limits = self.document(&database_of(&ancestor), Limits::ID).await;
+                let limits = fields(&self.documents, &database_of(&ancestor), Limits::ID).await;
                 if Limits(&limits).fraud().is_some() {
                     all.entry(ancestor).or_default().extend_from_slice(&legs);
                 }
@@ -162,7 +177,7 @@ impl Notices {
     /// Raises an account's alarm if its legs call for it. Returns whether the alarm is active.
     async fn judge(&self, account: &str, mut legs: Vec<Leg>) -> Result<bool, Error> {
         let (database, now_ms) = (database_of(account), self.log.now_ms());
-        let limits = self.document(&database, Limits::ID).await;
+        let limits = fields(&self.documents, &database, Limits::ID).await;
         let limits = Limits(&limits).fraud().unwrap_or_default();
         let alarm = self.documents.get(&database, FRAUD_ALARM).await?;
         let alarm = alarm.map(|alarm| alarm.fields()).unwrap_or_default();
@@ -255,7 +270,7 @@ impl Notices {
     ///
     /// # Errors
     /// If the document cannot be written.
-    pub async fn clear_fraud(&self, account: &str) -> Result<(), Error> {
+    pub async fn clear(&self, account: &str) -> Result<(), Error> {
         let cleared = json!({ TYPE_INDEX: ALARM, "cleared_at_ms": self.log.now_ms() });
         self.documents.put(&database_of(account), FRAUD_ALARM, cleared).await
     }

@@ -1,11 +1,13 @@
 //! What a node finds wrong with itself.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_cluster::is_off;
 use fipple_cluster::net::Room;
 
 use super::{Notice, Notices, clock};
+use crate::health::HealthCheck;
 
 /// How long before a certificate ends the node warns. By then no full member has renewed it for
 /// eight hours.
@@ -19,7 +21,7 @@ const RESTART_REPORTED: Duration = Duration::from_secs(24 * 3600);
 const ENOUGH_BYTES: u64 = 10_000_000_000;
 
 impl Notices {
-    pub(super) fn about_machine(&self) -> Vec<Notice> {
+    pub(super) fn about_machine(&self, checks: &[Arc<dyn HealthCheck>]) -> Vec<Notice> {
         let (members, id) = (self.cluster.members().borrow().clone(), self.cluster.local());
         let Some(own) = members.all.get(&id) else { return Vec::new() };
         let name = &own.name;
@@ -43,19 +45,7 @@ impl Notices {
                 "Check that the node can reach a full member: `fipple members` on its machine.",
             ));
         }
-        #[cfg(feature = "server")]
-        for ((account, carrier), (label, problem)) in self.sms.problems() {
-            let lost = Notice::new(
-                format!("smsc/{account}/{carrier}"),
-                format!("A carrier's SMSC is not connected: {problem}"),
-                "No SMS arrive through it. Those to be sent wait for a day, or use another \
-                 carrier.",
-                format!("Check `smpp` of the carrier {label}, or ask the carrier."),
-            );
-            found.push(lost.of_account(&account));
-        }
         found.extend(self.about_guessing());
-        found.extend(self.about_audio_store(name));
         if self.cluster.is_copied() {
             let copied = Notice::new(
                 "copied",
@@ -83,10 +73,7 @@ impl Notices {
             ));
         }
         found.extend(self.about_switch_load());
-        #[cfg(feature = "server")]
-        found.extend(self.about_https_port(name));
-        #[cfg(all(unix, feature = "server"))]
-        found.extend(self.about_local_switch());
+        found.extend(checks.iter().flat_map(|check| check.on_node(name)));
         found
     }
 

@@ -1,41 +1,29 @@
 //! Notices: one place for everything that needs attention.
 //!
-//! Each node looks at its own machine (`machine`). One full member also looks at the cluster: its
+//! Each node looks at its own `machine`. One full member, the lead, also looks at the cluster: its
 //! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
-//! `sound`, `sip`, `dropped_calls`, `probes` and `fraud`. `board` decides when a finding becomes a
-//! notice. The log keeps it, so every node can list it, and `telling` sends the event, the webhook
-//! and the email.
+//! `sound`, `sip` and `dropped_calls`. Services add their own findings, through `HealthCheck`.
+//! `board` decides when a finding becomes a notice. The log keeps it, so every node can list it,
+//! and `telling` sends the event, the webhook and the email.
 
 mod audio_store;
-#[cfg(feature = "server")]
-mod backup;
 mod board;
 mod branches;
 mod callbacks;
 mod callers;
 mod clock;
 mod collisions;
-mod copies;
-#[cfg(feature = "server")]
-mod credit;
 mod deliveries;
-#[cfg(feature = "server")]
 mod documents;
 mod dropped_calls;
 mod emergency;
 #[cfg(feature = "server")]
-mod fraud;
-#[cfg(feature = "server")]
-mod https;
+pub(crate) mod fraud;
 mod machine;
-#[cfg(all(unix, feature = "server"))]
-mod managed;
 mod members;
 mod namesakes;
 mod outages;
 mod outbound;
-#[cfg(feature = "server")]
-mod probes;
 mod scripts;
 mod sip;
 mod sound;
@@ -46,8 +34,6 @@ mod ties;
 mod trunks;
 mod unalerted;
 pub(crate) mod warnings;
-#[cfg(feature = "server")]
-mod web_certificates;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -58,7 +44,7 @@ use fipple_base::Error;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
 use fipple_control::calls::Calls;
-use fipple_model::{Document, Fields};
+use fipple_model::Fields;
 use fipple_pbx::accounts::Accounts;
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::Catalog;
@@ -71,14 +57,14 @@ use fipple_pbx::sip_health::Health;
 use fipple_pbx::webhook_events::Announcer;
 use fipple_protocol::NodeId;
 pub(crate) use fipple_rest::operator::Notice;
-use fipple_store::documents::{ACCOUNT_DATABASE, Documents, database_of};
+use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use fipple_store::journal::{Entry, Kind, Log, Search};
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
 pub(crate) use scripts::ScriptWatch;
 use serde_json::json;
 use tokio::time::sleep;
 
-use crate::emergency_alerts::Alerts;
+use crate::health::{self, HealthCheck};
 
 /// How often a node looks at what it has in memory.
 const ROUND: Duration = Duration::from_secs(15);
@@ -92,54 +78,29 @@ pub struct Notices {
     pub(crate) host: Host,
     pub(crate) cluster: Cluster,
     pub(crate) calls: Calls,
-    pub documents: Documents,
-    pub catalog: Catalog,
+    pub(crate) documents: Documents,
+    pub(crate) catalog: Catalog,
     pub(crate) router: Arc<Router>,
-    pub accounts: Accounts,
+    pub(crate) accounts: Accounts,
     pub(crate) records: Records,
     pub(crate) sounds: Sounds,
     pub(crate) log: Log,
-    pub copies: crate::copies::Copies,
     pub(crate) events: Events,
     pub(crate) announcer: Announcer,
     pub(crate) carriers: Carriers,
-    pub alerts: Alerts,
     pub(crate) directory: Directory,
-    pub health: Health,
-    pub(crate) scripts: Arc<ScriptWatch>,
-    pub outages: fipple_base::outages::Outages,
-    #[cfg(feature = "server")]
-    pub backups: crate::backup_schedule::Scheduler,
-    #[cfg(feature = "server")]
-    pub(crate) stewards: crate::stewards::Stewards,
-    #[cfg(feature = "server")]
-    pub credit: crate::credit::Credit,
-    #[cfg(feature = "server")]
-    pub(crate) sms: crate::sms::Inbox,
-    #[cfg(feature = "server")]
-    pub probes: crate::probes::Probes,
-    #[cfg(feature = "server")]
-    pub https: crate::https::Https,
-    #[cfg(all(unix, feature = "server"))]
-    pub local_switch: Option<crate::managed::LocalSwitch>,
-    #[cfg(all(unix, feature = "server"))]
-    pub remote_switches: crate::managed::RemoteSwitches,
+    pub(crate) health: Health,
 }
 
 /// What a node remembers from round to round.
 #[derive(Default)]
 struct Watch {
+    checks: Vec<Arc<dyn HealthCheck>>,
     board: Board,
     /// Whether it looked at the cluster in the last round; none before the first.
     was_lead: Option<bool>,
     /// What it found when it last looked thoroughly.
     thorough: Vec<Notice>,
-    /// When the switches' certificates are checked again; none if in the next thorough round.
-    #[cfg(feature = "server")]
-    certificates_due: Option<tokio::time::Instant>,
-    /// The accounts that may have a fraud alarm.
-    #[cfg(feature = "server")]
-    alarmed: std::collections::BTreeSet<String>,
 }
 
 impl Notices {
@@ -192,8 +153,8 @@ impl Notices {
     }
 
     /// Looks for what needs attention, until it is canceled.
-    pub(crate) async fn run(self) {
-        let mut watch = Watch::default();
+    pub(crate) async fn run(self, checks: Vec<Arc<dyn HealthCheck>>) {
+        let mut watch = Watch { checks, ..Watch::default() };
         for round in (0..THOROUGH_ROUNDS).cycle() {
             sleep(ROUND).await;
             if let Err(error) = self.look(&mut watch, round == 0).await {
@@ -212,21 +173,11 @@ impl Notices {
                 notice.node == own || is_lead && notice.node.is_empty()
             };
             watch.board.resume(stored.into_iter().filter(is_own));
-            watch.thorough = if is_lead { self.look_thoroughly().await? } else { Vec::new() };
-            #[cfg(feature = "server")]
-            if is_lead {
-                watch.alarmed = self.alarmed().await?;
-            }
-            #[cfg(feature = "server")]
-            if is_lead {
-                let found = self.about_web_certificates(&mut watch.certificates_due).await;
-                watch.thorough.extend(found);
-            }
+            watch.thorough =
+                if is_lead { self.look_thoroughly(&watch.checks).await? } else { Vec::new() };
             watch.was_lead = Some(is_lead);
         }
-        let mut findings = self.about_machine();
-        findings.extend(self.about_outages());
-        findings.extend(self.scripts.findings(self.host.clock.unix_ms()));
+        let mut findings = self.about_machine(&watch.checks);
         findings.extend(self.about_site().await);
         findings.extend(self.about_missing_policy().await);
         for finding in &mut findings {
@@ -235,15 +186,10 @@ impl Notices {
         if is_lead {
             findings.extend(self.about_members_and_switches().await);
             findings.extend(self.about_storage());
-            #[cfg(feature = "server")]
-            findings.extend(self.about_certificate());
-            #[cfg(feature = "server")]
-            findings.extend(self.about_fraud(&mut watch.alarmed).await?);
-            #[cfg(feature = "server")]
-            findings.extend(self.about_backups().await);
+            for check in &watch.checks {
+                findings.extend(check.in_cluster().await?);
+            }
             findings.extend(self.about_namesakes());
-            findings.extend(self.about_copies());
-            findings.extend(self.about_losses());
             findings.extend(self.about_sip().await);
             findings.extend(watch.thorough.iter().cloned());
         }
@@ -272,7 +218,7 @@ impl Notices {
         Ok(notice)
     }
 
-    async fn look_thoroughly(&self) -> Result<Vec<Notice>, Error> {
+    async fn look_thoroughly(&self, checks: &[Arc<dyn HealthCheck>]) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
         findings.extend(self.about_emergency_calls().await?);
         findings.extend(self.about_unalerted_calls().await?);
@@ -286,10 +232,9 @@ impl Notices {
         findings.extend(self.about_phones().await);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);
-        #[cfg(feature = "server")]
-        findings.extend(self.about_probes().await?);
-        #[cfg(feature = "server")]
-        findings.extend(self.about_credit().await);
+        for check in checks {
+            findings.extend(check.in_depth().await?);
+        }
         Ok(findings)
     }
 
@@ -314,17 +259,11 @@ impl Notices {
 
     /// A document's fields; empty if this node does not have it.
     pub async fn document(&self, database: &str, document: &str) -> Fields {
-        let entry = self.documents.get(database, document).await.ok().flatten();
-        entry.map(|entry| entry.fields()).unwrap_or_default()
+        health::fields(&self.documents, database, document).await
     }
 
-    /// A document as people know it, such as `Front desk (Office)`; none if it is gone.
     async fn name_of(&self, account: &str, document: &str) -> Option<String> {
-        let database = database_of(account);
-        let own = self.document(&database, document).await;
-        let owner = self.document(&database, account).await;
-        let (own, owner) = (Document(&own).name(), Document(&owner).name());
-        (!own.is_empty() && !owner.is_empty()).then(|| format!("{own} ({owner})"))
+        health::name_of(&self.documents, account, document).await
     }
 
     /// A gateway as people know it: by its carrier and account, if it has any.

@@ -1,15 +1,12 @@
 //! Outside services that keep failing on this node.
 
-use fipple_base::outages::{Kind, Service};
+use fipple_base::outages::{Kind, Outages, Service};
 
-use super::{Notice, Notices};
+use crate::health::{HealthCheck, Notice};
 
-impl Notices {
-    pub(super) fn about_outages(&self) -> Vec<Notice> {
-        let all = [self.outages.lasting(), self.sounds.outages().lasting()].into_iter().flatten();
-        #[cfg(feature = "server")]
-        let all = all.chain(self.router.outages().lasting());
-        all.map(notice).collect()
+impl HealthCheck for Outages {
+    fn on_node(&self, _: &str) -> Vec<Notice> {
+        self.lasting().into_iter().map(notice).collect()
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_cluster::net::Locked;
+use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::script_errors::{self, ScriptError, summary};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
@@ -14,7 +14,7 @@ use fipple_protocol::Fence;
 use fipple_protocol::peer::Refusal;
 use tokio::time::sleep;
 
-use super::Notice;
+use crate::health::{HealthCheck, Notice};
 
 /// Right after a takeover, the switch is busy with waiting calls.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -26,8 +26,10 @@ const INTERVAL: Duration = Duration::from_secs(20);
 const SHOWN_MS: u64 = 3_600_000;
 
 /// Watches the attached switches. Their entries lapse when this node detaches.
-#[derive(Default)]
-pub(crate) struct ScriptWatch(Mutex<BTreeMap<String, Weak<Mutex<Found>>>>);
+pub(crate) struct ScriptWatch {
+    clock: Arc<dyn Clock>,
+    switches: Mutex<BTreeMap<String, Weak<Mutex<Found>>>>,
+}
 
 #[derive(Default)]
 struct Found {
@@ -39,7 +41,7 @@ struct Found {
 impl SwitchService for ScriptWatch {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let (found, connection) = (Arc::new(Mutex::new(Found::default())), api.0.connection());
-        self.0.locked().insert(switch.to_owned(), Arc::downgrade(&found));
+        self.switches.locked().insert(switch.to_owned(), Arc::downgrade(&found));
         let mut listening = script_errors::listen(connection).await;
         sleep(FIRST_PAUSE).await;
         loop {
@@ -59,9 +61,15 @@ impl SwitchService for ScriptWatch {
 }
 
 impl ScriptWatch {
-    pub(super) fn findings(&self, now_ms: u64) -> Vec<Notice> {
-        let mut notices = Vec::new();
-        self.0.locked().retain(|switch, found| {
+    pub(crate) fn new(clock: Arc<dyn Clock>) -> Self {
+        Self { clock, switches: Mutex::default() }
+    }
+}
+
+impl HealthCheck for ScriptWatch {
+    fn on_node(&self, _: &str) -> Vec<Notice> {
+        let (now_ms, mut notices) = (self.clock.unix_ms(), Vec::new());
+        self.switches.locked().retain(|switch, found| {
             let Some(found) = found.upgrade() else { return false };
             let found = found.locked();
             notices.extend(found.self_test.clone());

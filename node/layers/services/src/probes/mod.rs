@@ -7,6 +7,7 @@
 
 mod calling;
 mod definition;
+mod health;
 mod history;
 mod metrics;
 mod paths;

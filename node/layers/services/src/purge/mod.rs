@@ -7,7 +7,6 @@
 mod closing;
 mod documents;
 mod lines;
-#[cfg(feature = "server")]
 pub(crate) mod preview;
 pub mod progress;
 mod switches;

@@ -56,7 +56,7 @@ const RETRY_MAX: Duration = Duration::from_secs(30);
 
 /// Where new messages arrive at the node that delivers them. Cloning is cheap.
 #[derive(Clone, Default)]
-pub struct Inbox(Arc<Arrivals>);
+pub(crate) struct Inbox(Arc<Arrivals>);
 
 #[derive(Default)]
 struct Arrivals {
@@ -69,7 +69,7 @@ struct Arrivals {
 
 impl Inbox {
     /// Takes a message of another node without waiting.
-    pub fn receive(&self, from: NodeId, json: &[u8]) {
+    pub(crate) fn receive(&self, from: NodeId, json: &[u8]) {
         serde_json::from_slice(json).into_iter().for_each(|message| self.add(from, message));
     }
 

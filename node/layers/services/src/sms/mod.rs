@@ -12,6 +12,7 @@ mod carriers;
 mod collecting;
 mod delivered;
 mod dispatching;
+mod health;
 mod inbound;
 mod link;
 mod message;

@@ -60,9 +60,9 @@ const DOUBTS_MS: Range<u64> = 60..2_500;
 const CATCHES_UP: Duration = Duration::from_millis(200);
 
 /// The port, before the node has started.
-pub struct Port {
+pub(crate) struct Port {
     socket: Arc<dyn AsyncUdpSocket>,
-    pub address: SocketAddr,
+    pub(crate) address: SocketAddr,
 }
 
 impl Port {
@@ -70,7 +70,7 @@ impl Port {
     ///
     /// # Errors
     /// If the address is in use, or not one of this machine.
-    pub async fn bind(host: &Host, address: SocketAddr) -> Result<Self, Error> {
+    pub(crate) async fn bind(host: &Host, address: SocketAddr) -> Result<Self, Error> {
         let (network, (result, bound)) = (host.network.clone(), tokio::sync::oneshot::channel());
         host.store_thread.carry_sound(Box::pin(async move {
             let socket = network.bind_udp_for_sound(address);

@@ -39,7 +39,7 @@ pub struct Failover {
 }
 
 impl Failover {
-    pub fn new(notices: Notices, credit: Credit) -> Self {
+    pub(crate) fn new(notices: Notices, credit: Credit) -> Self {
         let carriers = Carriers::new(notices.documents.clone());
         let fleets = Fleets::new(notices.documents.clone(), notices.catalog.clone());
         Self { notices, credit, carriers, fleets }

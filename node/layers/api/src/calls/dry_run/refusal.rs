@@ -71,7 +71,7 @@ async fn lacks_credit(state: &ApiState, account: &str, run: &DryRun) -> bool {
 
 #[cfg(feature = "server")]
 async fn balance(state: &ApiState, account: &str) -> Option<u64> {
-    Some(state.credit.balance(account).await.ok()?.balance.0)
+    Some(state.server.credit.balance(account).await.ok()?.balance.0)
 }
 
 #[cfg(not(feature = "server"))]

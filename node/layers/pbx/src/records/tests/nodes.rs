@@ -65,7 +65,6 @@ async fn new_records_can_be_followed() {
     assert_eq!(found.len(), 2_504);
 }
 
-#[cfg(feature = "server")]
 #[tokio::test]
 async fn a_feed_skips_nothing_of_a_node_that_was_away() {
     let directories = ["feeds", "was-away"].map(TestDirectory::new);

@@ -7,12 +7,12 @@ use fipple_rest::account::AllowedAddresses;
 use fipple_rest::read;
 use serde_json::json;
 
-use super::client::Client;
-use super::lookup::find_account;
-use super::output::{print, print_json};
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::find_account;
+use crate::cli::output::{print, print_json};
 
-pub(super) const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 Streams and webhooks reach public addresses anyway. Without an address, it lists those that are
 allowed.
 
@@ -21,7 +21,7 @@ Examples:
   fipple account allow Office 127.0.0.1:9300 --undo";
 
 #[derive(Args)]
-pub(super) struct Allow {
+pub(crate) struct Allow {
     /// The account's name or ID
     account: String,
     /// IP addresses with their ports
@@ -32,7 +32,7 @@ pub(super) struct Allow {
     undo: bool,
 }
 
-pub(super) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<(), Error> {
+pub(crate) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<(), Error> {
     let Allow { account, addresses, undo } = wanted;
     let account = find_account(client, &account).await?;
     let path = format!("{}/allowed_addresses", account.path());

@@ -10,13 +10,13 @@ use fipple_store::journal::time_text;
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::lookup::{ListedAccount, find_account, list_accounts};
-use super::output::{agrees, print, print_json};
-use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::lookup::{ListedAccount, find_account, list_accounts};
+use crate::cli::output::{agrees, print, print_json};
+use crate::cli::table::{Table, cell, moment, or_dash};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   fipple credit enable Bakery
   fipple credit pay Bakery 20 --id invoice-1017
@@ -27,7 +27,7 @@ Examples:
 A prepaid account needs a rate deck: see `fipple rates`.";
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -72,7 +72,7 @@ enum Command {
 }
 
 #[derive(Args)]
-pub(super) struct Account {
+pub(crate) struct Account {
     /// The account's name or ID
     account: String,
 }
@@ -92,7 +92,7 @@ struct Payment {
 }
 
 #[derive(Subcommand)]
-pub(super) enum Fraud {
+pub(crate) enum Fraud {
     /// Show an account's fraud alarm. `fipple notices` lists all
     Show(Account),
     /// Clear the alarm, so that calls go through again
@@ -105,7 +105,7 @@ impl Account {
     }
 }
 
-pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
+pub(crate) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
     let (account, change) = match wanted.command {
         None => return list_all(client, json).await,
         Some(Command::WriteOff { switch, yes }) => {
@@ -114,7 +114,7 @@ pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
         Some(Command::Ledger { account, limit, partial }) => {
             let path = format!("{}/ledgers?page_size={limit}", account.path(client).await?);
             let page = client.get_envelope(&path).await?;
-            super::copies::Completeness::new(partial).check(&page)?;
+            crate::cli::copies::Completeness::new(partial).check(&page)?;
             return if json { print_json(&read_data(&page)?) } else { ledger(read_data(&page)?) };
         }
         Some(Command::Pay { payment, at }) => {
@@ -267,7 +267,7 @@ async fn record(
 
 /// Writes a switch off without asking, in all accounts that have a balance there.
 #[cfg(unix)]
-pub(super) async fn write_off_all(client: &Client, switch: &str) -> Result<(), Error> {
+pub(crate) async fn write_off_all(client: &Client, switch: &str) -> Result<(), Error> {
     for Customer { account, credit, .. } in all(client).await? {
         if credit.pots.iter().any(|pot| pot.switch == switch) {
             let path = format!("{}/credit/{}", account.path(), segment(switch));
@@ -307,7 +307,7 @@ async fn write_off(client: &Client, switch: &str, yes: bool, json: bool) -> Resu
     if json { print_json(&named(&accounts)) } else { print(&format!("{switch} is written off")) }
 }
 
-pub(super) async fn fraud(client: &Client, command: Fraud, json: bool) -> Result<(), Error> {
+pub(crate) async fn fraud(client: &Client, command: Fraud, json: bool) -> Result<(), Error> {
     let (account, method) = match command {
         Fraud::Show(account) => (account, Method::GET),
         Fraud::Clear(account) => (account, Method::DELETE),

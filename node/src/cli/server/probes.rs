@@ -7,11 +7,11 @@ use fipple_rest::{read, read_data};
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::lookup::find_account;
-use super::output::{print, print_json};
-use super::table::{Table, cell, moment, or_dash};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::lookup::find_account;
+use crate::cli::output::{print, print_json};
+use crate::cli::table::{Table, cell, moment, or_dash};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -23,7 +23,7 @@ Examples:
 The far end has to send the sound back: see docs/operator/probes.md.";
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     #[command(subcommand)]
     command: Option<Command>,
 }

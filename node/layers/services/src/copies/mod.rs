@@ -1,6 +1,8 @@
 //! The copies of everything that is not a document: the log and audio. Counts what has only one,
 //! and hands this node's data over before it leaves.
 
+mod health;
+
 use std::fmt;
 use std::sync::{Arc, Mutex};
 

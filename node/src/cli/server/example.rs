@@ -4,12 +4,12 @@ use clap::Args;
 use fipple_model::Callflow;
 use serde_json::json;
 
-use super::client::Client;
-use super::lookup::find_account;
-use super::output::{print, print_json};
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::find_account;
+use crate::cli::output::{print, print_json};
 
-pub(super) const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 The main number is open from Monday to Friday, 9:00 to 17:00, with a lunch break. Callers press 1 to
 ring everybody, or 2 for a queue. At other times, on public holidays and during night service, they
 leave a message. Change all of it in the console, on the page Numbers.
@@ -19,7 +19,7 @@ Examples:
   fipple account example Office --number '+49 30 123456'";
 
 #[derive(Args)]
-pub(super) struct Example {
+pub(crate) struct Example {
     /// The account's name or ID
     account: String,
     /// The extension of the main number and its mailbox [default: 100, or 200 where 100 is an
@@ -31,7 +31,7 @@ pub(super) struct Example {
     number: Option<String>,
 }
 
-pub(super) async fn add(client: &Client, wanted: Example, json: bool) -> Result<(), Error> {
+pub(crate) async fn add(client: &Client, wanted: Example, json: bool) -> Result<(), Error> {
     let Example { account, extension, number } = wanted;
     let account = find_account(client, &account).await?;
     let path = format!("{}/example", account.path());

@@ -9,18 +9,18 @@ use fipple_rest::read;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::client::Client;
-use super::lookup::find_account;
-use super::output::{agrees, print, print_json};
 use super::spreadsheets::{Spreadsheet, check, described, show_progress};
-use super::table::cell;
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::find_account;
+use crate::cli::output::{agrees, print, print_json};
+use crate::cli::table::cell;
 
 /// How often the task is asked how far it is.
 const POLL: Duration = Duration::from_millis(250);
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// The account's name or ID
     account: String,
     #[command(flatten)]

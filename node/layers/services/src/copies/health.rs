@@ -1,9 +1,20 @@
 //! Data that has only one copy, or none.
 
-use super::{Notice, Notices};
+use async_trait::async_trait;
+use fipple_base::Error;
 
-impl Notices {
-    pub(super) fn about_losses(&self) -> Vec<Notice> {
+use super::Copies;
+use crate::health::{HealthCheck, Notice};
+
+#[async_trait]
+impl HealthCheck for Copies {
+    async fn in_cluster(&self) -> Result<Vec<Notice>, Error> {
+        Ok(self.about_copies().into_iter().chain(self.about_losses()).collect())
+    }
+}
+
+impl Copies {
+    fn about_losses(&self) -> Vec<Notice> {
         let notices = self.log.losses().into_iter().map(|(node, loss)| {
             let name = loss.name;
             Notice::new(
@@ -16,8 +27,8 @@ impl Notices {
         notices.collect()
     }
 
-    pub(super) fn about_copies(&self) -> Option<Notice> {
-        let redundancy = self.copies.redundancy();
+    fn about_copies(&self) -> Option<Notice> {
+        let redundancy = self.redundancy();
         let total = redundancy.total;
         (total > 0 && !redundancy.is_alone).then(|| {
             Notice::new(

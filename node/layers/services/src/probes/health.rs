@@ -1,23 +1,26 @@
 //! Paths whose probes fail.
 
+use async_trait::async_trait;
 use fipple_base::Error;
 
-use super::{Notice, Notices};
-use crate::probes::{Path, Stored};
+use super::{Path, Probes, Stored};
+use crate::health::{HealthCheck, Notice, name_of};
 
-impl Notices {
-    pub(super) async fn about_probes(&self) -> Result<Vec<Notice>, Error> {
+#[async_trait]
+impl HealthCheck for Probes {
+    async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
         let mut found = Vec::new();
-        let paths = self.probes.paths(&self.probes.list(None).await?).await?;
+        let paths = self.paths(&self.list(None).await?).await?;
         for path in paths.iter().filter(|path| !path.is_paused) {
-            if let Some(outage) = self.probes.history.last(path).await?.and_then(|last| last.outage)
-            {
+            if let Some(outage) = self.history.last(path).await?.and_then(|last| last.outage) {
                 found.push(self.about_path(path, &outage).await);
             }
         }
         Ok(found)
     }
+}
 
+impl Probes {
     async fn about_path(&self, path: &Path, outage: &str) -> Notice {
         let (key, Stored { account, probe, .. }) = (format!("probe/{}", path.key()), &path.of);
         if let Some([one, other]) = &path.switches {
@@ -29,7 +32,7 @@ impl Notices {
             )
             .critical();
         }
-        let way = match self.name_of(account, &probe.through).await {
+        let way = match name_of(&self.documents, account, &probe.through).await {
             Some(carrier) => format!("{} through {carrier}", probe.to),
             None => probe.to.clone(),
         };

@@ -1,12 +1,20 @@
 //! The certificates that self-managed switches show to browsers. Nobody renews them by itself.
 
+use std::sync::Mutex;
 use std::time::Duration;
 
+use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_base::address::is_web_name;
 use fipple_base::external::{connect, handshake};
+use fipple_cluster::net::{Host, Locked};
+use fipple_pbx::sip_health::Health;
+use fipple_store::journal::Log;
 use tokio::time::{Instant, timeout};
 
-use super::{Notice, Notices};
+use super::Https;
+use crate::health::{HealthCheck, Notice};
+use crate::stewards::Stewards;
 
 /// Where the console's phone connects: see `profile.xml`.
 const WSS_PORT: u16 = 7443;
@@ -17,20 +25,34 @@ const WARNING_DAYS: u64 = 14;
 const INTERVAL: Duration = Duration::from_secs(6 * 3_600);
 const PATIENCE: Duration = Duration::from_secs(3);
 
-impl Notices {
+pub(crate) struct SwitchCertificates {
+    pub(crate) host: Host,
+    pub(crate) https: Https,
+    pub(crate) health: Health,
+    pub(crate) stewards: Stewards,
+    pub(crate) log: Log,
+    /// When they are checked again; none if the next time.
+    pub(crate) due: Mutex<Option<Instant>>,
+}
+
+#[async_trait]
+impl HealthCheck for SwitchCertificates {
     /// Looks at what each switch serves: it reads a new file only when it restarts.
-    pub(super) async fn about_web_certificates(&self, due: &mut Option<Instant>) -> Vec<Notice> {
-        if due.is_some_and(|due| due > Instant::now()) {
-            return Vec::new();
+    async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
+        if self.due.locked().is_some_and(|due| due > Instant::now()) {
+            return Ok(Vec::new());
         }
         let switches: Vec<_> = self.health.reports().await.into_iter().map(|it| it.0).collect();
         let checks = switches.iter().map(|switch| timeout(PATIENCE, self.web_certificate(switch)));
         let found = futures_util::future::join_all(checks).await;
         let found: Vec<_> = found.into_iter().flatten().flatten().collect();
-        *due = (found.is_empty() && !switches.is_empty()).then(|| Instant::now() + INTERVAL);
-        found
+        *self.due.locked() =
+            (found.is_empty() && !switches.is_empty()).then(|| Instant::now() + INTERVAL);
+        Ok(found)
     }
+}
 
+impl SwitchCertificates {
     async fn web_certificate(&self, switch: &str) -> Option<Notice> {
         let question = "global_getvar fipple_web_name".to_owned();
         let answer = self.stewards.run(switch, question, PATIENCE).await.ok()?;

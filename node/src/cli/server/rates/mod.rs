@@ -11,11 +11,11 @@ use fipple_store::journal::time_text;
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::lookup::{ListedAccount, find_account, list_accounts};
-use super::output::{print, print_json};
-use super::table::{Table, cell, or_dash};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::lookup::{ListedAccount, find_account, list_accounts};
+use crate::cli::output::{print, print_json};
+use crate::cli::table::{Table, cell, or_dash};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -29,7 +29,7 @@ A carrier's list says what calls cost you. An account's list says what it pays y
 accounts below it that have none. `fipple records --since 30d --by account` adds up.";
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// The account that has the carriers and the lists [default: the only one at the top]
     #[arg(long, global = true, value_name = "ACCOUNT")]
     account: Option<String>,

@@ -9,12 +9,12 @@ use fipple_store::journal::time_text;
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
-use super::client::Client;
-use super::lookup::find_account;
-use super::output::{agrees, print, print_json};
-use super::records::is_id;
-use super::table::Table;
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::find_account;
+use crate::cli::output::{agrees, print, print_json};
+use crate::cli::records::is_id;
+use crate::cli::table::Table;
 
 const PATH: &str = "/v2/erasures";
 
@@ -28,7 +28,7 @@ Examples:
   fipple erase status";
 
 #[derive(Subcommand)]
-pub(super) enum Command {
+pub(crate) enum Command {
     /// Erase a number's voicemail, recordings, faxes and texts, and anonymize its CDRs
     Caller {
         /// The phone number, in any spelling
@@ -57,7 +57,7 @@ pub(super) enum Command {
 }
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// Only show what would be erased
     #[arg(long, conflicts_with = "yes")]
     dry_run: bool,

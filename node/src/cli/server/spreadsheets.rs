@@ -10,17 +10,17 @@ use fipple_rest::account::ImportLayout;
 use fipple_sheet::FILE_MAX_BYTES;
 use serde_json::json;
 
-use super::client::segment;
-use super::files::read_bytes;
-use super::output::print;
-use super::table::{Table, cell};
 use crate::Error;
+use crate::cli::client::segment;
+use crate::cli::files::read_bytes;
+use crate::cli::output::print;
+use crate::cli::table::{Table, cell};
 
 /// Beyond so many unused columns, they share one line.
 const UNUSED_ROWS_MAX: usize = 8;
 
 #[derive(Args)]
-pub(super) struct Spreadsheet {
+pub(crate) struct Spreadsheet {
     /// The file: CSV or XLSX
     file: PathBuf,
     /// A sheet to read. Repeat it for more [default: all visible ones that have headings]

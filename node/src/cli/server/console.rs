@@ -10,11 +10,11 @@ use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::output::{print, print_json};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::output::{print, print_json};
 
-pub(super) const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 The person who opens the link chooses a name and a password, and becomes an operator. An
 operator who has forgotten the password opens a new link and enters the same name again.
 
@@ -24,7 +24,7 @@ Examples:
   fipple operators remove ada";
 
 #[derive(Subcommand)]
-pub(super) enum Operators {
+pub(crate) enum Operators {
     /// Remove an operator, and end their sessions
     Remove {
         /// The name that they log in with
@@ -33,13 +33,13 @@ pub(super) enum Operators {
 }
 
 /// `fipple console`
-pub(super) async fn link(client: &Client, json: bool) -> Result<(), Error> {
+pub(crate) async fn link(client: &Client, json: bool) -> Result<(), Error> {
     let (fields, text) = invite(client).await?;
     if json { print_json(&fields) } else { print(&text) }
 }
 
 /// A new link, for scripts and for people.
-pub(super) async fn invite(client: &Client) -> Result<(Value, String), Error> {
+pub(crate) async fn invite(client: &Client) -> Result<(Value, String), Error> {
     let invitation = client.post("/v2/operators/invitation", json!({})).await?;
     let Invitation { code, valid_minutes: minutes, https_url } = read(&invitation)?;
     let (address, is_encrypted) = client.address();
@@ -63,7 +63,7 @@ pub(super) async fn invite(client: &Client) -> Result<(Value, String), Error> {
 
 /// Prints a link when a node starts and there is no operator yet. Only a terminal gets it, because
 /// many people read logs.
-pub(super) async fn welcome(data_dir: &Path) -> Result<(), Error> {
+pub(crate) async fn welcome(data_dir: &Path) -> Result<(), Error> {
     if !std::io::stdout().is_terminal() {
         return Ok(());
     }
@@ -75,7 +75,7 @@ pub(super) async fn welcome(data_dir: &Path) -> Result<(), Error> {
 }
 
 /// `fipple operators`
-pub(super) async fn operators(
+pub(crate) async fn operators(
     client: &Client,
     command: Option<Operators>,
     json: bool,

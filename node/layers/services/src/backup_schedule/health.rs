@@ -1,15 +1,19 @@
 //! A backup that is missing, overdue, incomplete or failing.
 
+use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_rest::operator::BackupHealth;
 
-use super::{Notice, Notices};
+use super::Scheduler;
+use crate::health::{HealthCheck, Notice};
 
-impl Notices {
-    pub(super) async fn about_backups(&self) -> Option<Notice> {
-        let status = self.backups.status().await.ok()?;
+#[async_trait]
+impl HealthCheck for Scheduler {
+    async fn in_cluster(&self) -> Result<Vec<Notice>, Error> {
+        let Ok(status) = self.status().await else { return Ok(Vec::new()) };
         let at_risk = "If the machines are lost, so is everything that no backup has.";
         let (key, effect, remedy) = match status.health {
-            BackupHealth::Ok | BackupHealth::NotYet | BackupHealth::Other => return None,
+            BackupHealth::Ok | BackupHealth::NotYet | BackupHealth::Other => return Ok(Vec::new()),
             BackupHealth::Missing => {
                 ("missing", at_risk, "Schedule backups with `fipple backup schedule`.")
             }
@@ -33,6 +37,7 @@ impl Notices {
                 "Fix the cause, and run `fipple backup run`.",
             ),
         };
-        Some(Notice::new(format!("backup/{key}"), status.problem?, effect, remedy))
+        let notice = |title| Notice::new(format!("backup/{key}"), title, effect, remedy);
+        Ok(Vec::from_iter(status.problem.map(notice)))
     }
 }

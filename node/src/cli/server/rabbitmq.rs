@@ -26,11 +26,11 @@ use serde_json::{Value, json};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use super::belonging::write_secret;
-use super::client::{Client, segment};
-use super::files;
-use super::notices::report_export;
 use crate::Error;
+use crate::cli::belonging::write_secret;
+use crate::cli::client::{Client, segment};
+use crate::cli::files;
+use crate::cli::notices::report_export;
 
 /// Events that wait while the server is away, 400 bytes each. When they are all waiting, the nodes
 /// keep the next ones for a minute.
@@ -61,7 +61,7 @@ Examples:
 
 /// The arguments of `fipple rabbitmq`.
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// The server. Every user of this machine can see arguments, so prefer the variable
     #[arg(env = "FIPPLE_RABBITMQ", hide_env_values = true)]
     url: String,

@@ -9,10 +9,10 @@ use fipple_rest::account::StoredTotal;
 use fipple_rest::read;
 use fipple_store::journal::time_text;
 
-use super::client::{Client, segment};
-use super::output::{print, print_json, print_on};
-use super::table::{Table, cell};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::output::{print, print_json, print_on};
+use crate::cli::table::{Table, cell};
 
 const COLUMNS: [&str; 11] = [
     "month",
@@ -33,14 +33,14 @@ const PROGRESS_RECORDS: u64 = 100_000;
 
 /// By what calls are added up.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum By {
+pub(crate) enum By {
     Account,
     Carrier,
     Month,
 }
 
 /// Adds up the records that a node lists.
-pub(super) struct Adder<'a> {
+pub(crate) struct Adder<'a> {
     by: &'a [By],
     timezone: &'a str,
     listed: Subtotals,
@@ -49,11 +49,11 @@ pub(super) struct Adder<'a> {
 }
 
 impl<'a> Adder<'a> {
-    pub(super) fn new(by: &'a [By], timezone: &'a str) -> Self {
+    pub(crate) fn new(by: &'a [By], timezone: &'a str) -> Self {
         Self { by, timezone, listed: Subtotals::default(), stored: Vec::new(), read: 0 }
     }
 
-    pub(super) fn add(&mut self, record: Record) {
+    pub(crate) fn add(&mut self, record: Record) {
         self.read += 1;
         if self.read.is_multiple_of(PROGRESS_RECORDS) {
             let at = time_text(record.ended_at_ms);
@@ -64,12 +64,12 @@ impl<'a> Adder<'a> {
     }
 
     /// Adds records that the node has added up.
-    pub(super) fn add_sum(&mut self, sum: StoredTotal) {
+    pub(crate) fn add_sum(&mut self, sum: StoredTotal) {
         self.listed.extend([sum.into()]);
     }
 
     /// Adds the totals of expired CDRs.
-    pub(super) async fn add_stored(&mut self, client: &Client, query: &str) -> Result<(), Error> {
+    pub(crate) async fn add_stored(&mut self, client: &Client, query: &str) -> Result<(), Error> {
         self.stored = match client.get(&format!("/v2/records/totals?{query}")).await {
             // Earlier releases have none.
             Err(Error::Answer { status: 404, .. }) => Vec::new(),
@@ -108,7 +108,7 @@ impl<'a> Adder<'a> {
         totals
     }
 
-    pub(super) async fn print(
+    pub(crate) async fn print(
         self,
         client: &Client,
         json: bool,

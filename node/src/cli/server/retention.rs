@@ -9,11 +9,11 @@ use fipple_store::retention::Category;
 use fipple_store::retention::periods::FOREVER;
 use serde_json::json;
 
-use super::client::Client;
-use super::lookup::find_account;
-use super::output::{agrees, print, print_json};
-use super::table::{Table, counted};
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::find_account;
+use crate::cli::output::{agrees, print, print_json};
+use crate::cli::table::{Table, counted};
 
 pub(super) const HELP: &str = "\
 The kinds are cdrs, ledger, texts, changes, probes, recordings, voicemail and faxes. An account
@@ -25,7 +25,7 @@ Examples:
   fipple retention set --account Office recordings=forever voicemail=inherit";
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// An account's name or ID, instead of the whole cluster
     #[arg(long, global = true)]
     account: Option<String>,

@@ -1,10 +1,15 @@
 //! Prepaid credit that no call can reach any more.
 
-use super::{Notice, Notices};
+use async_trait::async_trait;
+use fipple_base::Error;
 
-impl Notices {
+use super::Credit;
+use crate::health::{HealthCheck, Notice};
+
+#[async_trait]
+impl HealthCheck for Credit {
     /// One notice for each switch that was removed with its pots.
-    pub(super) async fn about_credit(&self) -> Vec<Notice> {
+    async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
         let stranded = |switch: String| {
             Notice::new(
                 format!("stranded_credit/{switch}"),
@@ -13,6 +18,6 @@ impl Notices {
                 format!("If it is gone for good, run `fipple credit write-off {switch}`."),
             )
         };
-        self.credit.removed_switches().await.into_iter().map(stranded).collect()
+        Ok(self.removed_switches().await.into_iter().map(stranded).collect())
     }
 }

@@ -6,16 +6,16 @@ use hyper::Method;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::client::Client;
-use super::output::{print, print_json};
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::output::{print, print_json};
 
 /// How often, and with which pause, the command asks again. A member that takes longer is down.
 const RETRIES_MAX: u32 = 30;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// `path` is that of the document.
-pub(super) async fn erase_history(
+pub(crate) async fn erase_history(
     client: &Client,
     (path, document): (&str, &str),
     json: bool,

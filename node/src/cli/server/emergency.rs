@@ -8,13 +8,13 @@ use fipple_rest::read;
 use fipple_store::journal::time_text;
 use serde_json::{Value, json};
 
-use super::client::Client;
-use super::lookup::{find_account, find_phone};
-use super::output::{print, print_json};
-use super::table::{Table, cell};
 use crate::Error;
+use crate::cli::client::Client;
+use crate::cli::lookup::{find_account, find_phone};
+use crate::cli::output::{print, print_json};
+use crate::cli::table::{Table, cell};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 fipple sends the callback number as the caller ID. Register its address with your carrier.
 
 Examples:
@@ -24,7 +24,7 @@ Examples:
   fipple emergency notify Office 100 security@example.com";
 
 #[derive(Subcommand)]
-pub(super) enum Command {
+pub(crate) enum Command {
     /// Show what would go wrong, whom a call alerts, and each phone's address
     Show(Account),
     /// Set or change the main address, that of another site, or a phone's own
@@ -58,14 +58,14 @@ pub(super) enum Command {
 }
 
 #[derive(Args, Default)]
-pub(super) struct Account {
+pub(crate) struct Account {
     /// The account's name or ID
     account: String,
 }
 
 #[derive(Args, Default)]
 #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
-pub(super) struct Address {
+pub(crate) struct Address {
     #[command(flatten)]
     account: Account,
     /// The name of another site
@@ -98,7 +98,7 @@ pub(super) struct Address {
     remove: bool,
 }
 
-pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result<(), Error> {
+pub(crate) async fn run(client: &Client, command: Command, json: bool) -> Result<(), Error> {
     let (Command::Show(named)
     | Command::Calls(named)
     | Command::Phone { account: named, .. }
@@ -145,7 +145,7 @@ pub(super) async fn run(client: &Client, command: Command, json: bool) -> Result
 }
 
 /// Warns if a change has left a callback number dead. The change stands even if this check fails.
-pub(super) async fn warn_of_callbacks(client: &Client, account: &str) {
+pub(crate) async fn warn_of_callbacks(client: &Client, account: &str) {
     let Ok(account) = find_account(client, account).await else { return };
     let path = format!("{}/emergency", account.path());
     let status = client.get(&path).await.unwrap_or_default();

@@ -10,13 +10,13 @@ use fipple_store::journal::read_time;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::client::{Client, segment};
-use super::lookup::find_account;
-use super::output::{print, print_json};
-use super::records::is_id;
-use super::table::{counted, or_dash};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::lookup::find_account;
+use crate::cli::output::{print, print_json};
+use crate::cli::records::is_id;
 use crate::cli::sinks::{self, Settings, Sink, failure};
+use crate::cli::table::{counted, or_dash};
 
 /// The pause after a failure. Nothing is lost meanwhile: the nodes keep the records.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
@@ -30,14 +30,14 @@ Examples:
 Each record is written once. After a restart or an outage, the command continues where it was.";
 
 #[derive(Subcommand)]
-pub(super) enum Command {
+pub(crate) enum Command {
     /// Write all records to PostgreSQL, to files or to a web server, and then the new ones
     #[command(after_help = EXAMPLES)]
     Follow(Options),
 }
 
 #[derive(Args)]
-pub(super) struct Options {
+pub(crate) struct Options {
     /// A postgres:// URL, a folder, or an http(s):// URL. Every user of this machine can see
     /// arguments, so prefer the variable for one with a password
     #[arg(long, env = "FIPPLE_RECORDS_TO", hide_env_values = true, value_name = "SINK")]
@@ -74,7 +74,7 @@ struct Follower<'a> {
     written: u64,
 }
 
-pub(super) async fn run(
+pub(crate) async fn run(
     client: &Client,
     data_dir: &Path,
     Command::Follow(wanted): Command,
@@ -105,7 +105,7 @@ pub(super) async fn run(
     loop {
         let problem = follower.catch_up().await.err().map(|error| error.to_string());
         if problem.is_some() || last_problem.is_some() {
-            super::notices::report_export(client, &to, problem.as_deref()).await;
+            crate::cli::notices::report_export(client, &to, problem.as_deref()).await;
         }
         if problem != last_problem {
             match &problem {

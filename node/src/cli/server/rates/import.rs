@@ -9,7 +9,7 @@ use super::{Seller, Users, rate_text};
 use crate::Error;
 use crate::cli::client::segment;
 use crate::cli::output::{agrees, print, print_json};
-use crate::cli::spreadsheets::{self, Spreadsheet};
+use crate::cli::server::spreadsheets::{self, Spreadsheet};
 use crate::cli::table::{Table, cell, or_dash};
 
 #[derive(Args)]

@@ -9,11 +9,11 @@ use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::lookup::find_account;
-use super::output::{print, print_json};
-use super::table::{Table, cell, counted, or_dash};
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::lookup::find_account;
+use crate::cli::output::{print, print_json};
+use crate::cli::table::{Table, cell, counted, or_dash};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -28,7 +28,7 @@ Examples:
 const PASSWORD_LENGTH: usize = 14;
 
 #[derive(Subcommand)]
-pub(super) enum Person {
+pub(crate) enum Person {
     /// Add a person with an extension, a phone and a mailbox, and print what to enter on the phone
     Add {
         /// The account's name or ID
@@ -60,7 +60,7 @@ pub(super) enum Person {
 }
 
 #[derive(Args)]
-pub(super) struct Who {
+pub(crate) struct Who {
     /// The account's name or ID
     account: String,
     /// The person's extension, name or ID
@@ -68,7 +68,7 @@ pub(super) struct Who {
 }
 
 #[derive(Args)]
-pub(super) struct Settings {
+pub(crate) struct Settings {
     /// The extension [default for a new person: the first free one from 101]
     #[arg(long)]
     extension: Option<String>,
