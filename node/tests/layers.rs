@@ -1,12 +1,12 @@
-//! What Cargo does not enforce: `store` and `control` stay apart, and within a layer no modules
-//! import each other.
+//! What Cargo does not enforce: `store` and `control` stay apart, within a layer no modules
+//! import each other, and only one client talks to the switch's scripts.
 
 #![expect(clippy::disallowed_methods, reason = "it reads the sources, and no node runs")]
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 type Module = Vec<String>;
 
@@ -123,6 +123,50 @@ fn check_for_cycles(folder: &str, depth: impl Fn(&Module) -> usize) {
         graph.remove(&end.clone());
     }
     assert!(graph.is_empty(), "in {folder}, these import each other: {:#?}", graph.keys());
+}
+
+/// The files that read the replies of FreeSWITCH's own commands, which look like the scripts'.
+const NATIVE_REPLIES: &[&str] = &[
+    "src/cli/call.rs",
+    "api/src/calls/conferences.rs",
+    "base/src/stun.rs",
+    "control/src/attached/outcomes.rs",
+    "control/src/switch/attachment.rs",
+    "control/src/switch/commands.rs",
+    "control/src/switch/connection.rs",
+    "control/src/switch/originate.rs",
+    "control/src/switch/script_errors.rs",
+    "control/src/switch/step_check.rs",
+    "control/src/switch/stored.rs",
+    "keeper/src/changes.rs",
+    "keeper/src/freeswitch.rs",
+    "pbx/src/directory/guessing/suspects.rs",
+    "pbx/src/routing/lookups.rs",
+];
+
+#[test]
+fn only_the_client_spells_the_commands_and_replies_of_scripts() {
+    let (mut left, mut found) = (vec![PathBuf::from("layers"), PathBuf::from("src")], Vec::new());
+    while let Some(path) = left.pop() {
+        let name = path.file_stem().unwrap().to_string_lossy();
+        if name.ends_with("tests") || name == "testing" || path.ends_with("switch/scripts") {
+            continue;
+        }
+        if path.is_dir() {
+            left.extend(fs::read_dir(&path).unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let text = fs::read_to_string(&path).unwrap();
+            let lines = text.lines().take_while(|line| *line != "mod tests {");
+            let code: String = lines.filter(|line| !line.trim_start().starts_with("//")).collect();
+            let spells = |start: &str| code.contains(&format!("\"{start}"));
+            let is_native = NATIVE_REPLIES.iter().any(|native| path.ends_with(native));
+            let reads_replies = ["+OK", "-ERR", "-USAGE"].into_iter().any(spells);
+            if spells("lua ") || spells("luarun ") || reads_replies != is_native {
+                found.push(path);
+            }
+        }
+    }
+    assert!(found.is_empty(), "use `switch::scripts`, or correct NATIVE_REPLIES: {found:#?}");
 }
 
 /// The public paths of earlier releases.

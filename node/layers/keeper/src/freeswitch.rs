@@ -9,6 +9,7 @@ use fipple_cluster::net::Host;
 use fipple_cluster::net::process::open_log;
 use fipple_control::switch::connection::{Connection, EventSink, Traffic};
 use fipple_control::switch::files::SCRIPTS;
+use fipple_control::switch::scripts::{self, Reply};
 use fipple_control::switch::{Fallback, SwitchConfig, script_errors};
 use fipple_services::managed::folder::{Folder, Machine};
 use fipple_services::managed::report::{Listener, Profile};
@@ -206,8 +207,8 @@ impl Control {
              if not ok then stream:write(problem..'; ') end end stream:write('+OK')",
             folder.path().display()
         );
-        let answer = self.run(&format!("lua ~{lua}")).await?;
-        if !answer.starts_with("+OK") {
+        let answer = self.run(&scripts::Command::inline(&lua).line()).await?;
+        if !Reply(&answer).is_ok() {
             tracing::warn!("cannot compile all scripts: {}", answer.trim_end_matches("; +OK"));
         }
         Ok(())

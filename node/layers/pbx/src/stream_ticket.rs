@@ -12,9 +12,6 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use ring::hmac;
 use serde_json::{Map, Value};
 
-/// The word of `fipple_step.lua features` on a switch that has `fipple_stream.lua`.
-pub const SCRIPT_FEATURE: &str = "stream";
-
 const NO_ACCOUNT: &str = "-";
 
 const DAY_MS: u64 = 86_400_000;

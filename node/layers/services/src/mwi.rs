@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_model::{Folder, Mailbox, Message};
 use fipple_pbx::directory::{Directory, Subscriber, device_of_registration};
@@ -204,8 +205,8 @@ impl Lamps {
             }
         }
         if !news.is_empty() {
-            let answer = api.run(&format!("lua fipple_lamps.lua{news}")).await?;
-            if !answer.starts_with("+OK") {
+            let answer = api.send(Script::LAMPS.command().line() + &news).await?;
+            if !Reply(&answer).is_ok() {
                 tracing::warn!(
                     switch,
                     answer = answer.trim_end(),

@@ -10,8 +10,9 @@ use fipple_audio::twilio::call_of;
 use fipple_callflow::{STREAM_SCRIPT, listen_argument, stream_wish};
 use fipple_control::calls::{Calls, Commanded};
 use fipple_control::switch::commands::{invalid, judge, word};
+use fipple_control::switch::scripts::{Command, Feature, Features};
 use fipple_pbx::accounts::{Caller, Rights};
-use fipple_pbx::stream_ticket::{SCRIPT_FEATURE, seal};
+use fipple_pbx::stream_ticket::seal;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
 use fipple_services::sound_nodes::carriers_of;
 use serde_json::{Map, Value, json};
@@ -82,7 +83,7 @@ pub(crate) async fn start(
     let (call, now_ms) = ((account.as_deref().unwrap_or(""), &*uuid), state.host.clock.unix_ms());
     let ticket = seal(&state.documents, call, wish.clone(), (&occasion, now_ms)).await?;
     if listens {
-        let command = format!("lua {} {uuid}", listen_argument(&ticket, &wish));
+        let command = Command::of_application(listen_argument(&ticket, &wish)).arg(&uuid).line();
         let result = judge(&uuid, &ask(state, &switch, command).await?)?;
         let repeated = result.ends_with("repeated");
         return Ok(Commanded { result: if repeated { String::new() } else { result }, repeated });
@@ -108,8 +109,8 @@ async fn check_switch(state: &ApiState, switch: &str) -> Result<(), Failure> {
     if carriers_of(&state.cluster.members().borrow(), switch).iter().all(Vec::is_empty) {
         return refused("No node carries sound. Set `streams` in fipple.toml.".to_owned());
     }
-    let features = ask(state, switch, "lua fipple_step.lua features".to_owned()).await?;
-    if !features.split_whitespace().any(|feature| feature == SCRIPT_FEATURE) {
+    let features = Features(ask(state, switch, Features::QUESTION.to_owned()).await?);
+    if !features.has(Feature::STREAM) {
         return refused(format!("{switch} has older scripts. Run `fipple switch install` there."));
     }
     Ok(())

@@ -7,6 +7,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::hex::from_hex;
 use fipple_callflow::queue_name;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{AgentStatus, Device, Party, Queue, User, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::waits::waits_of;
@@ -119,7 +120,7 @@ async fn waiting<'a>(
     channels: &'a [ChannelInfo],
 ) -> Vec<Caller<'a>> {
     let name = queue_name(request.account(), staff.queue).unwrap_or_default();
-    let told = ask_all(&request.state, &format!("lua fipple_queue.lua callers {name}")).await;
+    let told = ask_all(&request.state, &Script::QUEUE.verb("callers").arg(&name).line()).await;
     let (clocks, mut waiting) = (ask_all(&request.state, LOCAL_TIME).await, Vec::new());
     for (switch, list) in &staff.lists {
         let answer = |all: &Answers| all.get(switch)?.as_ref()?.as_ref().ok().cloned();
@@ -158,12 +159,12 @@ async fn activities(
     staff: &Staff<'_>,
 ) -> Option<BTreeMap<String, String>> {
     let switch = staff.lists.first()?.0.clone();
-    let command = format!("lua fipple_queue.lua agents {}", request.account());
+    let command = Script::QUEUE.verb("agents").arg(request.account()).line();
     let ask = |calls: fipple_control::calls::Calls| async move {
         calls.switch_api(&switch, &command).await.ok()
     };
     let answer = request.state.ask_calls(ask).await?;
-    let lines = answer.strip_prefix("+OK")?.lines().filter_map(|line| line.split_once(' '));
+    let lines = Reply(&answer).body()?.lines().filter_map(|line| line.split_once(' '));
     Some(lines.map(|(agent, activity)| (agent.to_owned(), activity.to_owned())).collect())
 }
 

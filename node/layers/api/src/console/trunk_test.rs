@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_base::hex::to_hex;
 use fipple_control::calls::Calls;
+use fipple_control::switch::scripts::{self, Command, Script};
 use fipple_control::switch::trunk_tls::{self, Check};
 use fipple_model::{Gateway, Transport, Trunk};
 use fipple_pbx::accounts::{Caller, Rights};
@@ -155,11 +155,11 @@ impl Test<'_> {
         server: &Server,
         transport: Transport,
     ) -> Result<(Verdict, Vec<SocketAddr>), Failure> {
-        let command = format!("lua fipple_resolver.lua dig {} {server}", transport.word());
+        let command = Script::RESOLVER.verb("dig").arg(transport.word()).arg(server).line();
         let Ok(answer) = self.ask(self.switch, command).await else {
             return Ok((Failed("the switch's DNS server does not answer".into()), Vec::new()));
         };
-        let Some(found) = answer.strip_prefix("+OK").map(str::trim) else {
+        let Some(found) = scripts::Reply(&answer).text() else {
             return Ok((Skipped(OLD_SCRIPTS.into()), Vec::new()));
         };
         let addresses: Vec<_> = found.split(' ').flat_map(str::parse).collect();
@@ -257,14 +257,13 @@ impl Test<'_> {
             Ok(legs) => legs,
             Err(denial) => return Ok(Failed(format!("{to} {denial}"))),
         };
-        let hex: Vec<_> = legs.dial_strings.iter().map(|leg| to_hex(leg.as_bytes())).collect();
         let (attempt, limit) = (state.accounts.new_id()?, limit_argument(&legs));
-        let command =
-            format!("lua fipple_probe.lua ring {attempt} {account} {limit} {}", hex.join(" "));
+        let ring = Script::PROBE.verb("ring").arg(attempt).arg(account).arg(limit);
+        let command = legs.dial_strings.iter().fold(ring, Command::hex).line();
         let until = Instant::now() + CALL_MAX;
         while Instant::now() < until {
             let answer = self.ask(self.switch, command.clone()).await?;
-            let Some(result) = answer.strip_prefix("+OK ") else {
+            let Some(result) = scripts::Reply(&answer).text() else {
                 return Ok(Failed(OLD_SCRIPTS.into()));
             };
             if let Some((_age, result)) = result.split_once(' ') {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{AgentChange, GREGORIAN_1970_S};
+use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
 use fipple_model::{Account, AgentStatus, Device, Fields, Queue, User};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
@@ -225,7 +226,7 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
     for (device, AgentChange { patch, script }) in changes {
         let patch = fipple_crdt::Edit::Patch(patch.as_object().cloned().unwrap_or_default());
         request.state.documents.write(Write::new(database_of(account), device, patch)).await?;
-        ask_attached(&request.state, &format!("lua {script}")).await?;
+        ask_attached(&request.state, &Command::of_application(script).line()).await?;
     }
     Ok(Success::ok(&json!({ "agent_id": id, "status": status.word() }))?.into_response())
 }

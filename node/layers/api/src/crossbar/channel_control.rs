@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use fipple_control::calls::Calls;
 use fipple_control::switch::commands::word;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Fields, view};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::directory::device_of_registration;
@@ -142,10 +143,10 @@ async fn control_recording(
     for _ in 0..RECORDING_HOPS_MAX {
         let ChannelInfo { uuid, switch, .. } = channel(state, account, &leg).await?;
         word("uuid", &uuid)?;
-        let command = format!("lua fipple_record.lua {verb} {uuid}");
+        let command = Script::RECORD.verb(verb).arg(uuid).line();
         let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
         // The answer names a leg on another switch if that one records the call.
-        match state.ask_calls(run).await?.strip_prefix("+OK").map(str::trim) {
+        match Reply(&state.ask_calls(run).await?).text() {
             Some("") => return Ok(()),
             Some(remote) => remote.clone_into(&mut leg),
             None => break,

@@ -3,6 +3,7 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{lamp, user_of};
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Account, view};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use serde_json::{Map, Value, json};
@@ -53,8 +54,8 @@ async fn realm(request: &AccountRequest) -> Result<String, Failure> {
 /// Runs the script for lamps on all switches.
 async fn run(request: &AccountRequest, arguments: &str) -> Result<Vec<String>, Failure> {
     let answers =
-        ask_attached(&request.state, &format!("lua fipple_lamps.lua {arguments}")).await?;
-    let wrong = answers.iter().find(|(_, answer)| !answer.starts_with("+OK"));
+        ask_attached(&request.state, &Script::LAMPS.command().arg(arguments).line()).await?;
+    let wrong = answers.iter().find(|(_, answer)| !Reply(answer).is_ok());
     if let Some((switch, answer)) = wrong {
         let answer = answer.trim();
         let message = format!(

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fipple_control::switch::scripts::Script;
 use fipple_pbx::directory::device_of_registration;
 use serde::Deserialize;
 
@@ -53,7 +54,7 @@ pub(crate) async fn registered(request: &AccountRequest) -> Result<Vec<(String, 
 /// switch with older scripts answers with all registrations.
 pub(crate) async fn ask_about(state: &ApiState, account: Option<&str>) -> Answers {
     let words = account.map_or("addresses".to_owned(), |account| format!("registered {account}"));
-    let answers = ask_all(state, &format!("lua fipple_phones.lua {words}")).await;
+    let answers = ask_all(state, &Script::PHONES.command().arg(words).line()).await;
     if answers.values().flatten().flatten().all(|answer| answer.starts_with('{')) {
         return answers;
     }

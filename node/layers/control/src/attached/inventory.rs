@@ -20,6 +20,7 @@ use crate::switch::dump::{ChannelDump, HEADERS};
 use crate::switch::fallback::LEASE_RENEWAL_SECONDS;
 use crate::switch::fence::is_refused_by_gate;
 use crate::switch::identifiers::random_id;
+use crate::switch::scripts::{Reply, Script};
 
 /// How long a switch may report nothing before the node gives up, in milliseconds. With 2,000
 /// waiting calls on two cores, it takes up to a second to list the channels and to describe the
@@ -91,7 +92,7 @@ impl Inventory {
     ) -> Result<bool, Refusal> {
         let (gate, separator) = (&self.gate, &self.separator);
         let line =
-            format!("lua fipple_fence.lua takeover {gate} {separator} {}", HEADERS.join(" "));
+            Script::FENCE.verb("takeover").arg(gate).arg(separator).arg(HEADERS.join(" ")).line();
         let deadline = job_timeout(SWITCH_JOB_TIMEOUT_MS);
         let mut script = Box::pin(attachment.connection().background(&line, deadline));
         let mut events = self.events.subscribe();
@@ -105,7 +106,7 @@ impl Inventory {
                     if is_refused_by_gate(&answer) {
                         return Err(attachment.gate().refuse());
                     }
-                    let total = answer.trim().strip_prefix("+OK ").and_then(|n| n.parse().ok());
+                    let total = Reply(answer.trim()).text().and_then(|n| n.parse().ok());
                     let Some(total) = total else { return Ok(false) };
                     let late = Duration::from_millis(INVENTORY_LATE_MS);
                     let _ = timeout(late, events.wait_for(|events| *events >= total)).await;

@@ -25,6 +25,7 @@ use crate::switch::connection::Connection;
 use crate::switch::detection::has_watchdog;
 use crate::switch::fallback::LEASE_RENEWAL_SECONDS;
 use crate::switch::loss::Loss;
+use crate::switch::scripts::{Command, Reply, Script};
 
 /// Nodes whose leases one command renews: FreeSWITCH gives a script at most 128 arguments, and five
 /// come before the nodes.
@@ -124,7 +125,7 @@ impl Leases {
         for nodes in nodes.chunks(LEASE_NODES_PER_COMMAND) {
             let line = renewal(&self.switch.config.fallback, seconds, nodes);
             let failed = match self.run(&line).await {
-                Ok(reply) if reply.starts_with("+OK") => continue,
+                Ok(reply) if Reply(&reply).is_ok() => continue,
                 Ok(reply) => reply.trim().to_owned(),
                 Err(loss) => loss.to_string(),
             };
@@ -167,12 +168,9 @@ fn living(members: &Members, local: NodeId, owners: BTreeSet<NodeId>) -> BTreeSe
 
 fn renewal(fallback: &Fallback, seconds: u64, nodes: &[NodeId]) -> String {
     let Fallback { extension, dialplan, context, .. } = fallback;
-    let mut line =
-        format!("lua fipple_watchdog.lua renew {seconds} {extension} {dialplan} {context}");
-    for node in nodes {
-        line.push_str(&format!(" {node}"));
-    }
-    line
+    let command =
+        Script::WATCHDOG.verb("renew").arg(seconds).arg(extension).arg(dialplan).arg(context);
+    nodes.iter().fold(command, Command::arg).line()
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use serde_json::{Map, Value};
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::attached::claims::Deciders;
 use crate::switch::Fallback;
+use crate::switch::scripts::{Feature, Features};
 use crate::switch::stored::CALLFLOWS_REALM;
 
 /// Decides the steps of accounts' calls. The owner of a call asks for each step once.
@@ -143,9 +144,8 @@ impl SwitchStore<'_> {
     ///
     /// # Errors
     /// If the switch cannot be reached.
-    pub async fn has_feature(&self, wanted: &str) -> Result<bool, Refusal> {
-        let features = self.api("lua fipple_step.lua features".to_owned()).await?;
-        Ok(features.split_whitespace().any(|feature| feature == wanted))
+    pub async fn has_feature(&self, wanted: Feature) -> Result<bool, Refusal> {
+        Ok(Features(self.api(Features::QUESTION.to_owned()).await?).has(wanted))
     }
 
     /// Whether the switch has a file or folder.

@@ -14,6 +14,7 @@ use fipple_protocol::call::{CallMachine, Flow, Place};
 use fipple_protocol::peer::{CallSnapshot, Request, Response};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::switch::scripts::{Reply, Script};
 
 /// How many calls that died with their switch are remembered, at about 200 bytes each: a node's
 /// full design load.
@@ -79,14 +80,14 @@ impl OwnedCalls {
         let named = format!("{call}:{}", snapshot.channel.epoch);
         let channel = &mut snapshot.channel;
         if known.is_parked && channel.flow.as_deref() != Some(Flow::PARK) {
-            let command = format!("lua fipple_fence.lua flow {named} {}", Flow::PARK);
+            let command = Script::FENCE.verb("flow").arg(&named).arg(Flow::PARK).line();
             if self.correct(attached, &channel.switch, command, None).await {
                 channel.flow = Some(Flow::PARK.to_owned());
             }
         } else if known.done > channel.done {
             let (done, place) = (known.done, known.place);
             let text = place.as_ref().map_or_else(|| "-".to_owned(), Place::to_string);
-            let command = format!("lua fipple_fence.lua progress {named} {done} {text}");
+            let command = Script::FENCE.verb("progress").arg(&named).arg(done).arg(text).line();
             let fallback = progress_without_script(&call, channel.epoch, done, place.as_ref());
             if self.correct(attached, &channel.switch, command, Some(fallback)).await {
                 channel.done = done;
@@ -110,14 +111,12 @@ impl OwnedCalls {
             let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
             self.peers().request(attached, request, deadline).await
         };
-        let begins = |reply: &Response, word: &str| -> bool {
-            matches!(reply, Response::Text(text) if text.starts_with(word))
-        };
         let mut reply = run(command).await;
-        if let Some(fallback) = fallback.filter(|_| begins(&reply, "-USAGE")) {
+        let is_unknown = matches!(&reply, Response::Text(text) if Reply(text).is_usage());
+        if let Some(fallback) = fallback.filter(|_| is_unknown) {
             reply = run(fallback).await;
         }
-        let is_done = begins(&reply, "+OK");
+        let is_done = matches!(&reply, Response::Text(text) if Reply(text).is_ok());
         if !is_done {
             tracing::warn!(
                 switch,

@@ -17,7 +17,6 @@ use super::commands::{
 use super::connection::Connection;
 use super::detection::find_fence;
 use super::dump::ChannelDump;
-use super::features::Features;
 use super::fence::{
     Fence, FencedStep, InEpoch, application_name, command_script, fenced, flow_script, join_script,
     judge_run, run_script,
@@ -25,6 +24,7 @@ use super::fence::{
 use super::held_gate::HeldGate;
 use super::originate::{ORIGINATE_TIMEOUT_SECONDS, originate_line, originated};
 use super::pace::SWITCH_REPLY_TIMEOUT_MS;
+use super::scripts::{Feature, Features, LatestFeatures};
 use super::shown::{application_names, listed_uuids};
 use super::stored::StoredTexts;
 use super::takeover::UNDEFINED;
@@ -53,7 +53,7 @@ pub struct Attachment {
     /// The replies to commands, if the switch does not remember their ids itself.
     answers: Arc<Mutex<Answers>>,
     stored: StoredTexts,
-    features: Features,
+    features: LatestFeatures,
 }
 
 /// The progress of a call, as read from its channel.
@@ -121,23 +121,23 @@ impl Attachment {
     }
 
     /// Whether the switch's scripts name a feature.
-    pub fn has_feature(&self, feature: &str) -> bool {
+    pub fn has_feature(&self, feature: Feature) -> bool {
         self.features.has(feature)
     }
 
     /// Whether one run of the switch's script can take several steps.
     pub(crate) fn has_runs(&self) -> bool {
-        self.features.has("run")
+        self.features.has(Feature::RUN)
     }
 
     /// Whether several steps of a callflow can travel together.
     pub(crate) fn has_plans(&self) -> bool {
-        self.features.has("plan")
+        self.features.has(Feature::PLAN)
     }
 
     /// Whether a waiting script can begin a step without reporting that.
     pub(crate) fn has_quiet_steps(&self) -> bool {
-        self.features.has("quiet")
+        self.features.has(Feature::QUIET)
     }
 
     /// Which fence the switch has.
@@ -224,10 +224,10 @@ impl Attachment {
             self.look_up_application(application).await?;
         }
         let collects = matches!(command, ChannelCommand::CollectDigits(_));
-        if collects && !self.features.has("digits") {
+        if collects && !self.features.has(Feature::DIGITS) {
             self.learn_features().await?;
         }
-        if collects && self.fence == Fence::Strict && !self.features.has("digits") {
+        if collects && self.fence == Fence::Strict && !self.features.has(Feature::DIGITS) {
             let detail =
                 "the scripts on the switch are too old for this: run `fipple switch install`";
             return Err(invalid("collect_digits", detail));

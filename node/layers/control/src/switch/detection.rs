@@ -7,13 +7,14 @@ use fipple_protocol::peer::Refusal;
 use super::SwitchConfig;
 use super::connection::Connection;
 use super::fence::Fence;
+use super::scripts::{Reply, Script};
 
 /// The versions of the scripts that this node can use. The scripts keep answering 3, and announce
 /// new abilities with `features`: a node that met an unknown version would run without the fence.
 const SCRIPTS_VERSIONS: RangeInclusive<u32> = 3..=4;
 
 /// The scripts that make a switch strict.
-const SCRIPTS: [&str; 4] = ["fipple_step", "fipple_fence", "fipple_watchdog", "fipple_fallback"];
+const SCRIPTS: [Script; 4] = [Script::STEP, Script::FENCE, Script::WATCHDOG, Script::FALLBACK];
 
 /// The fence to be used: the one that is configured, or the best that is there.
 ///
@@ -72,10 +73,11 @@ fn say_loudly(config: &SwitchConfig, fence: Fence, reason: &str) -> Fence {
 /// What is wrong with the first script that does not answer as it should.
 pub(crate) async fn missing_script(connection: &Connection) -> Result<Option<String>, Refusal> {
     for script in SCRIPTS {
-        let answer = connection.api(&format!("lua {script}.lua version")).await?;
+        let answer = connection.api(&script.verb("version").line()).await?;
+        let script = script.name();
         let version = version_of(script, &answer);
         if !version.is_some_and(|version| SCRIPTS_VERSIONS.contains(&version)) {
-            let expected = format!("+OK {script} {}", SCRIPTS_VERSIONS.start());
+            let expected = format!("{} {script} {}", Reply::OK, SCRIPTS_VERSIONS.start());
             let said: String = answer.trim().chars().take(80).collect();
             return Ok(Some(format!(
                 "{script}.lua is missing or from another version: it answers {said:?} instead of \
@@ -89,13 +91,13 @@ pub(crate) async fn missing_script(connection: &Connection) -> Result<Option<Str
 /// Whether the switch has a watchdog, of any version. Its tasks keep running after the fence is
 /// downgraded, and would take calls from live owners.
 pub(crate) async fn has_watchdog(connection: &Connection) -> Result<bool, Refusal> {
-    let answer = connection.api("lua fipple_watchdog.lua version").await?;
-    Ok(version_of("fipple_watchdog", &answer).is_some())
+    let answer = connection.api(&Script::WATCHDOG.verb("version").line()).await?;
+    Ok(version_of(Script::WATCHDOG.name(), &answer).is_some())
 }
 
 /// The version that a script reports.
 fn version_of(script: &str, answer: &str) -> Option<u32> {
-    answer.trim().strip_prefix("+OK ")?.strip_prefix(script)?.strip_prefix(' ')?.parse().ok()
+    Reply(answer.trim()).text()?.strip_prefix(script)?.strip_prefix(' ')?.parse().ok()
 }
 
 /// Whether the switch has loaded a module.

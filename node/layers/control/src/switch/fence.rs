@@ -11,6 +11,7 @@ use fipple_protocol::gate::Tenure;
 use fipple_protocol::peer::Refusal;
 
 use super::commands::{invalid, judge, name};
+use super::scripts::{Reply, Script};
 
 /// The application, and its argument, that runs a step of a call.
 ///
@@ -127,46 +128,42 @@ pub(super) fn run_script(channels: &[InEpoch], id: u64, command: &str) -> String
     let (command, arguments) = command.split_once(' ').unwrap_or((command, ""));
     let channels: Vec<_> =
         channels.iter().map(|one| format!("{}:{}", one.channel, epoch_word(one.epoch))).collect();
-    format!(
-        "lua fipple_fence.lua run {} {} {command}{}",
-        channels.join(","),
-        key(id),
-        hex_argument(arguments)
-    )
+    let run = Script::FENCE.verb("run").arg(channels.join(",")).arg(key(id)).arg(command);
+    run.line() + &hex_argument(arguments)
 }
 
 /// The API command that raises the epochs of calls and names their owner, if the gate names this
 /// tenure.
 pub(super) fn take_script(tenure: Tenure, owner: &str, calls: &[(&str, u64)]) -> String {
     let calls: Vec<_> = calls.iter().map(|(call, epoch)| format!("{call}:{epoch}")).collect();
-    format!("lua fipple_fence.lua take {tenure} {owner} {}", calls.join(" "))
+    Script::FENCE.verb("take").arg(tenure).arg(owner).arg(calls.join(" ")).line()
 }
 
 /// The same for one new call, with a script that costs the switch less.
 pub(super) fn take_new_script(tenure: Tenure, owner: &str, call: &str) -> String {
-    format!("lua fipple_take.lua {tenure} {owner} {call}:1")
+    Script::TAKE.command().arg(tenure).arg(owner).arg(format_args!("{call}:1")).line()
 }
 
 /// The API command that raises the epochs of calls that have an owner, and leaves it to them, if
 /// the gate names this tenure.
 pub(super) fn raise_script(tenure: Tenure, calls: &[&str]) -> String {
-    format!("lua fipple_fence.lua raise {tenure} {}", calls.join(" "))
+    Script::FENCE.verb("raise").arg(tenure).arg(calls.join(" ")).line()
 }
 
 /// The API command that makes a channel a leg of a call, if that is in its epoch.
 pub(super) fn join_script(leg: &str, call: &str, epoch: u64) -> String {
-    format!("lua fipple_fence.lua join {leg} {call}:{epoch}")
+    Script::FENCE.verb("join").arg(leg).arg(format_args!("{call}:{epoch}")).line()
 }
 
 /// The API command that names the flow of a call, if that is in its epoch.
 pub(super) fn flow_script(call: &str, epoch: u64, flow: &str) -> String {
     let flow = if flow.is_empty() { "-" } else { flow };
-    format!("lua fipple_fence.lua flow {call}:{epoch} {flow}")
+    Script::FENCE.verb("flow").arg(format_args!("{call}:{epoch}")).arg(flow).line()
 }
 
 /// The API command that makes a call's script leave after its step, if the call is in its epoch.
 pub(super) fn cut_script(call: &str, epoch: u64) -> String {
-    format!("lua fipple_fence.lua cut {call}:{epoch}")
+    Script::FENCE.verb("cut").arg(format_args!("{call}:{epoch}")).line()
 }
 
 /// Whether a `take` or `raise` was refused because the gate names another tenure.
@@ -184,7 +181,7 @@ pub(super) fn taken(calls: &[&str], answer: &str) -> Vec<Taken> {
             return None;
         }
         match (verdict, words.next()?) {
-            ("+OK", epoch) => epoch.parse().ok().map(Taken::Ok),
+            (Reply::OK, epoch) => epoch.parse().ok().map(Taken::Ok),
             (_, "epoch") => words.next()?.parse().ok().map(Taken::Epoch),
             (_, "gone") => Some(Taken::Gone),
             (_, "unclaimed") => Some(Taken::Unclaimed),
@@ -205,21 +202,22 @@ pub(super) fn judge_run(
     reply: &str,
 ) -> Result<String, Refusal> {
     let reply = reply.trim();
-    if let Some(current) = reply.strip_prefix("-ERR stale") {
+    let error = Reply(reply).error().unwrap_or_default();
+    if let Some(current) = error.strip_prefix("stale") {
         return Err(Refusal::Fenced {
             call: channel.to_owned(),
             epoch: expected.unwrap_or_default(),
             current: current.trim().parse().unwrap_or_default(),
         });
     }
-    match reply {
-        "-ERR duplicate" => Err(Refusal::Repeated { id, started: None }),
+    match error {
+        "duplicate" => Err(Refusal::Repeated { id, started: None }),
         // Since the command was built, a leg has joined another call or become a call itself.
-        "-ERR the command is about another call" | "-ERR it is a call itself" => {
+        "the command is about another call" | "it is a call itself" => {
             Err(Refusal::NotOwner { owner: None })
         }
-        "-ERR gone" => Err(Refusal::UnknownChannel { channel: channel.to_owned() }),
-        "-ERR locked" => Err(Refusal::Overloaded {
+        "gone" => Err(Refusal::UnknownChannel { channel: channel.to_owned() }),
+        "locked" => Err(Refusal::Overloaded {
             detail: "another command for this call is taking too long".to_owned(),
         }),
         _ => judge(channel, reply),

@@ -9,6 +9,7 @@ use fipple_cluster::net::Locked;
 use fipple_protocol::esl::Event;
 use tokio::sync::watch;
 
+use super::scripts::Script;
 use super::service::{SwitchApi, SwitchService};
 
 /// Where the switch stores why a gateway is down: `hash select/fipple_gateway/NAME`. FreeSWITCH
@@ -150,7 +151,7 @@ impl GatewayWatch {
             }
             if let News::Up(Some(registrar)) = news {
                 commands.push(format!("hash insert/{REGISTRARS}/{gateway}/{registrar}"));
-                commands.push(format!("luarun fipple_resolver.lua registered {gateway}"));
+                commands.push(Script::RESOLVER.verb("registered").arg(gateway).detached());
             }
             commands.push(match news {
                 News::Up(_) => format!("hash delete/{REASONS}/{gateway}"),

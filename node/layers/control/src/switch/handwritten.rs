@@ -1,11 +1,15 @@
 //! Flaws of an emergency gateway that the operator wrote in XML, which fipple does not edit.
 
-/// The command that reports them, given a gateway's name.
-pub const FLAWS: &str = "lua fipple_resolver.lua flaws";
+use super::scripts::{Reply, Script};
+
+/// The command that reports them.
+pub fn flaws_command(gateway: &str) -> String {
+    Script::RESOLVER.verb("flaws").arg(gateway).line()
+}
 
 /// Each flaw in the reply, with its remedy. An older script reports none.
 pub fn flaws(switch: &str, gateway: &str, reply: &str) -> Vec<String> {
-    let words = reply.strip_prefix("+OK").unwrap_or_default().split_whitespace();
+    let words = Reply(reply).body().unwrap_or_default().split_whitespace();
     let described = words.filter_map(|word| match word {
         "slow" => Some(format!(
             "emergency calls on {switch} wait up to 32 s if {gateway} does not respond: set \

@@ -5,7 +5,8 @@
 //! this node holds the gate (`held_gate`). `variables` and `dump` say what a channel tells about
 //! itself. `run` puts several steps into one run of the script, and `pace` sets the timeouts.
 //! `check` tests whether a switch is ready for fipple. A `tunnel` leads to another machine's
-//! managed switch. REST commands wait for a turn in the `window`.
+//! managed switch. REST commands wait for a turn in the `window`. `scripts` is the client for the
+//! Lua scripts.
 
 pub mod answers;
 pub mod attachment;
@@ -14,10 +15,8 @@ pub mod commands;
 mod config;
 pub mod connection;
 pub(crate) mod detection;
-pub mod digests;
 pub mod dump;
 pub mod fallback;
-mod features;
 pub(crate) mod fence;
 pub mod files;
 mod folders;
@@ -36,6 +35,7 @@ mod phone_check;
 pub mod run;
 mod sample_check;
 pub mod script_errors;
+pub mod scripts;
 pub mod service;
 pub(crate) mod sessions;
 pub mod shown;

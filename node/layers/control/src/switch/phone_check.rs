@@ -10,9 +10,10 @@ use super::detection::has_module;
 use super::gateways::{
     EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
-use super::handwritten::{FLAWS, flaws};
+use super::handwritten::{flaws, flaws_command};
 use super::network_check::network;
 use super::sample_check::samples;
+use super::scripts::{Feature, Features, Reply, Script};
 use super::step_check::steps;
 use super::{SwitchConfig, mend};
 
@@ -48,7 +49,7 @@ struct Told {
     hold_music: String,
     music: String,
     /// The features of the script that runs the steps of calls.
-    features: String,
+    features: Features,
     /// Whether the emergency script is installed, but what it loads is not.
     lacks_libraries: bool,
 }
@@ -92,7 +93,7 @@ pub(super) async fn phones(
         if !name.is_empty() && !name.starts_with('-') {
             let status = ask(&format!("sofia xmlstatus gateway {name}")).await?;
             told.gateways.extend(states_of_gateways(&status));
-            told.flaws.extend(flaws(&config.name, &name, &ask(&format!("{FLAWS} {name}")).await?));
+            told.flaws.extend(flaws(&config.name, &name, &ask(&flaws_command(&name)).await?));
             told.emergency.push(name);
         }
     }
@@ -103,12 +104,12 @@ pub(super) async fn phones(
     }
     told.hold_music = ask("global_getvar hold_music").await?;
     told.music = ask("local_stream show").await?;
-    told.features = ask("lua fipple_step.lua features").await?;
+    told.features = Features(ask(Features::QUESTION).await?);
     // The first answers before it loads anything. The second needs both libraries.
-    told.lacks_libraries = ask("lua fipple_emergency.lua version").await?.starts_with("+OK")
-        && !ask("lua fipple_resolver.lua version").await?.starts_with("+OK");
+    told.lacks_libraries = Reply(&ask(&Script::EMERGENCY.verb("version").line()).await?).is_ok()
+        && !Reply(&ask(&Script::RESOLVER.verb("version").line()).await?).is_ok();
     // Older scripts, or none, have a finding of their own.
-    if told.features.contains(" plan") {
+    if told.features.has(Feature::PLAN) {
         findings.push(steps(connection, config).await?);
     }
     findings.extend(judge(&told, config));
@@ -217,7 +218,7 @@ fn without_music(told: &Told) -> Option<Finding> {
 
 /// Whether the scripts are older than this program.
 fn outdated(told: &Told) -> Option<Finding> {
-    let has_legs = told.features.split_whitespace().any(|word| word == "legs");
+    let has_legs = told.features.has(Feature::LEGS);
     (!has_legs).then(|| {
         let detail = "from an older version of fipple: transfers to the outside and forwarding on \
                       the phone itself fail, and limits on calls do not count";
@@ -255,7 +256,7 @@ mod tests {
             sounds: ["true", "true"].map(str::to_owned),
             hold_music: "local_stream://moh\n".into(),
             music: "moh/8000,/usr/share/freeswitch/sounds/music/8000\n".into(),
-            features: "+OK callflow digits legs run\n".into(),
+            features: Features("+OK callflow digits legs run\n".into()),
             lacks_libraries: false,
         };
         let emergency = "emergency calls";
@@ -299,7 +300,7 @@ mod tests {
             let expected = (!is_right).then_some(("music on hold", Verdict::Advice));
             assert_eq!(third(told), expected, "{hold_music} {music}");
         }
-        let old = Told { features: "+OK callflow digits\n".into(), ..ready() };
+        let old = Told { features: Features("+OK callflow digits\n".into()), ..ready() };
         assert_eq!(third(old), Some(("scripts", Verdict::Advice)));
     }
 }

@@ -7,6 +7,7 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{ChannelInfo, Refusal};
 
 use super::attachment::Attachment;
+use super::scripts::Features;
 
 /// Work on every switch that this node is attached to.
 #[async_trait]
@@ -50,6 +51,16 @@ impl SwitchApi {
     /// The whole result of a command, whatever it says.
     pub async fn run(&self, command: &str) -> Result<String, Refusal> {
         self.0.api(command).await
+    }
+
+    /// [`Self::run`], for a closure that is handed its command.
+    pub async fn send(&self, command: String) -> Result<String, Refusal> {
+        self.run(&command).await
+    }
+
+    /// What its scripts can do.
+    pub async fn features(&self) -> Result<Features, Refusal> {
+        self.run(Features::QUESTION).await.map(Features)
     }
 }
 

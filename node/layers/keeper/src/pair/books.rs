@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_protocol::pair::{Overruled, Taken};
 use fipple_services::managed::pair::Corrections;
 use fipple_store::retention::Replaced;
@@ -132,7 +133,7 @@ impl Bookings {
             let ago = agreed_at.filter(|_| !has_old_balances(keeper)).map(|at| at.elapsed());
             let now = Duration::from_millis(keeper.host.clock.unix_ms());
             let agreed_s = ago.map_or(0, |ago| now.saturating_sub(ago).as_secs());
-            control.api(&format!("lua fipple_credit.lua release {leg} {agreed_s}")).await?;
+            control.api(&Script::CREDIT.verb("release").arg(&leg).arg(agreed_s).line()).await?;
             self.marked.remove(&leg);
         }
         Some(())
@@ -168,9 +169,9 @@ async fn inherit_balances(keeper: &Keeper<'_>, control: &Control) -> Option<()> 
             folder.put_bytes(&own, &folder.bytes(&old).ok()??).ok()?;
         }
         let file = folder.path().join(&old);
-        let command = format!("lua fipple_credit.lua inherit {account} {}", file.display());
+        let command = Script::CREDIT.verb("inherit").arg(account).arg(file.display()).line();
         let answer = control.api(&command).await?;
-        let void = answer.strip_prefix("+OK")?.lines().filter_map(|line| {
+        let void = Reply(&answer).body()?.lines().filter_map(|line| {
             let (leg, term) = line.split_once(' ')?;
             Some((leg.to_owned(), term.parse().ok()?))
         });

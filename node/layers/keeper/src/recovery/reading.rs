@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_control::switch::connection::EventSink;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_protocol::esl::Event;
 use tokio::time::{Instant, sleep};
@@ -128,8 +129,8 @@ impl List {
 }
 
 pub(super) async fn read_lines(control: &Control, list: &str) -> Option<Lines> {
-    let answer = control.api(&format!("lua fipple_state.lua {list}")).await?;
-    Some(Arc::new(answer.strip_prefix("+OK\n")?.lines().map(str::to_owned).collect()))
+    let answer = control.api(&Script::STATE.verb(list).line()).await?;
+    Some(Arc::new(Reply(&answer).lines()?.map(str::to_owned).collect()))
 }
 
 struct Reader<'a> {

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use fipple_cluster::net::{Disk, Locked};
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_services::managed::report::Profile;
 use tokio::time::{Instant, sleep};
 
@@ -151,20 +152,21 @@ impl<'k> Restoring<'k> {
     }
 
     /// Runs a script on some lines. They pass through the databases' folder, which is in memory.
-    async fn run(&self, script: &str, lines: String, option: &str) -> Option<()> {
+    async fn run(&self, script: Script, verb: &str, lines: String, option: &str) -> Option<()> {
         const FILE: &str = "recovery.txt";
         let folder = databases::folder(self.keeper.folder, &self.keeper.machine);
         let answer = match folder.put(FILE, &lines) {
             Ok(()) => {
                 let path = folder.path().join(FILE);
-                self.control.run(&format!("lua {script} {} {option}", path.display())).await.ok()
+                let command = script.verb(verb).arg(path.display()).arg(option).line();
+                self.control.run(&command).await.ok()
             }
             Err(error) => Some(error.to_string()),
         };
         let _gone = folder.create("").map(|disk| disk.remove(FILE));
         let answer = answer?;
-        if !answer.starts_with("+OK") {
-            tracing::error!(answer = answer.trim(), "`{script}` has failed");
+        if !Reply(&answer).is_ok() {
+            tracing::error!(answer = answer.trim(), "`{}.lua {verb}` has failed", script.name());
         }
         Some(())
     }
@@ -174,7 +176,7 @@ impl<'k> Restoring<'k> {
         let keys = pair::books::with_marks(self.keeper, copy);
         let lines: String = keys.iter().chain(tables).map(|it| format!("{it}\n")).collect();
         let option = if copy.is_foreign { "tables" } else { "" };
-        self.run("fipple_state.lua load", lines, option).await?;
+        self.run(Script::STATE, "load", lines, option).await?;
         self.keeper.recovery.awaits_phones.store(true, Relaxed);
         Some(())
     }
@@ -205,7 +207,7 @@ impl<'k> Restoring<'k> {
         for command in ["sched_del fipple-credit", "hash delete/fipple_sweeps/since"] {
             self.control.api(command).await?;
         }
-        self.control.api("luarun fipple_credit.lua start").await.map(drop)
+        self.control.api(&Script::CREDIT.verb("start").detached()).await.map(drop)
     }
 
     /// Returns the calls for which a route is missing.
@@ -221,10 +223,10 @@ impl<'k> Restoring<'k> {
             let line = |(leg, fate): &(&Leg, Fate<'_>)| {
                 Some(row(leg, *fate, route(leg)?, &self.occasion)? + "\n")
             };
-            self.run("fipple_recovery.lua restore", legs.clone().filter_map(line).collect(), "")
+            self.run(Script::RECOVERY, "restore", legs.clone().filter_map(line).collect(), "")
                 .await?;
             let uuids: Vec<_> = legs.map(|(leg, _)| leg.uuid()).collect();
-            let attend = format!("luarun fipple_recovery.lua attend {}", uuids.join(" "));
+            let attend = Script::RECOVERY.verb("attend").arg(uuids.join(" ")).detached();
             self.control.api(&attend).await?;
         }
         Some(waiting)

@@ -15,8 +15,7 @@ use std::net::SocketAddr;
 pub(super) struct Resolved(BTreeMap<(String, String), String>);
 
 impl Resolved {
-    pub(super) const COMMAND: &str = "lua fipple_resolver.lua list";
-
+    /// Reads the resolver's `list`.
     pub(super) fn read(reply: &str) -> Self {
         let entries = reply.lines().skip(1).filter_map(|line| {
             let mut words = line.split(' ');

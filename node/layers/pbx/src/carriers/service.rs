@@ -9,15 +9,13 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_callflow::gateway_name;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::{FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE};
 use fipple_model::Trunk;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;
-use futures_util::future::join_all;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
@@ -51,20 +49,10 @@ const UNKNOWN_FOR: Duration = Duration::from_secs(600);
 /// That command logs a warning for every gateway that runs already.
 const STARTED_SINGLY_MAX: usize = 6;
 
-/// A switch sends the results of commands every 20 ms. The commands of calls wait behind these.
-pub(super) const COMMANDS_AT_ONCE: usize = 8;
-
-/// What a switch says if it has no such script.
-const NO_SCRIPT: &str = "-ERR Cannot execute script";
-
 #[async_trait]
 impl SwitchService for Carriers {
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        let run = |command: String| {
-            let api = api.clone();
-            async move { api.run(&command).await }
-        };
-        self.keep(switch, run).await;
+        self.keep(switch, |command| api.send(command)).await;
     }
 }
 
@@ -109,10 +97,8 @@ pub(super) struct Keeper<'a, A> {
     api: A,
     since: Instant,
     duties: Duties,
-    /// The files on the switch, with their texts as far as this node has written them; none until
-    /// the switch has been asked.
-    files: Option<BTreeMap<String, Option<String>>>,
-    digests: Digests,
+    /// None until the switch has been asked.
+    files: Option<SwitchFiles>,
     /// The accounts' gateways that run there, with their marks.
     running: BTreeMap<String, String>,
     /// Those that the switch did not take, with their marks.
@@ -278,7 +264,6 @@ where
             api,
             since,
             files: None,
-            digests: Digests::default(),
             running,
             refused,
             unusable,
@@ -323,14 +308,13 @@ where
             self.done = Some(changes);
             return Ok(());
         };
-        let mut is_stale = self.put_files(&wanted, &mut files).await?;
+        let texts: Vec<_> = wanted.files.iter().map(|(name, text)| (&**name, &**text)).collect();
+        let mut is_stale = files.put(&self.api, &texts, |_, written| written).await?;
         let extra: Vec<_> =
-            files.keys().filter(|name| !wanted.files.contains_key(*name)).cloned().collect();
+            files.names().filter(|name| !wanted.files.contains_key(*name)).cloned().collect();
         for name in extra {
             if self.may_remove(id_of(&name), &wanted, &known).await? {
-                let answer = self.run(format!("lua fipple_carriers.lua delete {name}")).await?;
-                succeeded(&answer)?;
-                files.remove(&name);
+                files.delete(&self.api, &[&name]).await?;
                 is_stale = true;
             }
         }
@@ -354,28 +338,6 @@ where
         Ok(())
     }
 
-    /// Returns whether a file has changed.
-    async fn put_files(
-        &mut self,
-        wanted: &Configuration,
-        files: &mut BTreeMap<String, Option<String>>,
-    ) -> Result<bool, Error> {
-        let (mut commands, mut has_changed) = (Vec::new(), false);
-        for (name, text) in &wanted.files {
-            let is_there = self.digests.had(name, text);
-            let known = files.insert(name.clone(), Some(text.clone()));
-            if known.is_none_or(|known| !is_there && known.as_ref() != Some(text)) {
-                commands.push(put(name, text));
-            }
-        }
-        for some in commands.chunks(COMMANDS_AT_ONCE) {
-            for answer in join_all(some.iter().map(|command| self.run(command.clone()))).await {
-                has_changed |= !succeeded(&answer?)?.contains("unchanged");
-            }
-        }
-        Ok(has_changed)
-    }
-
     async fn emergency(&self) -> Result<Emergency, Error> {
         let mut found = Emergency::default();
         for variable in EMERGENCY_GATEWAYS {
@@ -383,27 +345,24 @@ where
             found.gateways.push(answer.trim().to_owned());
         }
         if self.run(format!("global_getvar {HAS_SCRIPT}")).await?.trim() == "true" {
-            found.resolved = Resolved::read(&self.run(Resolved::COMMAND).await?);
+            found.resolved = Resolved::read(&self.run(Script::RESOLVER.verb("list").line()).await?);
         }
         Ok(found)
     }
 
     /// The files on the switch. They are forgotten until the update has succeeded. None if there is
     /// nothing to do on a switch without the script.
-    async fn take_files(
-        &mut self,
-        wanted: &Configuration,
-    ) -> Result<Option<BTreeMap<String, Option<String>>>, Error> {
+    async fn take_files(&mut self, wanted: &Configuration) -> Result<Option<SwitchFiles>, Error> {
         if let Some(files) = self.files.take() {
             return Ok(Some(files));
         }
-        let answer = self.run("lua fipple_carriers.lua list").await?;
-        if answer.starts_with(NO_SCRIPT) && wanted.files.is_empty() {
+        let answer = self.run(FileSet::CARRIERS.list()).await?;
+        if Reply(&answer).is_missing() && wanted.files.is_empty() {
             return Ok(None);
         }
-        let names = succeeded(&answer)?.lines().skip(1).filter(|name| id_of(name).is_some());
-        let files: BTreeMap<_, _> = names.map(|name| (name.to_owned(), None)).collect();
-        self.digests = Digests::read(&self.run("lua fipple_carriers.lua digests").await?);
+        let names = FileSet::CARRIERS.names(&answer)?;
+        let mut files = FileSet::CARRIERS.read(&self.api).await?;
+        files.note_listed(&names);
         self.running.clear();
         for name in self.gateways_there().await? {
             let mark = self.mark(&name).await?;
@@ -525,21 +484,4 @@ where
         }
         Ok(count)
     }
-}
-
-/// The command that writes a file.
-pub(super) fn put(name: &str, text: &str) -> String {
-    format!("lua fipple_carriers.lua put {name} {}", to_hex(text.as_bytes()))
-}
-
-/// The answer of the script, unless it reports an error.
-pub(super) fn succeeded(answer: &str) -> Result<&str, Error> {
-    if answer.starts_with("+OK") {
-        return Ok(answer);
-    }
-    let problem = match answer.trim() {
-        NO_SCRIPT => "the switch lacks fipple_carriers.lua: run `fipple switch install` on it",
-        other => other,
-    };
-    Err(Error::Usage(problem.chars().take(200).collect()))
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use fipple_base::testing::{TestDirectory, api};
 use fipple_cluster::found;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::SwitchFiles;
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::peer::Refusal;
 use serde_json::{Value, json};
@@ -91,7 +91,8 @@ impl Switch {
                 return format!("+OK\n{}\n", files.keys().cloned().collect::<Vec<_>>().join("\n"));
             }
             ["lua", "fipple_carriers.lua", "digests"] => {
-                let line = |(name, text): (_, &String)| format!("{name} {}\n", Digests::of(text));
+                let line =
+                    |(name, text): (_, &String)| format!("{name} {}\n", SwitchFiles::digest(text));
                 return format!("+OK\n{}", files.iter().map(line).collect::<String>());
             }
             ["lua", "fipple_carriers.lua", "put", name, hex] => {

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::FileSet;
 use fipple_control::switch::service::SwitchApi;
 use tokio::time::sleep;
 
@@ -189,19 +188,9 @@ pub(super) async fn keep_open(routes: &Routes, switch: &str, api: &SwitchApi) {
 }
 
 async fn put(api: &SwitchApi, dialplan: &str) -> Result<(), Error> {
-    let digests = api.run("lua fipple_carriers.lua digests").await?;
-    if Digests::read(&digests).had("addresses.switches", dialplan) {
-        return Ok(());
-    }
-    let text = to_hex(dialplan.as_bytes());
-    let answer = api.run(&format!("lua fipple_carriers.lua put addresses.switches {text}")).await?;
-    if !answer.starts_with("+OK") {
-        return Err(Error::Usage(format!(
-            "the switch answers {:?}: run `fipple switch install` on it",
-            answer.trim()
-        )));
-    }
-    if !answer.contains("unchanged") {
+    let run = |command| api.send(command);
+    let mut files = FileSet::CARRIERS.read(run).await?;
+    if files.put(run, &[("addresses.switches", dialplan)], |_, written| written).await? {
         // What a node of an earlier release has told it about phones lacks their tickets.
         api.run(FLUSH_ALL).await?;
         api.run("reloadxml").await?;

@@ -6,7 +6,7 @@ use std::mem::take;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::{FileSet, Reply, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
 use tokio::time::{Instant, sleep_until};
 
@@ -48,7 +48,7 @@ pub(super) struct Copies {
     locked: BTreeSet<String>,
     /// The account that is being copied, the digest of its file, and the commands that are left.
     sending: Option<(String, String, VecDeque<String>)>,
-    digests: Digests,
+    files: SwitchFiles,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
     /// When the round that is under way has begun.
@@ -68,7 +68,7 @@ impl Copies {
             outdated: BTreeSet::new(),
             locked: BTreeSet::new(),
             sending: None,
-            digests: Digests::default(),
+            files: SwitchFiles::new(FileSet::PHONES),
             is_unread: false,
             round: None,
             steps: 0,
@@ -149,9 +149,9 @@ impl Directory {
         copies: &mut Copies,
     ) -> Result<(), Error> {
         *copies = Copies::new();
-        copies.digests = Digests::read(&api.run("lua fipple_phones.lua digests").await?);
+        copies.files = FileSet::PHONES.read(|command| api.send(command)).await?;
         // An account may have changed or been deleted while no node was attached.
-        let stored = copies.digests.names().filter(|name| *name != shared_logins::COPY);
+        let stored = copies.files.names().filter(|name| *name != shared_logins::COPY);
         self.seen().entry(switch.to_owned()).or_default().extend(stored.cloned());
         let until = Instant::now() + COPYING_FIRST;
         while Instant::now() < until && self.copy_one(switch, api, copies).await? {}
@@ -192,10 +192,10 @@ impl Directory {
             return Ok(());
         }
         let text = self.shared_logins(switch).await?;
-        if !copies.digests.had(shared_logins::COPY, &text) {
+        if !copies.files.has(shared_logins::COPY, &text) {
             let commands = offline::commands(shared_logins::COPY, &text);
-            if store(switch, api, shared_logins::COPY, commands).await?.starts_with("+OK") {
-                copies.digests.note(shared_logins::COPY, Digests::of(&text));
+            if Reply(&store(switch, api, shared_logins::COPY, commands).await?).is_ok() {
+                copies.files.note(shared_logins::COPY, SwitchFiles::digest(&text));
             }
         }
         Ok(())
@@ -210,10 +210,10 @@ impl Directory {
     ) -> Result<bool, Error> {
         if let Some((account, digest, mut commands)) = copies.sending.take() {
             let answer = store(switch, api, &account, Vec::from_iter(commands.pop_front())).await?;
-            if answer.starts_with("+OK") && commands.is_empty() {
-                copies.is_unread |= !answer.contains("unchanged");
-                copies.digests.note(&account, digest);
-            } else if answer.starts_with("+OK") {
+            if Reply(&answer).is_ok() && commands.is_empty() {
+                copies.is_unread |= !Reply(&answer).is_unchanged();
+                copies.files.note(&account, digest);
+            } else if Reply(&answer).is_ok() {
                 copies.sending = Some((account, digest, commands));
             }
             return Ok(true);
@@ -239,9 +239,9 @@ impl Directory {
             );
         }
         copies.accounts.insert(account.clone());
-        let new = copy.filter(|text| !copies.digests.had(&account, text));
+        let new = copy.filter(|text| !copies.files.has(&account, text));
         copies.sending = new.map(|text| {
-            (account.clone(), Digests::of(&text), offline::commands(&account, &text).into())
+            (account.clone(), SwitchFiles::digest(&text), offline::commands(&account, &text).into())
         });
         Ok(true)
     }
@@ -257,7 +257,7 @@ async fn store(
     let mut answer = String::new();
     for command in commands {
         answer = api.run(&command).await?;
-        if !answer.starts_with("+OK") {
+        if !Reply(&answer).is_ok() {
             tracing::warn!(
                 switch,
                 account,

@@ -2,7 +2,7 @@
 //! node answers, even if the switch has restarted since.
 
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
+use fipple_control::switch::scripts::Script;
 use fipple_store::documents::database_of;
 
 use super::Directory;
@@ -67,8 +67,8 @@ impl Directory {
 /// `+OK`: another node may be doing the same.
 pub(super) fn commands(account: &str, text: &str) -> Vec<String> {
     let parts = text.as_bytes().chunks(PART_BYTES).enumerate().map(|(number, part)| {
-        format!("lua fipple_phones.lua add {account} {} {}", number * PART_BYTES, to_hex(part))
+        Script::PHONES.verb("add").arg(account).arg(number * PART_BYTES).hex(part).line()
     });
-    let end = format!("lua fipple_phones.lua end {account} {}", text.len());
+    let end = Script::PHONES.verb("end").arg(account).arg(text.len()).line();
     parts.chain([end]).collect()
 }

@@ -11,18 +11,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_cluster::net::Clock;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::{Feature, FileSet, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_store::documents::{Documents, database_of};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::directory::Routes;
 use crate::routing::Router;
-
-/// The word of `fipple_step.lua features` on a switch that reads these files.
-const SCRIPT_FEATURE: &str = "homes";
 
 /// The pause after a failure, and between two looks at a switch that lacks the scripts.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
@@ -44,9 +40,8 @@ struct Attached<'a> {
     api: SwitchApi,
     /// Its folder for fipple's media.
     sounds: String,
-    /// The digests of its files, by account. An empty one is unknown.
-    files: BTreeMap<String, Vec<u8>>,
-    digests: Digests,
+    /// By account.
+    files: SwitchFiles,
 }
 
 #[async_trait]
@@ -60,7 +55,7 @@ impl SwitchService for Features {
         };
         let mut served = self.routes.catalog.servable_by(switch);
         let mut reviews: BTreeMap<String, Instant> = BTreeMap::new();
-        for account in attached.files.keys() {
+        for account in attached.files.names() {
             // `served` does not report one that was deleted before this node attached.
             if self.documents.was_deleted(&database_of(account), account).await.unwrap_or(false) {
                 reviews.insert(account.clone(), Instant::now());
@@ -104,18 +99,11 @@ impl Features {
     ) -> Result<Option<Duration>, Error> {
         let file =
             if is_served { self.file(switch, account).await? } else { file::File::default() };
-        let digest = ring::digest::digest(&ring::digest::SHA256, file.text.as_bytes());
-        let is_there = switch.digests.had(account, &file.text);
+        let run = |command| switch.api.send(command);
         if file.text.is_empty() {
-            if switch.files.contains_key(account) {
-                switch.script(&format!("put {account}")).await?;
-                switch.files.remove(account);
-            }
-        } else if switch.files.get(account).is_none_or(|known| known != digest.as_ref()) {
-            if !is_there {
-                switch.script(&format!("put {account} {}", to_hex(file.text.as_bytes()))).await?;
-            }
-            switch.files.insert(account.to_owned(), digest.as_ref().to_vec());
+            switch.files.delete(run, &[account]).await?;
+        } else {
+            switch.files.put(run, &[(account, &file.text)], |_, written| written).await?;
         }
         Ok(file.needs_review.then_some(REVIEW_INTERVAL))
     }
@@ -124,21 +112,13 @@ impl Features {
 impl<'a> Attached<'a> {
     /// None while it has the scripts of an earlier release.
     async fn read(name: &'a str, api: &SwitchApi) -> Result<Option<Self>, Error> {
-        let features = api.run("lua fipple_step.lua features").await?;
-        if !features.split_whitespace().any(|word| word == SCRIPT_FEATURE) {
+        if !api.features().await?.has(Feature::HOMES) {
             return Ok(None);
         }
         let sounds = format!("{}/fipple", api.run("global_getvar recordings_dir").await?.trim());
-        let digests = Digests::read(&api.run("lua fipple_features.lua digests").await?);
-        let mut switch = Self { name, api: api.clone(), sounds, digests, files: BTreeMap::new() };
-        let listed = switch.script("list").await?;
-        switch.files = listed.split_whitespace().map(|it| (it.to_owned(), Vec::new())).collect();
-        Ok(Some(switch))
-    }
-
-    async fn script(&self, command: &str) -> Result<String, Error> {
-        let answer = self.api.run(&format!("lua fipple_features.lua {command}")).await?;
-        let rest = answer.strip_prefix("+OK").map(str::to_owned);
-        rest.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
+        let set = FileSet::FEATURES;
+        let mut files = set.read(|command| api.send(command)).await?;
+        files.note_listed(&set.names(&api.send(set.list()).await?)?);
+        Ok(Some(Self { name, api: api.clone(), sounds, files }))
     }
 }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::Reply;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_crdt::{Edit, Write};
 use fipple_model::Audio;
@@ -258,7 +259,7 @@ pub(super) async fn read_file(
     loop {
         let answer = api.run(&script::read(name, range.start + bytes.len(), is_slow)).await;
         let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
-        if !is_slow && script::is_usage(&answer) {
+        if !is_slow && Reply(&answer).is_usage() {
             is_slow = true;
             continue;
         }

@@ -2,6 +2,7 @@
 
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::service::SwitchApi;
 use fipple_store::documents::{SOUND_INDEX, database_of};
 use fipple_store::retention::Audio;
@@ -86,10 +87,10 @@ impl Sounds {
         }
         for name in names {
             let answer = api.run(&script::remove(&name)).await.map_err(|why| why.to_string())?;
-            if script::is_usage(&answer) {
+            if Reply(&answer).is_usage() {
                 return Err("its scripts are outdated: run `fipple switch install`".to_owned());
             }
-            script::done(&answer)?;
+            Script::SOUNDS.result(&answer)?;
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_base::peer_requests::ANSWER_TIMEOUT;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::Script;
 use fipple_control::switch::service::SwitchApi;
 use fipple_protocol::NodeId;
 use tokio::sync::watch;
@@ -160,5 +161,5 @@ async fn run(api: &SwitchApi, command: String, pace: Pace) -> Result<String, Str
     if pace == Pace::Background {
         sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
     }
-    script::done(&answer).map(str::to_owned)
+    Script::SOUNDS.result(&answer).map(str::to_owned)
 }

@@ -84,7 +84,7 @@ impl Sounds {
         loop {
             // A site that is cut off could not replace what it deletes.
             if self.reaches_full_member()
-                && let Err(refusal) = api.run(script::CLEAN).await
+                && let Err(refusal) = api.send(script::clean()).await
             {
                 tracing::debug!(switch, %refusal, "cannot delete old copies of recordings");
             }

@@ -3,50 +3,48 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::hex::from_hex;
+use fipple_control::switch::scripts::{Reply, Script};
 
 /// The bytes of a recording that one command takes to the switch. It reads commands byte by byte,
 /// which takes some ten milliseconds for this many.
 pub(super) const WRITTEN_BYTES: usize = 24 * 1024;
 
 /// The command that reads a file below the folder of fipple's recordings. A script of the previous
-/// release only reads slowly, and answers with [`is_usage`] otherwise.
+/// release only reads slowly, and answers with its usage otherwise.
 pub(super) fn read(name: &str, offset: usize, is_slow: bool) -> String {
-    let format = if is_slow { "" } else { " hex" };
-    format!("lua fipple_sounds.lua read {name} {offset}{format}")
-}
-
-/// Whether the script does not know the command.
-pub(super) fn is_usage(answer: &str) -> bool {
-    answer.starts_with("-USAGE")
+    let read = Script::SOUNDS.verb("read").arg(name).arg(offset);
+    if is_slow { read.line() } else { read.arg("hex").line() }
 }
 
 /// The command that adds a piece to a file.
 pub(super) fn write(name: &str, offset: usize, bytes: &[u8]) -> String {
-    format!("lua fipple_sounds.lua write {name} {offset} {}", STANDARD.encode(bytes))
+    Script::SOUNDS.verb("write").arg(name).arg(offset).arg(STANDARD.encode(bytes)).line()
 }
 
 /// The command that ends a file.
 pub(super) fn finish(name: &str) -> String {
-    format!("lua fipple_sounds.lua finish {name}")
+    Script::SOUNDS.verb("finish").arg(name).line()
 }
 
 /// The command that looks for a file.
 pub(super) fn find(name: &str) -> String {
-    format!("lua fipple_sounds.lua find {name}")
+    Script::SOUNDS.verb("find").arg(name).line()
 }
 
 /// The command that makes a recording of the switch the copy with this name.
 pub(super) fn take(name: &str, copy: &str) -> String {
-    format!("lua fipple_sounds.lua take {name} {copy}")
+    Script::SOUNDS.verb("take").arg(name).arg(copy).line()
 }
 
 /// The command that deletes a copy, or a file below `fipple/`.
 pub(super) fn remove(name: &str) -> String {
-    format!("lua fipple_sounds.lua remove {name}")
+    Script::SOUNDS.verb("remove").arg(name).line()
 }
 
 /// The command that deletes copies that are hardly played.
-pub(super) const CLEAN: &str = "lua fipple_sounds.lua clean";
+pub(super) fn clean() -> String {
+    Script::SOUNDS.verb("clean").line()
+}
 
 /// The name of the copy of a recording.
 pub(super) fn copy_of(hash: &str) -> String {
@@ -78,10 +76,10 @@ pub(super) enum Read {
 /// # Errors
 /// What the switch says instead.
 pub(super) fn piece(answer: &str) -> Result<Read, String> {
-    if answer.trim_end() == "-ERR gone" {
+    if Reply(answer).error() == Some("gone") {
         return Ok(Read::Gone);
     }
-    let rest = done(answer)?;
+    let rest = Script::SOUNDS.result(answer)?;
     let (length, text) = rest.split_once(' ').unwrap_or((rest, ""));
     let bytes = match text.strip_prefix("hex ") {
         Some(digits) => from_hex(digits),
@@ -90,21 +88,6 @@ pub(super) fn piece(answer: &str) -> Result<Read, String> {
     let piece = length.parse().ok().zip(bytes);
     let (length, bytes) = piece.ok_or_else(|| "the switch sent a damaged recording".to_owned())?;
     Ok(Read::Piece(bytes, length))
-}
-
-/// What follows `+OK` in an answer.
-///
-/// # Errors
-/// What the switch says instead.
-pub(super) fn done(answer: &str) -> Result<&str, String> {
-    let line = answer.trim_end();
-    match line.strip_prefix("+OK") {
-        Some(rest) => Ok(rest.trim_start()),
-        None if line == "-ERR Cannot execute script" => {
-            Err("the switch lacks fipple_sounds.lua: run `fipple switch install` on it".to_owned())
-        }
-        None => Err(line.chars().take(200).collect()),
-    }
 }
 
 #[cfg(test)]
@@ -119,7 +102,7 @@ mod tests {
         assert_eq!(piece("-ERR gone\n"), Ok(Read::Gone));
         assert!(piece("+OK 5 hello!\n").is_err());
         assert!(piece("-ERR Cannot execute script\n").unwrap_err().contains("switch install"));
-        assert_eq!(done("+OK /recordings/a.wav\n"), Ok("/recordings/a.wav"));
+        assert_eq!(Script::SOUNDS.result("+OK /recordings/a.wav\n"), Ok("/recordings/a.wav"));
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::{Reply, Script, Spool, SpoolError};
 use fipple_model::SwitchCdr;
 use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
@@ -12,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::facts::{Event, EventKind};
 use super::messages::{self, Recorded};
 use super::record::Record;
-use super::script::{self, Content, FILES_PER_COMMAND, LISTED_FILES};
+use super::script::{self, Content, FILES_PER_COMMAND};
 use super::{Records, cdr, faxes, steps};
 use crate::media::Length;
 
@@ -48,6 +49,16 @@ pub(super) enum CollectionProblem {
 impl From<String> for CollectionProblem {
     fn from(problem: String) -> Self {
         Self::Other(problem)
+    }
+}
+
+impl From<SpoolError<Self>> for CollectionProblem {
+    fn from(error: SpoolError<Self>) -> Self {
+        match error {
+            SpoolError::Unanswered(problem) => problem,
+            SpoolError::NoFolder => Self::NoFolder,
+            SpoolError::Refused(problem) => Self::Other(problem),
+        }
     }
 }
 
@@ -148,15 +159,9 @@ where
     pub(super) async fn collect_once(&mut self) -> Result<bool, CollectionProblem> {
         // Before the files, so that a leg which ends in between is in either list.
         let ended = self.ended_for_good().await?;
-        let answer = self.command(script::list()).await?;
-        if script::lacks_folder(&answer) {
-            return Err(CollectionProblem::NoFolder);
-        }
-        let names: Vec<String> = script::lines(&answer)?
-            .filter(|name| script::is_name(name))
-            .map(str::to_owned)
-            .collect();
-        let has_more = names.len() >= LISTED_FILES;
+        let mut names = Spool::RECORDS.list(|line| self.command(line)).await?;
+        names.retain(|name| script::is_name(name));
+        let has_more = names.len() >= Spool::LISTED_RECORDS;
         let present: BTreeSet<&String> = names.iter().collect();
         self.unfinished.retain(|name, _| present.contains(name));
         let (mut left, mut unreadable) = (names.as_slice(), None);
@@ -186,8 +191,8 @@ where
         }
         let answer = self.command(script::pending()).await?;
         // Older scripts cannot tell.
-        if !answer.starts_with("-USAGE") {
-            script::lines(&answer)?.for_each(|leg| _ = lost.remove(leg));
+        if !Reply(&answer).is_usage() {
+            Script::RECORDS.lines(&answer)?.for_each(|leg| _ = lost.remove(leg));
         }
         Ok(lost)
     }
@@ -204,7 +209,7 @@ where
         let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
         let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
         let mut recovered = BTreeSet::new();
-        for (name, content) in script::lines(&answer)?.filter_map(script::file) {
+        for (name, content) in Script::RECORDS.lines(&answer)?.filter_map(script::file) {
             answered += 1;
             let content = match content {
                 Content::Whole(content) => content,
@@ -251,10 +256,7 @@ where
         });
         storing.await.map_err(|error| error.to_string())??;
         if !stored.is_empty() {
-            let answer = self.command(script::delete(&stored)).await?;
-            if let Some(problem) = script::lines(&answer)?.next() {
-                return Err(format!("the switch cannot delete {problem}").into());
-            }
+            Spool::RECORDS.delete(|line| self.command(line), &stored.join(" ")).await?;
             self.unfinished.retain(|name, _| !stored.contains(name));
         }
         Ok(answered)

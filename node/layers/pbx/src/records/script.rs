@@ -1,9 +1,7 @@
 //! The commands and answers of `fipple_records.lua`, which hands over the switch's files.
 
 use fipple_base::percent;
-
-/// How many names a node asks for at once: what the script returns at most.
-pub(super) const LISTED_FILES: usize = 1_000;
+use fipple_control::switch::scripts::Script;
 
 /// How many files one command names. The script takes 100, but events on the same connection would
 /// wait for a megabyte of records.
@@ -25,44 +23,14 @@ pub(super) enum Content<'a> {
     Gone,
 }
 
-/// The command that lists the files.
-pub(super) fn list() -> String {
-    format!("lua fipple_records.lua list {LISTED_FILES}")
-}
-
 /// The command that returns the content of files.
 pub(super) fn read(names: &[String]) -> String {
-    format!("lua fipple_records.lua read {}", names.join(" "))
-}
-
-/// The command that deletes files.
-pub(super) fn delete(names: &[String]) -> String {
-    format!("lua fipple_records.lua delete {}", names.join(" "))
+    Script::RECORDS.verb("read").arg(names.join(" ")).line()
 }
 
 /// The command that lists the legs whose files may still come. Older scripts refuse it.
 pub(super) fn pending() -> String {
-    "lua fipple_records.lua pending".to_owned()
-}
-
-/// Whether the switch has no folder for records.
-pub(super) fn lacks_folder(answer: &str) -> bool {
-    answer.starts_with("-ERR there is no folder ")
-}
-
-/// The lines of an answer.
-///
-/// # Errors
-/// Returns the answer's first line if it is not the script's, or reports an error.
-pub(super) fn lines(answer: &str) -> Result<impl Iterator<Item = &str>, String> {
-    let mut lines = answer.lines();
-    match lines.next().unwrap_or_default() {
-        "+OK" => Ok(lines.filter(|line| !line.is_empty())),
-        "-ERR Cannot execute script" => {
-            Err("the switch lacks fipple_records.lua: run `fipple switch install` on it".to_owned())
-        }
-        other => Err(other.chars().take(200).collect()),
-    }
+    Script::RECORDS.verb("pending").line()
 }
 
 /// Whether a name can be an argument of the script. Others could change the command.
@@ -100,14 +68,6 @@ mod tests {
 
     #[test]
     fn answers_of_the_script_are_read() {
-        let all = |answer| lines(answer).map(|lines| lines.map(str::to_owned).collect::<Vec<_>>());
-        assert_eq!(
-            all("+OK\na.cdr.json\nb.cdr.json\n"),
-            Ok(vec!["a.cdr.json".into(), "b.cdr.json".into()])
-        );
-        assert_eq!(all("+OK\n"), Ok(Vec::new()));
-        assert_eq!(all("-ERR no folder\nx"), Err("-ERR no folder".into()));
-        assert_eq!(all(""), Err(String::new()));
         assert_eq!(
             file("a.cdr.json whole {\"a\": 1} "),
             Some(("a.cdr.json", Content::Whole("{\"a\": 1} ")))

@@ -6,6 +6,7 @@ use fipple_base::Error;
 use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_control::calls::AccountCall;
+use fipple_control::switch::scripts::Feature;
 use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -15,7 +16,7 @@ use tokio::time::timeout;
 use super::Router;
 use crate::media::SoundId;
 use crate::rates::Found;
-use crate::stream_ticket::{SCRIPT_FEATURE, seal};
+use crate::stream_ticket::seal;
 
 /// How long phones wait to ring while new hold music is copied to their switch. The copying then
 /// continues for later calls.
@@ -63,7 +64,7 @@ impl Router {
         call: &AccountCall<'_>,
     ) -> Result<Option<String>, Error> {
         let AccountCall { channel, switch, .. } = call;
-        if !switch.has_feature(SCRIPT_FEATURE).await? {
+        if !switch.has_feature(Feature::STREAM).await? {
             tracing::warn!(switch = channel.switch, "streams need `fipple switch install` there");
             return Ok(None);
         }
@@ -304,7 +305,7 @@ impl Router {
             }
         }
         if let Some(call) = call.filter(|_| !payers.is_empty())
-            && !call.switch.has_feature("credit").await?
+            && !call.switch.has_feature(Feature::CREDIT).await?
         {
             tracing::warn!(
                 switch = call.channel.switch,

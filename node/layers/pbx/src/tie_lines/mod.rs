@@ -17,7 +17,7 @@ pub use certificate::PORT_OFFSET;
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Random;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::{Command, Feature, FileSet, Reply, Script};
 use fipple_control::switch::service::SwitchApi;
 pub use peers::are_tied;
 pub(crate) use peers::direct_address;
@@ -91,14 +91,13 @@ impl Ties {
         };
         let (mut found, mut faults) = (Observed { sip, ..Observed::default() }, Faults::new());
         // The switch would log an error for each run of a script that it lacks.
-        let features = api.run("lua fipple_step.lua features").await?;
-        let has = |feature: &str| features.split_whitespace().any(|word| word == feature);
-        if own.sip.trunks.is_some() && has("ties") {
+        let features = api.features().await?;
+        if own.sip.trunks.is_some() && features.has(Feature::TIES) {
             let secret = self.secret(api).await?;
             let peers = peers::of(own, all, &secret);
             let list: String = peers.iter().map(|peer| format!(" {peer}")).collect();
             let list = format!("{}{list}", own.name);
-            let has_tls = own.home().is_some() && has("tie_tls");
+            let has_tls = own.home().is_some() && features.has(Feature::TIE_TLS);
             let tls = has_tls.then(|| secret.certificate()).transpose();
             let tls = tls.map_err(|it| Error::Usage(format!("cannot make a certificate: {it}")))?;
             if sent.is_empty() && has_list(api, &list, has_tls).await? {
@@ -107,9 +106,9 @@ impl Ties {
                 if let Some((key, certificate)) = &tls {
                     let own = to_hex(format!("{key}{certificate}").as_bytes());
                     let trusted: String = peers.iter().filter_map(Peer::trust).collect();
-                    run(api, &format!("lua fipple_tie_tls.lua {own}{trusted}")).await?;
+                    run(api, Script::TIE_TLS.command().arg(own + &trusted)).await?;
                 }
-                script(api, &format!("put {list}")).await?;
+                run(api, Script::TIES.verb("put").arg(&list)).await?;
                 *sent = list;
             }
             found.tie_certificate = tls.map(|(_, certificate)| certificate);
@@ -124,7 +123,7 @@ impl Ties {
     async fn secret(&self, api: &SwitchApi) -> Result<Secret, Error> {
         let mut offered = [0; 32];
         self.random.fill(&mut offered).map_err(Error::io("generate a key"))?;
-        let kept = script(api, &format!("secret {}", to_hex(&offered))).await?;
+        let kept = run(api, Script::TIES.verb("secret").hex(offered)).await?;
         let damaged = || Error::Usage("delete the damaged file fipple_ties.secret there".into());
         Secret::parse(&kept).ok_or_else(damaged)
     }
@@ -140,24 +139,23 @@ fn is_automatic(own: &Listed, all: &Switches) -> bool {
 
 /// Whether another node has set up these lines. With certificates, each takes a kilobyte to send.
 async fn has_list(api: &SwitchApi, list: &str, has_tls: bool) -> Result<bool, Error> {
-    let command = format!("lua fipple_ties.lua digests {}", if has_tls { "tls" } else { "plain" });
-    Ok(Digests::read(&api.run(&command).await?).had("peers", list))
+    let set = if has_tls { FileSet::TLS_TIES } else { FileSet::PLAIN_TIES };
+    Ok(set.read(|command| api.send(command)).await?.has("peers", list))
 }
 
-async fn script(api: &SwitchApi, command: &str) -> Result<String, Error> {
-    run(api, &format!("lua fipple_ties.lua {command}")).await
-}
-
-async fn run(api: &SwitchApi, command: &str) -> Result<String, Error> {
-    let answer = api.run(command).await?;
-    let rest = answer.strip_prefix("+OK").map(|rest| rest.trim().to_owned());
-    rest.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
+async fn run(api: &SwitchApi, command: Command) -> Result<String, Error> {
+    let answer = api.send(command.line()).await?;
+    let text = Reply(&answer).text().map(str::to_owned);
+    text.ok_or_else(|| Error::Usage(format!("the switch answers {:?}", answer.trim())))
 }
 
 /// The possible relays whose lines are up, and the faults.
 async fn check<'a>(api: &SwitchApi, peers: &[Peer<'a>]) -> Result<(Vec<&'a str>, Faults), Error> {
-    let tested: Vec<_> = peers.iter().filter(|it| it.is_tested).map(|it| it.name).collect();
-    let answer = script(api, format!("check {}", tested.join(" ")).trim_end()).await?;
+    let command = peers
+        .iter()
+        .filter(|it| it.is_tested)
+        .fold(Script::TIES.verb("check"), |command, peer| command.arg(peer.name));
+    let answer = run(api, command).await?;
     let states: BTreeMap<_, _> = answer.lines().filter_map(|line| line.split_once(' ')).collect();
     let (mut up, mut faults) = (Vec::new(), Faults::new());
     for peer in peers {

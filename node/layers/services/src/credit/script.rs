@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use fipple_control::switch::scripts::{Reply, Script};
+
 use super::Credit;
 use super::pot::Pot;
 
@@ -33,11 +35,11 @@ impl Credit {
         command: &str,
         arguments: &str,
     ) -> Option<State> {
-        let line = format!("lua fipple_credit.lua {command} {account} {arguments}");
+        let line = Script::CREDIT.verb(command).arg(account).arg(arguments).line();
         let answer = self.stewards.run(switch, line.trim_end().to_owned(), PATIENCE).await.ok()?;
         let (verdict, text) = answer.split_once('\n').unwrap_or((&answer, ""));
         match (verdict, Pot::read(text)) {
-            ("+OK", Some(pot)) => Some(State::Open(pot)),
+            (Reply::OK, Some(pot)) => Some(State::Open(pot)),
             ("+CLOSED", file) => Some(State::Closed(file)),
             _ => {
                 tracing::warn!(switch, account, verdict, "the switch cannot change a pot");

@@ -6,16 +6,12 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_cluster::is_dated;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::{Feature, Spool, SpoolError};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::esl::Event;
 use tokio::time::timeout;
 
 use super::{Alert, Alerts};
-
-/// The word of `fipple_step.lua features` that says the switch has the script.
-pub(crate) const FEATURE: &str = "alert";
-
-pub(crate) const LIST: &str = "lua fipple_alert.lua list";
 
 /// The first pause after a failure. It doubles up to [`POLL_INTERVAL`].
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -26,9 +22,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// How long a call waits for an account that this node lacks, which may have been deleted.
 const WAITING_MAX_MS: u64 = 7 * 86_400_000;
 
-/// Reads the answer to [`LIST`]; none if it is not the script's.
-pub(crate) fn waiting(answer: &str, switch: &str) -> Option<Vec<Alert>> {
-    Some(answer.strip_prefix("+OK")?.lines().filter_map(|line| read(line, switch)).collect())
+/// The calls in the spool's lines.
+pub(crate) fn waiting(lines: &[String], switch: &str) -> Vec<Alert> {
+    lines.iter().filter_map(|line| read(line, switch)).collect()
 }
 
 fn read(line: &str, switch: &str) -> Option<Alert> {
@@ -63,7 +59,7 @@ impl SwitchService for Alerts {
         let (mut raised, mut has_rung) = (BTreeSet::new(), false);
         loop {
             // Asking for a missing script would fill the switch's log with errors.
-            let has_script = has_rung || api.0.has_feature(FEATURE);
+            let has_script = has_rung || api.0.has_feature(Feature::ALERT);
             let is_done = has_script && self.collect(switch, &api, &mut raised).await.is_some();
             let wait = if is_done { POLL_INTERVAL } else { pause };
             has_rung = timeout(wait, bell.changed()).await.is_ok();
@@ -81,7 +77,8 @@ impl Alerts {
         api: &SwitchApi,
         raised: &mut BTreeSet<String>,
     ) -> Option<()> {
-        let calls = waiting(&api.run(LIST).await.ok()?, switch)?;
+        let run = |command| api.send(command);
+        let calls = waiting(&Spool::ALERTS.list(run).await.ok()?, switch);
         let is_waiting = |id: &String| calls.iter().any(|call| call.call_id == *id);
         raised.retain(is_waiting);
         self.unstored.locked().retain(|id, alert| alert.switch != switch || is_waiting(id));
@@ -99,7 +96,9 @@ impl Alerts {
                     }
                 }
             }
-            api.run(&format!("lua fipple_alert.lua delete {}", call.call_id)).await.ok()?;
+            if let Err(SpoolError::Unanswered(_)) = Spool::ALERTS.delete(run, &call.call_id).await {
+                return None;
+            }
         }
         calls.is_empty().then_some(())
     }
@@ -111,10 +110,9 @@ mod tests {
 
     #[test]
     fn a_damaged_line_hides_no_other_call() {
-        let answer = "+OK\n5 a;b 911 acme d - - real\n6 cut\n7 c-1 933 acme d - 101 test\n";
-        let calls = waiting(answer, "fs1").unwrap();
+        let lines = ["5 a;b 911 acme d - - real", "6 cut", "7 c-1 933 acme d - 101 test"];
+        let calls = waiting(&lines.map(str::to_owned), "fs1");
         let [call] = &calls[..] else { panic!("{calls:?}") };
         assert_eq!((&*call.call_id, &*call.callback_number, call.is_test), ("c-1", "", true));
-        assert!(waiting("-ERR Cannot execute script", "fs1").is_none());
     }
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_callflow::NO_CREDIT;
+use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_model::{Account, Fax, SendRequest};
 use fipple_pbx::routing::outside::{limit_argument, reason_for};
 use fipple_store::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX, database_of};
@@ -130,12 +130,12 @@ impl Faxes {
             return Ok(true);
         }
         let (switch, key) = (fax.switch(), format!("{id}-{attempt}"));
-        let state = self.stewards.run(switch, format!("lua fipple_fax.lua state {key}"), PATIENCE);
+        let state = self.stewards.run(switch, Script::FAX.verb("state").arg(&key).line(), PATIENCE);
         let state = state.await.unwrap_or_default();
         let mut is_hopeless = state.is_empty();
         let cause = match state.trim().splitn(4, ' ').collect::<Vec<_>>()[..] {
-            ["+OK", "running"] => return Ok(true),
-            ["+OK", "unknown"] => match self.begin(account, &key, fax).await? {
+            [Reply::OK, "running"] => return Ok(true),
+            [Reply::OK, "unknown"] => match self.begin(account, &key, fax).await? {
                 Some(reason) => {
                     is_hopeless = true;
                     reason
@@ -143,12 +143,14 @@ impl Faxes {
                 None if silent < SWITCH_RETURNS => return Ok(false),
                 None => format!("the pages cannot be copied to switch {switch}"),
             },
-            ["+OK", "sent", ..] => {
+            [Reply::OK, "sent", ..] => {
                 let sent = json!({ "status": "completed", "error": null, NOTIFY_INDEX: null });
                 return self.outbox.change(database, id, sent).await.map(|()| true);
             }
-            ["+OK", "failed", "0", cause] => cause.to_owned(),
-            ["+OK", "failed", pages, cause] => format!("it broke off after {pages} pages: {cause}"),
+            [Reply::OK, "failed", "0", cause] => cause.to_owned(),
+            [Reply::OK, "failed", pages, cause] => {
+                format!("it broke off after {pages} pages: {cause}")
+            }
             [""] if silent < SWITCH_RETURNS => return Ok(false),
             [""] => format!("switch {switch} is out of reach, so the fax may have arrived or not"),
             _ => format!("switch {switch} cannot send faxes: run `fipple switch install` on it"),
@@ -181,13 +183,9 @@ impl Faxes {
         let own = self.outbox.fields(&database_of(account), account).await?.unwrap_or_default();
         let (zone, now_ms) = (Account::new(account, &own).timezone(), self.outbox.log.now_ms());
         let sender = header::sender(from, fax.from_name(), zone, now_ms);
-        let texts =
-            [&*path, &sender].into_iter().chain(legs.dial_strings.iter().map(String::as_str));
-        let texts: Vec<_> = texts.map(|text| to_hex(text.as_bytes())).collect();
-        let command = format!(
-            "lua fipple_fax.lua send {key} {account} {places} {manner} {}",
-            texts.join(" ")
-        );
+        let send = Script::FAX.verb("send").arg(key).arg(account).arg(places).arg(manner);
+        let command =
+            legs.dial_strings.iter().fold(send.hex(&*path).hex(sender), Command::hex).line();
         // The next look finds out whether it has begun.
         let _ = self.stewards.run(switch, command, PATIENCE).await;
         Ok(None)

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use fipple_base::Error;
 use fipple_callflow::number::has_emergency_numbers;
+use fipple_control::switch::scripts::{Feature, Features, Spool, SpoolError};
 use fipple_model::MailServer;
 use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::emergency::{Route, Site};
@@ -78,12 +79,18 @@ impl Notices {
 
     /// A switch that is only slow counts as having no calls.
     async fn waiting(&self, switch: &str) -> Option<Vec<Alert>> {
-        let features = self.health.run(switch, "lua fipple_step.lua features".to_owned()).await;
-        if features.is_some_and(|all| !all.split_whitespace().any(|it| it == spool::FEATURE)) {
+        let run = |command| async move { self.health.run(switch, command).await.ok_or(()) };
+        if run(Features::QUESTION.to_owned())
+            .await
+            .is_ok_and(|it| !Features(it).has(Feature::ALERT))
+        {
             return None;
         }
-        let answer = self.health.run(switch, spool::LIST.to_owned()).await;
-        answer.map_or(Some(Vec::new()), |answer| spool::waiting(&answer, switch))
+        match Spool::ALERTS.list(run).await {
+            Ok(lines) => Some(spool::waiting(&lines, switch)),
+            Err(SpoolError::Unanswered(())) => Some(Vec::new()),
+            Err(_) => None,
+        }
     }
 
     /// The outages of all accounts.

@@ -13,6 +13,7 @@ use fipple_base::Error;
 use fipple_callflow::FRAUD_ALARM;
 use fipple_callflow::number::country_code;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::Script;
 use fipple_model::{Account, FraudAlarm, FraudLimits, Limits, Stop};
 use fipple_pbx::records::{Record, Records};
 use fipple_pbx::routing::Router;
@@ -132,7 +133,7 @@ impl Fraud {
     /// The legs of all switches, by account.
     async fn outside_legs(&self) -> BTreeMap<String, Vec<Leg>> {
         let asked = self.stewards.switches().into_iter().map(async |switch| {
-            let command = "lua fipple_outside.lua legs".to_owned();
+            let command = Script::OUTSIDE.verb("legs").line();
             (self.stewards.run(&switch, command, SWITCH_MAX).await.unwrap_or_default(), switch)
         });
         let mut all: BTreeMap<String, Vec<Leg>> = BTreeMap::new();

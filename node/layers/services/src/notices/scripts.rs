@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::script_errors::{self, ScriptError, summary};
+use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::Fence;
 use fipple_protocol::peer::Refusal;
@@ -88,7 +89,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
     }
     let key = format!("switch_self_test/{switch}");
     // Broken scripts name no feature at all.
-    if api.0.has_feature("callflow") && !api.0.has_feature("selftest") {
+    if api.0.has_feature(Feature::CALLFLOW) && !api.0.has_feature(Feature::SELFTEST) {
         return Ok(Some(Notice::new(
             key,
             format!("Switch {switch} has older scripts, which cannot test themselves"),
@@ -97,8 +98,8 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
         )));
     }
     let names = SCRIPTS.map(|(it, _)| it.trim_start_matches("fipple_").trim_end_matches(".lua"));
-    let answer = api.run(&format!("lua fipple_selftest.lua run {}", names.join(" "))).await?;
-    let problem = summary(answer.trim_start_matches("-ERR "));
+    let answer = api.run(&Script::SELFTEST.verb("run").arg(names.join(" ")).line()).await?;
+    let problem = summary(Reply(&answer).error().unwrap_or(&answer));
     let failed = Notice::new(
         key,
         format!("Switch {switch} fails its self-test: {problem}"),
@@ -106,7 +107,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
         "Fix the cause on its machine. To restore the scripts, run `fipple switch install`, or \
          restart a managed switch.",
     );
-    Ok((!answer.starts_with("+OK")).then(|| failed.critical()))
+    Ok((!Reply(&answer).is_ok()).then(|| failed.critical()))
 }
 
 fn lua_error(switch: &str, error: &str) -> Notice {

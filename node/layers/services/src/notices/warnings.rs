@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_control::calls::Calls;
-use fipple_control::switch::handwritten::{FLAWS, flaws};
+use fipple_control::switch::handwritten::{flaws, flaws_command};
 use fipple_control::switch::{
     EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, is_trunk, states_of_gateways,
 };
@@ -258,7 +258,7 @@ async fn gateways_of(
         let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
         found.states.extend(states_of_gateways(&xml));
         if found.states.contains_key(gateway) {
-            found.flaws.extend(flaws(switch, gateway, &ask(format!("{FLAWS} {gateway}")).await?));
+            found.flaws.extend(flaws(switch, gateway, &ask(flaws_command(gateway)).await?));
         }
     }
     let down = ask("sofia profile external gwlist down".to_owned()).await?;

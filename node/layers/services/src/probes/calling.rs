@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_pbx::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use fipple_pbx::routing::outside::limit_argument;
 use fipple_pbx::tie_lines::ECHO;
@@ -226,7 +227,7 @@ impl Probes {
         let command = match self.arguments(path, from).await? {
             Ok(arguments) => {
                 let attempt = last.next_attempt(&path.key(), probe);
-                format!("lua fipple_probe.lua call {attempt} {arguments}")
+                Script::PROBE.verb("call").arg(attempt).arg(arguments).line()
             }
             Err(obstacle) => return result(from, 0, Measured::prevented(obstacle)),
         };
@@ -235,7 +236,7 @@ impl Probes {
             let Ok(answer) = self.stewards.run(from, command.clone(), PATIENCE).await else {
                 break;
             };
-            if answer.trim() != "+OK running" {
+            if Reply(&answer).text() != Some("running") {
                 let old = || Measured::prevented(format!("run `fipple switch install` on {from}"));
                 let (age_ms, measured) = read(&answer).unwrap_or_else(|| (0, old()));
                 return result(from, age_ms, measured);
@@ -249,8 +250,7 @@ impl Probes {
 /// The age and the result in an answer of the script. The switch may belong to a stolen edge, so
 /// both have a limit.
 fn read(answer: &str) -> Option<(u64, Measured)> {
-    let (age_ms, json) =
-        answer.strip_prefix("+OK ").filter(|it| it.len() < 1_000)?.split_once(' ')?;
+    let (age_ms, json) = Reply(answer).text().filter(|it| it.len() < 1_000)?.split_once(' ')?;
     let age_ms = age_ms.parse::<u64>().ok()?.min(WAIT_MAX.as_millis() as u64);
     Some((age_ms, serde_json::from_str(json).ok()?))
 }

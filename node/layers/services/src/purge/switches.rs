@@ -1,5 +1,6 @@
 //! Erases audio and accounts on the switches that this node is attached to.
 
+use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
 use fipple_control::switch::service::SwitchApi;
 use fipple_pbx::accounts::is_id;
 use fipple_pbx::media::Sounds;
@@ -55,18 +56,18 @@ async fn erase_accounts(api: &SwitchApi, accounts: &[&str]) -> Result<(), String
     if accounts.is_empty() {
         return Ok(());
     }
-    let features = run(api, "lua fipple_step.lua features").await?;
+    let features = Features(run(api, Features::QUESTION).await?);
     // Only scripts write such files, so a switch without any has none.
-    if features.starts_with("-ERR")
-        && run(api, "lua fipple_phones.lua version").await?.starts_with("-ERR")
+    if Reply(&features.0).error().is_some()
+        && Reply(&run(api, &Script::PHONES.verb("version").line()).await?).error().is_some()
     {
         return Ok(());
-    } else if !features.split_whitespace().any(|word| word == "erase") {
+    } else if !features.has(Feature::ERASE) {
         return Err("its scripts are outdated: run `fipple switch install`".to_owned());
     }
     for some in accounts.chunks(ACCOUNTS_AT_ONCE) {
-        let answer = run(api, &format!("lua fipple_erase.lua accounts {}", some.join(","))).await?;
-        if !answer.starts_with("+OK") {
+        let answer = run(api, &Script::ERASE.verb("accounts").arg(some.join(",")).line()).await?;
+        if !Reply(&answer).is_ok() {
             return Err(answer.trim().to_owned());
         }
     }

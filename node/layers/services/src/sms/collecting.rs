@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::hex::from_hex;
+use fipple_control::switch::scripts::{Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
 use fipple_store::documents::database_of;
 use tokio::time::sleep;
@@ -50,13 +51,13 @@ impl Sms {
 
     /// Returns how many messages have left the switch, or how long to wait.
     async fn collect_once(&self, switch: &str) -> Result<usize, Duration> {
-        let run = |arguments: &str| {
-            self.stewards.run(switch, format!("lua fipple_messages.lua {arguments}"), PATIENCE)
-        };
-        let answer = run("list").await.map_err(|_| RETRY_PAUSE)?;
-        let lines = answer.strip_prefix("+OK").ok_or(NO_SCRIPT_PAUSE)?.lines();
+        let run = |command| self.stewards.run(switch, command, PATIENCE);
+        let lines = Spool::MESSAGES.list(run).await.map_err(|error| match error {
+            SpoolError::Unanswered(_) => RETRY_PAUSE,
+            _ => NO_SCRIPT_PAUSE,
+        })?;
         let (mut count, mut stuck) = (0, Vec::new());
-        for line in lines.filter(|line| !line.is_empty()) {
+        for line in &lines {
             let draft = draft_of(line, switch);
             if let Some(draft) = draft.filter(|it| self.stewards.may_serve(switch, &it.account)) {
                 // The messages of a phone stay in order, and other phones do not wait for them.
@@ -71,8 +72,7 @@ impl Sms {
                 }
             }
             let name = line.split(' ').next().filter(|name| is_id(name)).ok_or(RETRY_PAUSE)?;
-            let deleted = run(&format!("delete {name}")).await;
-            deleted.ok().filter(|answer| answer.starts_with("+OK")).ok_or(RETRY_PAUSE)?;
+            Spool::MESSAGES.delete(run, name).await.map_err(|_| RETRY_PAUSE)?;
             count += 1;
         }
         if stuck.is_empty() { Ok(count) } else { Err(RETRY_PAUSE) }

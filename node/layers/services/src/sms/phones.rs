@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_callflow::user_of;
+use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
 use fipple_pbx::directory::registered_name;
 use fipple_store::documents::database_of;
@@ -99,12 +99,11 @@ impl Sms {
         let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || "+._-".contains(*letter);
         let user: String = message.from.chars().filter(is_plain).collect();
         let from = format!("<sip:{}@{realm}>", if user.is_empty() { "anonymous" } else { &user });
-        let [from, body] = [&from, &message.body].map(|text| to_hex(text.as_bytes()));
-        let command =
-            format!("lua fipple_messages.lua send {} {} {from} {body}", phone.name, message.id);
+        let send = Script::MESSAGES.verb("send").arg(&phone.name).arg(&message.id);
+        let command = send.hex(from).hex(&message.body).line();
         let answer =
             self.stewards.run(&phone.switch, command, SEND_PATIENCE).await.unwrap_or_default();
-        let status = answer.trim().strip_prefix("+OK ").and_then(|status| status.parse().ok());
+        let status = Reply(&answer).text().and_then(|status| status.parse().ok());
         if status.is_none() && !answer.is_empty() {
             tracing::warn!(switch = phone.switch, answer, "the switch cannot send a text message");
         }

@@ -5,16 +5,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_control::switch::digests::Digests;
+use fipple_control::switch::scripts::{FileSet, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_store::documents::database_of;
-use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
-use super::files::Files;
 use super::{HAS_FILES, HAS_SCRIPT};
 use crate::carriers::Carriers;
-use crate::carriers::service::{COMMANDS_AT_ONCE, PROFILE, SETTLE_PAUSE, put, succeeded};
+use crate::carriers::service::{PROFILE, SETTLE_PAUSE};
 use crate::catalog::Catalog;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
@@ -39,8 +37,9 @@ pub(crate) struct EmergencyService {
 /// What this node knows about one switch.
 #[derive(Default)]
 struct Known {
-    files: Files,
-    digests: Digests,
+    files: Option<SwitchFiles>,
+    /// The files that this node has written, or found up to date.
+    own: BTreeSet<String>,
     /// Up to which change of the carriers the files are current.
     changes: Option<u64>,
     variables: String,
@@ -80,7 +79,7 @@ impl EmergencyService {
         if up != known.gateways_up
             || known.refreshed.is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL)
         {
-            api.run("luarun fipple_resolver.lua refresh").await?;
+            api.run(&Script::RESOLVER.verb("refresh").detached()).await?;
             (known.gateways_up, known.refreshed, known.changes) = (up, Some(Instant::now()), None);
         }
         let variables = api.run(VARIABLES).await?;
@@ -104,11 +103,16 @@ impl EmergencyService {
         }
         let may_serve = |account: &str| self.catalog.may_serve(switch, account);
         let wanted = self.carriers.book.lock().await.files(may_serve);
-        let listed = api.run("lua fipple_carriers.lua list txt").await?;
-        let present: BTreeSet<_> = succeeded(&listed)?.lines().collect();
-        if known.files.is_empty() && !wanted.is_empty() {
-            known.digests = Digests::read(&api.run("lua fipple_carriers.lua digests txt").await?);
+        let (set, run) = (FileSet::EMERGENCY_ROUTES, |command| api.send(command));
+        let listed = run(set.list()).await?;
+        let mut present = set.names(&listed)?;
+        // Routes go before the trunks that they use.
+        present.sort();
+        let files = known.files.get_or_insert(SwitchFiles::new(set));
+        if known.own.is_empty() && !wanted.is_empty() {
+            *files = set.read(run).await?;
         }
+        files.note_listed(&present);
         // Files that this node has never heard of stay: it may lack their documents.
         for name in &present {
             let account = name
@@ -117,7 +121,7 @@ impl EmergencyService {
             let is_obsolete = match (wanted.get(*name), account) {
                 (Some(text), _) => text.is_empty(),
                 (None, Some(id)) => {
-                    known.files.contains_key(*name)
+                    known.own.contains(*name)
                         || self.carriers.documents.was_deleted(&database_of(id), id).await?
                 }
                 (None, None) => false,
@@ -125,33 +129,28 @@ impl EmergencyService {
             if is_obsolete {
                 // A gateway's addresses go with its settings.
                 let addresses = name.replace("trunk.", "resolved.");
-                let delete = format!("lua fipple_carriers.lua delete {name} {addresses}");
-                succeeded(&api.run(&delete).await?)?;
-                known.files.remove(*name);
+                files.delete(run, &[name, &addresses]).await?;
+                known.own.remove(*name);
             }
         }
-        let (mut result, mut new) = (Ok(()), Vec::new());
         // In reverse, so that a trunk's settings arrive before the routes that use it.
-        for (name, text) in wanted.into_iter().rev().filter(|(_, text)| !text.is_empty()) {
-            if known.digests.had(&name, &text) && present.contains(&*name) {
-                known.files.insert(name, text);
-            } else if !present.contains(&*name) || known.files.get(&name) != Some(&text) {
-                new.push((put(&name, &text), name, text));
-            }
-        }
-        let (trunks, routes) = new.split_at(new.partition_point(|it| it.1.starts_with("trunk.")));
-        for some in trunks.chunks(COMMANDS_AT_ONCE).chain(routes.chunks(COMMANDS_AT_ONCE)) {
-            let answers = join_all(some.iter().map(|(command, ..)| api.run(command))).await;
-            for ((_, name, text), answer) in some.iter().zip(answers) {
-                // One account's file must not hold up those of the others.
-                let written = succeeded(&answer?).map(drop);
-                let text = if written.is_ok() { text.clone() } else { String::new() };
-                known.files.insert(name.clone(), text);
-                result = result.and(written);
-            }
+        let mut texts: Vec<_> =
+            wanted.iter().rev().map(|(name, text)| (&**name, &**text)).collect();
+        texts.retain(|(_, text)| !text.is_empty());
+        let (trunks, routes) =
+            texts.split_at(texts.partition_point(|it| it.0.starts_with("trunk.")));
+        let mut problem = None;
+        for some in [trunks, routes] {
+            // One account's file must not hold up those of the others.
+            let settled = |name: &str, written: Result<(), Error>| {
+                known.own.insert(name.to_owned());
+                problem = problem.take().or(written.err());
+                Ok(())
+            };
+            files.put(run, some, settled).await?;
         }
         api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
-        result.map(|()| known.changes = changes)
+        problem.map_or(Ok(()), Err).map(|()| known.changes = changes)
     }
 }
 

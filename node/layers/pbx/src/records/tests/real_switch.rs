@@ -2,6 +2,7 @@
 //! `FIPPLE_TEST_FREESWITCH=HOST:PORT:PASSWORD` to use one.
 
 use fipple_base::testing::api;
+use fipple_control::switch::scripts::Spool;
 
 use super::*;
 
@@ -17,8 +18,7 @@ async fn a_real_switch_gives_one_record_for_each_leg() {
         let (host, switch) = (host.clone(), switch.clone());
         async move { api(&host, &switch, &command).await }
     };
-    let files = run(script::list()).await.unwrap();
-    script::lines(&files).map(drop).expect("the switch keeps call records");
+    Spool::RECORDS.list(run).await.expect("the switch keeps call records");
     // No node is there while these calls begin and end.
     let mut callers = BTreeSet::new();
     for _ in 0..CALLS {
