@@ -497,13 +497,14 @@ impl Peers {
     pub(super) fn count(&self) {
         let connected = self.connected_peers();
         self.metrics.peers_connected.set(connected.len() as u64);
-        // Certificates are only judged once the clocks of the members that would renew them are
-        // known.
-        let is_met = |node| {
-            self.trust.standing(node) == Standing::Enrolled(Role::Full)
-                && self.lock().clocks.ahead_ms(node).is_some()
-        };
-        self.trust.meets_full_member(connected.iter().any(|(node, _)| is_met(*node)));
+        // Two members whose clocks are equally wrong would confirm each other, and reject everybody
+        // who could correct them. So expiry counts once most full members' clocks are known.
+        let registry = self.trust.registry().borrow().clone();
+        let full = registry.members().filter(|(_, member)| member.role == Role::Full).count();
+        let is_full = |node| registry.standing(node) == Standing::Enrolled(Role::Full);
+        let is_met = |node| is_full(node) && self.lock().clocks.ahead_ms(node).is_some();
+        let met = connected.iter().filter(|(node, _)| is_met(*node)).count();
+        self.trust.judges_expiry(met > 0 && 2 * (met + usize::from(is_full(self.local))) > full);
     }
 
     /// How the connection to each peer is.

@@ -67,7 +67,7 @@ pub(crate) struct Trust {
     identity: Arc<Identity>,
     state: Mutex<State>,
     registry: watch::Sender<Arc<Registry>>,
-    meets_full_member: AtomicBool,
+    judges_expiry: AtomicBool,
 }
 
 struct State {
@@ -172,8 +172,8 @@ impl Trust {
             certificate,
             certificate_file: SavedFile::new(CERTIFICATE_FILE),
         });
-        let meets_full_member = AtomicBool::new(false);
-        Ok(Self { host: host.clone(), time, identity, state, registry, meets_full_member })
+        let judges_expiry = AtomicBool::new(false);
+        Ok(Self { host: host.clone(), time, identity, state, registry, judges_expiry })
     }
 
     /// Who belongs, now and whenever it changes.
@@ -216,15 +216,15 @@ impl Trust {
         self.state().book.cluster_name().to_owned()
     }
 
-    /// Notes whether this node is connected with a full member, which could renew certificates.
-    pub(super) fn meets_full_member(&self, does: bool) {
-        self.meets_full_member.store(does, Ordering::Relaxed);
+    /// Notes whether this node knows the time, and a full member that could renew certificates.
+    pub(super) fn judges_expiry(&self, does: bool) {
+        self.judges_expiry.store(does, Ordering::Relaxed);
     }
 
     /// Whether the peer is accepted as a member.
     ///
-    /// An expired certificate is accepted while no full member is reachable to renew it: a site
-    /// that is cut off must keep working.
+    /// An expired certificate is accepted unless most full members are reachable: a site that is
+    /// cut off must keep working.
     pub(super) fn check(&self, peer: &Peer) -> Result<(), Distrust> {
         let registry = self.registry.borrow();
         match registry.standing(peer.id) {
@@ -234,7 +234,7 @@ impl Trust {
         }
         match peer.issued(self.time.earliest_ms()) {
             Some(issued) if !registry.trusts(&issued.by) => Err(Distrust::Unknown),
-            Some(issued) if issued.expired && self.meets_full_member.load(Ordering::Relaxed) => {
+            Some(issued) if issued.expired && self.judges_expiry.load(Ordering::Relaxed) => {
                 Err(Distrust::Expired)
             }
             Some(_) => Ok(()),

@@ -53,6 +53,23 @@ async fn members_whose_clocks_are_a_month_ahead_take_part() {
 }
 
 #[tokio::test]
+async fn two_clocks_that_are_equally_wrong_do_not_shut_the_others_out() {
+    let first = Node::first("agree-1").await;
+    let second = first.join("agree-2", &first).await;
+    let one = first.join("agree-3", &first).await;
+    let other = first.join("agree-4", &first).await;
+    all_see_all(&[&first, &second, &one, &other]).await;
+    for node in [&first, &second, &one, &other] {
+        node.cluster.shutdown().await;
+    }
+    let one = one.restart_with_clock(&[], MONTH_MS).await;
+    let other = other.restart_with_clock(&[one.cluster.address()], MONTH_MS).await;
+    until(|| [&one, &other].iter().all(|node| node.cluster.clock_skew_ms().is_some())).await;
+    let (first, second) = (first.restart(&one).await, second.restart(&one).await);
+    all_see_all(&[&first, &second, &one, &other]).await;
+}
+
+#[tokio::test]
 async fn a_full_member_that_boots_in_1970_is_given_what_it_cannot_issue() {
     let first = Node::first("behind-1").await;
     let second = first.join("behind-2", &first).await;
