@@ -322,3 +322,11 @@ impl Leg {
 pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || b"+*#".contains(&byte))
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("agents", "CONFIRM_SECONDS", super::CONFIRM_S);
+    }
+}

@@ -30,6 +30,10 @@ mod time;
 mod trail;
 mod users;
 
+#[cfg(test)]
+#[path = "../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 pub use carriers::{
     COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER, RESALE,
     carrier_problems, gateway_name,

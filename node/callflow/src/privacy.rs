@@ -33,10 +33,11 @@ impl Privacy {
     }
 
     /// What a caller has asked for with `*67` or in the INVITE, given the channel's variables.
-    /// Keep in line with `fipple_privacy.lua`.
+    /// `fipple_privacy.lua` has the same rule.
     pub fn of_channel<'a>(variable: impl Fn(&str) -> Option<&'a str>) -> Self {
         let value = |name: &str| variable(name).unwrap_or_default().to_ascii_lowercase();
-        let chosen = Self::of(&value(Self::VARIABLE));
+        let of = |mode: &str| Self::of(if mode == "uri" { "number" } else { mode });
+        let chosen = of(&value(Self::VARIABLE));
         // The headers of an outbound leg describe the other party.
         if value("direction") == "outbound" {
             return chosen;
@@ -50,7 +51,7 @@ impl Privacy {
         }
         let mode = party.split_once(";privacy=").map_or("", |(_, rest)| rest);
         let mode = mode.split(is_separator).next().unwrap_or_default();
-        chosen.or(Self::of(if mode == "uri" { "number" } else { mode }))
+        chosen.or(of(mode))
     }
 
     /// The mode that [`of`](Self::of) reads.
@@ -117,31 +118,21 @@ impl Privacy {
 mod tests {
     use super::*;
 
-    fn mode(variables: &[(&str, &str)]) -> &'static str {
-        let find = |name: &str| variables.iter().find(|one| one.0 == name).map(|one| one.1);
-        Privacy::of_channel(find).mode()
-    }
-
     #[test]
-    fn each_way_to_ask_for_privacy_is_read() {
-        for (name, value, expected) in [
-            ("sip_Privacy", "critical; ID", "full"),
-            ("sip_Privacy", "user", "full"),
-            ("sip_Privacy", "none", "none"),
-            ("sip_Privacy", "history", "none"),
-            ("sip_from_user", "Anonymous", "full"),
-            ("sip_from_user", "+13125550100", "none"),
-            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=full;screen=yes", "full"),
-            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=uri", "number"),
-            ("sip_Remote-Party-ID", "<sip:1@a>;privacy=off", "none"),
-            (Privacy::VARIABLE, "name", "name"),
-        ] {
-            assert_eq!(mode(&[(name, value)]), expected, "{name}: {value}");
+    fn modes_match_the_shared_vectors() {
+        let names =
+            ["direction", Privacy::VARIABLE, "sip_from_user", "sip_Privacy", "sip_Remote-Party-ID"];
+        for [values @ .., mode] in crate::vectors::cases::<6>("privacy") {
+            let find = |name: &str| Some(values[names.iter().position(|it| *it == name)?].as_str());
+            assert_eq!(Privacy::of_channel(find).mode(), mode, "{values:?}");
         }
     }
 
     #[test]
-    fn a_party_called_anonymously_is_not_anonymous() {
-        assert_eq!(mode(&[("direction", "outbound"), ("sip_from_user", "anonymous")]), "none");
+    fn caller_ids_match_the_shared_vectors() {
+        for [mode, name, number, shown_name, shown_number] in crate::vectors::cases::<5>("withheld")
+        {
+            assert_eq!(Privacy::of(&mode).shown(name, number), (shown_name, shown_number));
+        }
     }
 }

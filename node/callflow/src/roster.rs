@@ -10,7 +10,7 @@ use crate::phones::{Member, ringing};
 use crate::text::is_plain;
 use crate::users::lamp;
 
-/// An account's queues and agents, as lines for `fipple_features.lua`, which describes them.
+/// An account's queues and agents, as lines for `fipple_account.lua`, which describes them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Roster {
     /// Without their line breaks.

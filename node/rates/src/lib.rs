@@ -11,6 +11,10 @@ mod prefix;
 mod rate;
 mod tariff;
 
+#[cfg(test)]
+#[path = "../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 pub use deck::{DECK_ENTRIES_MAX, Deck, Price};
 pub use money::Money;
 pub use prefix::Prefix;

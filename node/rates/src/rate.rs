@@ -107,4 +107,19 @@ mod tests {
             prop_assert_eq!(rate.price(seconds), Money(expected));
         }
     }
+
+    #[test]
+    fn prices_match_the_shared_vectors() {
+        for case in crate::vectors::cases::<7>("prices") {
+            let [per_minute, fee, minimum, increment, free, seconds, price] = &case;
+            let rate = Rate {
+                per_minute: Money(per_minute.parse().unwrap()),
+                connection_fee: Money(fee.parse().unwrap()),
+                minimum_seconds: minimum.parse().unwrap(),
+                increment_seconds: increment.parse().unwrap(),
+                free_seconds: free.parse().unwrap(),
+            };
+            assert_eq!(rate.price(seconds.parse().unwrap()).0.to_string(), *price, "{case:?}");
+        }
+    }
 }

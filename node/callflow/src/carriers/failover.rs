@@ -86,19 +86,13 @@ mod tests {
     }
 
     #[test]
-    fn without_a_status_the_cause_decides() {
-        for (result, expected) in [
-            ("c=OUTGOING_CALL_BARRED", true),
-            ("c=USER_BUSY", true),
-            ("c=ALLOTTED_TIMEOUT", true),
-            ("c=CALL_REJECTED", false),
-            ("c=NORMAL_TEMPORARY_FAILURE", false),
-            ("c=GATEWAY_DOWN", false),
-            ("c=PROGRESS_TIMEOUT,p=487", false),
-            ("", false),
-        ] {
-            assert_eq!(is_over(result, &Codes::default()), expected, "{result}");
+    fn causes_match_the_shared_vectors() {
+        let (cases, usual) = (crate::vectors::cases::<2>("failover_causes"), Codes::default());
+        for [cause, decision] in &cases {
+            assert_eq!(is_over(&format!("c={cause}"), &usual), decision == "final", "{cause}");
         }
+        assert!(FINAL_CAUSES.iter().all(|cause| cases.iter().any(|case| case[0] == *cause)));
+        assert!(!is_over("c=PROGRESS_TIMEOUT,p=487", &usual) && !is_over("", &usual));
     }
 
     #[test]
@@ -106,5 +100,10 @@ mod tests {
         let codes = Codes { next: vec![404, 603], last: vec![503] };
         assert!(!is_over("p=404", &codes) && !is_over("p=603", &codes));
         assert!(is_over("p=503", &codes) && is_over("p=603,g=1", &codes));
+    }
+
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("outside", "NO_CREDIT", super::NO_CREDIT);
     }
 }

@@ -10,6 +10,10 @@ pub mod attached;
 pub mod calls;
 pub mod switch;
 
+#[cfg(test)]
+#[path = "../../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 use fipple_base::tasks::Tasks;
 use prometheus_client::registry::Registry;
 

@@ -46,3 +46,11 @@ impl EmergencyCaller {
         documents.write(Write::new(database, id, edit)).await.map(drop)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("callback", "WINDOW_SECONDS", super::WINDOW_MS / 1_000);
+    }
+}

@@ -32,4 +32,8 @@ pub mod tie_lines;
 pub mod timelines;
 pub mod webhook_events;
 
+#[cfg(test)]
+#[path = "../../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 pub use start::Pbx;

@@ -43,6 +43,10 @@ pub mod webhooks;
 #[cfg(feature = "server")]
 pub mod what_if;
 
+#[cfg(test)]
+#[path = "../../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 #[cfg(feature = "server")]
 pub use start::server;
 pub use start::{Inboxes, Services, Settings};

@@ -429,4 +429,10 @@ mod tests {
         assert!(unowned(&mut table, &members(&[Alive]), false));
         assert!(!unowned(&mut table, &members(&[Alive]), true), "nobody has met it yet");
     }
+
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("fence", "NUMBER_END", super::EPOCH_MAX + 1);
+        crate::vectors::assert_constant("step", "NUMBER_END", super::EPOCH_MAX + 1);
+    }
 }

@@ -240,19 +240,24 @@ fn command_of(fence: Fence, channel: &str, execution: &str) -> Option<u64> {
 
 /// Why an application that has just ended failed, if it did.
 fn failure_of(event: Event<'_>) -> Option<Refusal> {
-    if event.get(names::APPLICATION).is_some_and(|name| name.is("bridge")) {
-        let cause = event.variable("originate_disposition")?.text();
-        // The caller hung up first, or another phone picked up the call.
-        let no_failure = ["SUCCESS", "ORIGINATOR_CANCEL", "PICKED_OFF"].contains(&&*cause);
-        return (!no_failure).then(|| refused(&cause));
-    }
-    if event.get(names::HANGUP_CAUSE).is_some() {
+    let is_bridge = event.get(names::APPLICATION).is_some_and(|name| name.is("bridge"));
+    let result = if is_bridge {
+        event.variable("originate_disposition")?.text()
+    } else if event.get(names::HANGUP_CAUSE).is_some() {
         return None;
+    } else {
+        event.get(names::APPLICATION_RESPONSE)?.text()
+    };
+    is_failure(is_bridge, &result).then(|| refused(&result))
+}
+
+/// Judges a bridge's disposition, or another application's response.
+fn is_failure(is_bridge: bool, result: &str) -> bool {
+    if is_bridge {
+        // The caller hung up first, or another phone picked up the call.
+        return !["", "SUCCESS", "ORIGINATOR_CANCEL", "PICKED_OFF"].contains(&result);
     }
-    let response = event.get(names::APPLICATION_RESPONSE)?.text();
-    let has_failed =
-        ["FILE NOT FOUND", "PLAYBACK ERROR"].contains(&&*response) || response.starts_with("-ERR");
-    has_failed.then(|| refused(&response))
+    ["FILE NOT FOUND", "PLAYBACK ERROR"].contains(&result) || result.starts_with("-ERR")
 }
 
 /// Whether an application only does bookkeeping. Dialplans have extensions that do so for every
@@ -298,5 +303,16 @@ fn late(id: u64, event: Event<'_>, failure: &Refusal) -> What {
         id,
         part: Part::Carried,
         why: short(&format!("{action} failed: {failure}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn failures_match_the_shared_vectors() {
+        for [application, result, outcome] in crate::vectors::cases::<3>("commands") {
+            let has_failed = super::is_failure(application == "bridge", &result);
+            assert_eq!(has_failed, outcome == "failed", "{application}: {result}");
+        }
     }
 }

@@ -188,3 +188,11 @@ fn epoch_of(call: &str, answer: &str) -> Result<u64, Taken> {
         Err(_) => Err(Taken::Unknown),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("fence", "CALLS_PER_BATCH_MAX", super::SCRIPT_CALLS_MAX);
+    }
+}

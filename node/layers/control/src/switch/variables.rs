@@ -59,3 +59,11 @@ pub const TERM: &str = "fipple_term";
 pub const MOVE: &str = "fipple_move";
 /// The keeper's answer during an emergency call.
 pub const MOVE_REFUSED: &str = "emergency";
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("fence", "FORMAT", super::FORMAT);
+    }
+}

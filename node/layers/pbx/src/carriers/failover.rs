@@ -218,3 +218,11 @@ impl Post {
         Duty::Active
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("resolver", "ADDRESSES_MAX", super::REGISTRARS_MAX);
+    }
+}

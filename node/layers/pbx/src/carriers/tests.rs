@@ -396,3 +396,25 @@ async fn a_sub_account_inherits_emergency_routes_even_from_a_suspended_parent() 
     let routes: Vec<_> = routes.iter().map(|it| &*it.gateway).collect();
     assert_eq!(routes, ["desk", "site", "a-telco-1"]);
 }
+
+#[tokio::test]
+async fn emergency_routes_match_the_shared_vectors() {
+    let lab = Lab::new("carriers-order").await;
+    lab.patch("b", "b", json!({ "pvt_tree": ["a"] })).await;
+    for case in crate::vectors::cases::<7>("emergency_routes") {
+        let [phone, account, parent, first, second, fallbacks, order] = &case;
+        lab.patch("a", "a", json!({ "pvt_emergency_gateway": parent })).await;
+        lab.patch("b", "b", json!({ "pvt_emergency_gateway": account })).await;
+        let site = emergency::Site {
+            gateways: [first, second].into_iter().filter(|it| !it.is_empty()).cloned().collect(),
+            states: case[..5].iter().map(|name| (name.clone(), Default::default())).collect(),
+            has_files: true,
+            ..emergency::Site::default()
+        };
+        assert_eq!(lab.carriers.emergency_fallbacks("b").await.unwrap().join(" "), *fallbacks);
+        let own = Some(phone.as_str()).filter(|it| !it.is_empty());
+        let routes = lab.carriers.emergency_routes(&site, "b", own).await.unwrap();
+        let routes: Vec<_> = routes.iter().map(|it| &*it.gateway).collect();
+        assert_eq!(routes.join(" "), *order, "{case:?}");
+    }
+}

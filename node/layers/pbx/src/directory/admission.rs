@@ -233,4 +233,13 @@ mod tests {
         assert!(EXTENSION.contains(&format!("<condition field=\"${{{name}}}\"")));
         assert_eq!(leg_variables(None, "f00d").len() + 1, variables.len());
     }
+
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant(
+            "home",
+            "SESSION_TIMER",
+            format!("sofia_session_timeout={}", super::SESSION_S),
+        );
+    }
 }

@@ -145,3 +145,11 @@ impl Routes {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("ties", "ROUTE_MAX", super::PLACES_MAX + 1);
+    }
+}

@@ -1,4 +1,4 @@
-//! Builds an account's file for a switch. `fipple_features.lua` describes its lines.
+//! Builds an account's file for a switch. `fipple_account.lua` describes its lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! Lets several switches act as one phone system, and run queues without a node.
 //!
 //! The attached node keeps a `file` for each account on its switch. From there on, the scripts do
-//! all the work: `fipple_features.lua` lists them.
+//! all the work: `deploy/freeswitch/README.md` lists them.
 
 mod file;
 

@@ -66,3 +66,11 @@ impl Router {
         Ok(self.account_with(number, &receivers).await?.is_some_and(|found| found.id == account))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("callback", "RING_SECONDS", super::CALLBACK_RING_SECONDS);
+    }
+}

@@ -6,7 +6,7 @@ use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair, PKCS_ED25519}
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use rustls::pki_types::PrivatePkcs8KeyDer;
 
-/// How far the TLS port is above the trunk port. Keep in line with `fipple_tie_tls.lua`.
+/// How far the TLS port is above the trunk port.
 pub const PORT_OFFSET: u16 = 2;
 
 /// Twice as long as one. Edges write their own.
@@ -50,5 +50,10 @@ mod tests {
         assert_eq!(made, generate(&[7; 32], &key).unwrap());
         assert!(made.1.len() * 2 <= PEM_MAX_BYTES);
         assert_eq!(subject_hash(&key), "38ffff3b");
+    }
+
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("tie_tls", "PORT_OFFSET", super::PORT_OFFSET);
     }
 }

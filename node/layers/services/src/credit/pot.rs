@@ -189,4 +189,9 @@ mod tests {
             assert_eq!(Pot::read(&TEXT.replace(part, other)), None, "{other}");
         }
     }
+
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("pot", "TERM_LIVES", super::TERM_LIVES);
+    }
 }

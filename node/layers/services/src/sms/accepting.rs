@@ -280,3 +280,11 @@ impl Sms {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("messages", "BODY_MAX_BYTES", super::BODY_MAX_BYTES + 1);
+    }
+}

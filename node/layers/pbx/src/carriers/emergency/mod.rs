@@ -39,14 +39,16 @@ pub struct Route {
     pub is_silent: bool,
     /// Whether an account above the caller's provides it.
     pub(crate) is_inherited: bool,
+    /// The account that has the trunk. Empty for a handwritten gateway.
+    owner: String,
     invite: EmergencyInvite,
 }
 
 impl Route {
-    /// The caller ID of the first attempt. Keep in line with `fipple_emergency.lua`.
+    /// The caller ID of the first attempt, as `fipple_emergency.lua` chooses it.
     pub fn presented(&self, account: &str, callback: Option<&str>) -> Option<String> {
         let fixed = Some(&*self.invite.fixed_caller).filter(|number| !number.is_empty());
-        let number = callback.or(fixed.filter(|_| self.gateway.starts_with(account)))?;
+        let number = callback.or(fixed.filter(|_| self.owner == account))?;
         let mut rules = self.invite.caller_format.split(' ').filter_map(|it| it.split_once('='));
         let formatted =
             rules.find_map(|(from, to)| Some([to, number.strip_prefix(from)?].concat()));
@@ -94,10 +96,26 @@ impl Carriers {
                 is_up: state.is_up,
                 is_silent: state.is_silent,
                 is_inherited: from != account,
+                owner: trunk.map_or("", |(owner, _)| owner).to_owned(),
                 invite: invite.unwrap_or_default(),
                 gateway,
             })
         });
         Ok(routes.collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn caller_ids_match_the_shared_vectors() {
+        for [gateway, owner, fixed, format, callback, expected] in
+            crate::vectors::cases::<6>("emergency_caller_id")
+        {
+            let mut route = super::Route { gateway, owner, ..Default::default() };
+            (route.invite.fixed_caller, route.invite.caller_format) = (fixed, format);
+            let presented = route.presented("acme", Some(&*callback).filter(|it| !it.is_empty()));
+            assert_eq!(presented.unwrap_or_default(), expected, "{route:?}");
+        }
     }
 }
