@@ -58,3 +58,11 @@ impl Spool {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn constants_match_the_shared_vectors() {
+        crate::vectors::assert_constant("records", "LIST_MAX", super::Spool::LISTED_RECORDS);
+    }
+}
