@@ -169,7 +169,7 @@ pub trait StoreThread: Send + Sync {
     }
 
     /// Queues a job that keeps a processor busy for seconds, such as converting sound. It gives way
-    /// to everything else.
+    /// to calls.
     ///
     /// # Errors
     /// As for [`StoreThread::run`].

@@ -6,12 +6,10 @@ pub(super) enum Priority {
     /// The thread that hashes passwords: an equal share, but calls can interrupt it. A hash takes
     /// up to a second of CPU time, and with less a login would time out on a busy machine.
     Login = 0,
-    /// The thread of REST: a tenth of a processor that calls need too.
+    /// REST, and the conversions that it waits for: a tenth of a processor that calls need too.
     Service = 10,
     /// The thread that writes documents: a quarter.
     Store = 6,
-    /// The thread that converts sound: only what nobody else needs.
-    Computing = 19,
 }
 
 #[cfg(target_os = "linux")]

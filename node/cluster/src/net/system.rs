@@ -243,7 +243,7 @@ impl SystemThreads {
             reading: JobThread::start("fipple-read", None)?,
             log: JobThread::start("fipple-log", Some(Priority::Store))?,
             audio: JobThread::start("fipple-files", Some(Priority::Store))?,
-            computing: JobThread::start("fipple-compute", Some(Priority::Computing))?,
+            computing: JobThread::start("fipple-compute", Some(Priority::Service))?,
             hashing: JobThread::start("fipple-hash", Some(Priority::Login))?,
             service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
             sound: SecondRuntime::new("fipple-sound", None),
