@@ -79,9 +79,12 @@ fn check_object(fields: &Map<String, Value>, depth: usize) -> Result<(), &'stati
     fields.values().try_for_each(|value| check_value(value, depth))
 }
 
+/// The reason for refusing a document that exceeds [`MAX_DEPTH`].
+pub const TOO_DEEP: &str = "it is nested too deeply";
+
 fn check_value(value: &Value, depth: usize) -> Result<(), &'static str> {
     match value {
-        Value::Object(_) | Value::Array(_) if depth == MAX_DEPTH => Err("it is nested too deeply"),
+        Value::Object(_) | Value::Array(_) if depth == MAX_DEPTH => Err(TOO_DEEP),
         Value::Object(fields) => check_object(fields, depth + 1),
         Value::Array(elements) => {
             elements.iter().try_for_each(|element| check_value(element, depth + 1))

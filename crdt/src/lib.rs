@@ -52,7 +52,7 @@ mod tests;
 
 pub use change::{Authorship, ChangeId, SignedChange, Signer, Verifier};
 pub use disk::{Backend, Overlay};
-pub use edit::Edit;
+pub use edit::{Edit, TOO_DEEP};
 pub use entry::{Entry, Revision};
 pub use erasing::Erasure;
 pub use error::Error;

@@ -618,7 +618,7 @@ pub(super) fn refusal(error: Error, place: Place<'_>) -> Error {
         }
         Error::Documents(fipple_crdt::Error::NotFound { .. }) => unknown(place).into(),
         Error::Documents(fipple_crdt::Error::InvalidDocument { reason, .. })
-            if place.kind.name == CALLFLOW && reason.contains("nested") =>
+            if place.kind.name == CALLFLOW && reason == fipple_crdt::TOO_DEEP =>
         {
             let why = "has too many steps in a row: let a step `callflow` continue in another one";
             Rejection::Invalid(Problems::one("flow", "invalid", why)).into()

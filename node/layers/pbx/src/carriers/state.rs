@@ -102,13 +102,7 @@ pub fn states_of_carrier(
                     ("missing", Some(why.to_owned()))
                 }
                 None if is_tls => ("missing", Some(NO_TLS.to_owned())),
-                found => described(found, settings.registers(), is_silent),
-            };
-            let why = match why {
-                Some(why) if is_tls && state == "down" && why.contains("does not answer") => {
-                    Some(format!("{why}. {CERTIFICATE}"))
-                }
-                why => why,
+                found => described(found, settings.registers(), is_silent, is_tls),
             };
             states.push(row(Some(switch), state, why));
         }
@@ -122,6 +116,7 @@ fn described(
     running: Option<&Running>,
     registers: bool,
     is_silent: bool,
+    is_tls: bool,
 ) -> (&'static str, Option<String>) {
     let Some(Running { state, reason, is_resting }) = running else {
         let why = "the switch does not have it yet. If it stays so, run `fipple switch install` \
@@ -154,20 +149,23 @@ fn described(
         let word = if registers { "registered" } else { "up" };
         return (word, (is_silent || state.is_silent).then(|| why.to_owned()));
     }
-    let why = match reason.split(' ').next().unwrap_or_default() {
-        "" | "408" | "503" if !registers => {
+    let status = reason.split(' ').next().unwrap_or_default();
+    let is_unanswered = matches!(status, "408" | "503") || status.is_empty() && !registers;
+    let why = match status {
+        _ if is_unanswered && !registers => {
             "the server does not answer. If calls work nevertheless, it ignores OPTIONS: set \
              \"ping\": false"
         }
         "" if state.word != "FAIL_WAIT" => return ("registering", None),
         "" => "the registration failed. The next attempt will show why",
-        "408" | "503" => "the server does not answer: check its name and the firewall",
+        _ if is_unanswered => "the server does not answer: check its name and the firewall",
         "401" | "403" | "407" => "the carrier refuses the username or the password",
         "404" => "the carrier does not know the username",
         _ => "the carrier refuses the registration",
     };
     let answer = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
-    ("down", Some(format!("{why}{answer}")))
+    let hint = if is_tls && is_unanswered { format!(". {CERTIFICATE}") } else { String::new() };
+    ("down", Some(format!("{why}{answer}{hint}")))
 }
 
 #[cfg(test)]
@@ -227,8 +225,9 @@ mod tests {
 
     #[test]
     fn a_gateway_rests_once_the_switch_has_noted_until_when() {
-        let state =
-            |failures: &str| described(running(ANSWER, failures).get("a1-telco-1"), true, false).0;
+        let state = |failures: &str| {
+            described(running(ANSWER, failures).get("a1-telco-1"), true, false, false).0
+        };
         assert_eq!(state("-ERR no reply\n"), "registered");
         assert_eq!(state("D/fipple_failures_a1-telco-1/4 0\n"), "registered");
         assert_eq!(state("D/fipple_failures_a1-telco-1/5 1798000060000\n"), "resting");
@@ -242,6 +241,7 @@ mod tests {
                 Some(&Running { state, reason: reason.to_owned(), is_resting: false }),
                 registers,
                 true,
+                false,
             )
             .0
         };
@@ -256,11 +256,11 @@ mod tests {
     fn a_server_that_answers_no_requests_is_named_although_calls_go_there() {
         let state = GatewayState { is_up: true, is_silent: true, ..GatewayState::default() };
         let silent = Running { state, ..Running::default() };
-        let why = |registers| described(Some(&silent), registers, false).1.unwrap();
+        let why = |registers| described(Some(&silent), registers, false, false).1.unwrap();
         assert!(why(true).contains("no OPTIONS") && why(false).contains("Emergency"));
         let state = GatewayState { is_up: true, ..GatewayState::default() };
         let well = Running { state, ..Running::default() };
-        assert_eq!(described(Some(&well), true, false), ("registered", None));
-        assert!(described(Some(&well), true, true).1.is_some());
+        assert_eq!(described(Some(&well), true, false, false), ("registered", None));
+        assert!(described(Some(&well), true, true, false).1.is_some());
     }
 }

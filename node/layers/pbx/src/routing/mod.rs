@@ -182,21 +182,22 @@ impl Router {
         Ok((program, Cursor::start(&name, Route { number, ..route })))
     }
 
-    /// The steps that a web server has sent for a call, and the first of them.
+    /// The steps that a web server has sent for a call, and the first of them. `None` if they are
+    /// too large, however often the server is asked.
     async fn follow(
         &self,
         call: &AccountCall<'_>,
         before: &Program,
         (first, route): (Fields, Route),
-    ) -> Result<Position, Error> {
+    ) -> Result<Option<Position>, Error> {
         let program = self.compile_step(before, first).await?;
-        let (hash, text) = programs::encode(&program)?;
+        let Ok((hash, text)) = programs::encode(&program) else { return Ok(None) };
         // The switch deletes it after this call, so no other one may share it.
         let name = programs::name_of(format!("{hash}{}", call.channel.uuid).as_bytes());
         call.switch.put_for_call(&name, &text).await?;
         let program = Arc::new(program);
         self.programs.keep(&name, program.clone());
-        Ok((program, Cursor::start(&name, route)))
+        Ok(Some((program, Cursor::start(&name, route))))
     }
 
     async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
@@ -272,10 +273,9 @@ impl Router {
                     outcome = Outcome::default();
                 }
                 Then::Follow(first, route) => {
-                    (program, cursor) = match self.follow(call, &program, (first, route)).await {
-                        // The callflow is too large, however often the server is asked.
-                        Err(Error::Usage(_)) => break,
-                        followed => followed?,
+                    (program, cursor) = match self.follow(call, &program, (first, route)).await? {
+                        Some(position) => position,
+                        None => break,
                     };
                     outcome = Outcome::default();
                 }

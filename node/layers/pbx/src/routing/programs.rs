@@ -30,18 +30,25 @@ const PROGRAM_MAX_BYTES: usize = 256 * 1024;
 /// parse all callflows. The same number as for programs.
 pub(super) const ROUTINGS_KEPT: usize = 1_024;
 
+/// A program has this many bytes, which is more than a switch stores.
+pub(super) struct TooLarge(usize);
+
+impl From<TooLarge> for Error {
+    fn from(TooLarge(bytes): TooLarge) -> Self {
+        Self::Usage(format!(
+            "the callflow is too large: it has {bytes} bytes, and {PROGRAM_MAX_BYTES} is the most"
+        ))
+    }
+}
+
 /// The name of a program on the switch, and the text that is stored there.
-pub(super) fn encode(program: &Program) -> Result<(String, String), Error> {
+pub(super) fn encode(program: &Program) -> Result<(String, String), TooLarge> {
     let text = serde_json::to_vec(program).unwrap_or_default();
     let name = name_of(&text);
     // Base64, because the switch's `hash` command alters quotes and backslashes.
     let text = URL_SAFE_NO_PAD.encode(text);
     if text.len() > PROGRAM_MAX_BYTES {
-        let detail = format!(
-            "the callflow is too large: it has {} bytes, and {PROGRAM_MAX_BYTES} is the most",
-            text.len()
-        );
-        return Err(Error::Usage(detail));
+        return Err(TooLarge(text.len()));
     }
     Ok((name, text))
 }
