@@ -5,6 +5,8 @@ type Role = "receptionist" | "supervisor";
 interface NodeMessage {
   code: string;
   arguments: string[];
+  /** The positions of the arguments that are never translated, such as names. */
+  literals?: number[];
 }
 
 /** A person, another extension, or one number of a contact. */

@@ -2,7 +2,7 @@
 //
 // English sentences are the keys: t`Ring ${who}` looks up "Ring {0}" in words/LANGUAGE.json. An
 // entry can have plural forms, which the first number chooses: { "one": "…", "other": "…" }.
-// `messages` there translates the node's sentences, by the codes in the API's messages.json.
+// `messages` there translates the node's sentences, by the codes in the node's messages.json.
 
 /** The languages, by their own names. To add one, add its file to words/. */
 export const LANGUAGES = { en: "English", de: "Deutsch" };
@@ -48,7 +48,10 @@ export function told(text) {
   if (text.includes("\n")) return text.split("\n").map(told).join("\n");
   const message = sentences.get(text);
   const own = message && messages[message.code];
-  return own ? filled(own, message.arguments.map(told)) : text;
+  if (!own) return text;
+  const { arguments: values, literals = [] } = message;
+  const shown = values.map((value, place) => (literals.includes(place) ? value : told(value)));
+  return filled(own, shown);
 }
 
 /** @param {string} text */

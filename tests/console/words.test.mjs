@@ -8,16 +8,50 @@ const FOLDER = new URL("../../node/console/words/", import.meta.url);
 const read = (file) => JSON.parse(readFileSync(new URL(file, FOLDER), "utf8"));
 const holes = (text) => [...new Set(text.match(/\{\d+\}/g))].sort();
 
-const CODES = read("../../layers/api/src/messages.json");
+const CODES = read("../../layers/base/src/messages.json");
+const TEMPLATES = new Set(Object.values(CODES));
+const SOURCES = ofNode();
 
-test("every sentence of the node that the pages show has one code", () => {
-  const coded = new Set(Object.values(CODES));
-  assert.ok(ofNode().has("Node {0} does not answer"));
-  assert.deepEqual(
-    [...ofNode()].filter((text) => !coded.has(text)),
-    [],
-  );
-  assert.equal(coded.size, Object.keys(CODES).length);
+/** The codes of sentences that are put together from pieces, or that earlier releases send. */
+const WITHOUT_LITERAL = `
+  a_parent_account an_email_address cannot_use_access_key_or cannot_use_there_is_no
+  carrier_does_not_know_username_2 carrier_refuses_registration_2
+  carrier_refuses_username_or_password_2 columns_all_have_prices_choose columns_all_mean_remove_or
+  does_not_answer earlier_prefixes_begin_with_country is_workbook_save_it_as
+  must_be_email_address_mailbox must_be_mac_address_such must_be_time_zone_such
+  no_row_has_headings_such_as_prefix row_can_be_read_in row_has_day_and_month
+  rows_with_only_remark_are server_does_not_answer_check_name the_account the_device the_user
+  write_first_and_last_name`;
+
+const uncoded = (texts) => texts.filter((text) => !TEMPLATES.has(text));
+
+test("every message of the node has one code", () => {
+  const used = SOURCES.flatMap(({ templates }) => templates);
+  assert.ok(used.includes("Node {0} does not answer"));
+  assert.deepEqual(uncoded(used), []);
+  assert.equal(TEMPLATES.size, Object.keys(CODES).length);
+});
+
+test("a file with notices, or with codes for most sentences, has codes for all", () => {
+  for (const { file, hasNotices, texts } of SOURCES) {
+    const sentences = texts.filter((text) => /[a-z]{2}/.test(text) && /\S \S/.test(text));
+    const missing = uncoded(sentences);
+    if (hasNotices || missing.length < sentences.length / 3) assert.deepEqual(missing, [], file);
+  }
+});
+
+test("the node words every sentence as its template does", () => {
+  const texts = new Set(SOURCES.flatMap((source) => source.texts));
+  const unused = Object.keys(CODES).filter((code) => !texts.has(CODES[code]));
+  assert.deepEqual(unused, WITHOUT_LITERAL.trim().split(/\s+/));
+});
+
+test("the holes that can hold sentences exist, and so do their codes", () => {
+  for (const [hole, allowed] of Object.entries(read("../../layers/api/src/nested_messages.json"))) {
+    const [code, place] = hole.split(".");
+    assert.ok(CODES[code]?.includes(`{${place}}`), hole);
+    assert.ok(allowed === "*" || allowed.split(" ").every((inner) => inner in CODES), hole);
+  }
 });
 
 for (const file of readdirSync(FOLDER).filter((name) => name !== "en.json")) {

@@ -206,7 +206,7 @@ pub(super) async fn phone(
     let country = fields.as_object().map(emergency_numbers::country).unwrap_or_default();
     let mut numbers = std::iter::once(&extension).chain(&number);
     if let Some(why) = numbers.find_map(|number| emergency_numbers::refusal(number, &country)) {
-        return Err(Error::Usage(why));
+        return Err(Error::Usage(why.value));
     }
     let is_number = |text: &&String| {
         let plain = normalized(text, &country);

@@ -14,6 +14,7 @@ pub mod external;
 pub mod fair_share;
 pub mod hex;
 pub mod http_client;
+pub mod message;
 pub mod outages;
 pub mod passwords;
 pub mod peer_requests;

@@ -4,13 +4,15 @@ use std::fmt;
 
 use serde_json::{Map, Value, json};
 
+use crate::message::{Codes, Message};
+
 /// The rule that a value breaks which could have no effect.
 pub const UNUSABLE: &str = "format";
 
 /// The errors in a document, by field (such as `sip.username`) and by the rule that it breaks. The
 /// JSON has the form of Kazoo's Crossbar.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Problems(Map<String, Value>);
+pub struct Problems(Map<String, Value>, Codes);
 
 impl Problems {
     /// A single error.
@@ -34,6 +36,24 @@ impl Problems {
         }
         let of_field = self.0.entry(path).or_insert_with(|| json!({}));
         of_field[rule] = problem;
+    }
+
+    /// A single error that keeps its code.
+    pub fn coded(path: &str, rule: &str, message: Message) -> Self {
+        let mut problems = Self::default();
+        problems.add_coded(path, rule, message, None);
+        problems
+    }
+
+    /// Adds an error that keeps its code.
+    pub fn add_coded(&mut self, path: &str, rule: &str, message: Message, target: Option<Value>) {
+        let text = message.into_part(&mut self.1);
+        self.add(path, rule, text, target);
+    }
+
+    /// The codes of the errors.
+    pub fn codes(&self) -> &Codes {
+        &self.1
     }
 
     /// Adds the refused value to the error of a field.

@@ -1,6 +1,7 @@
 //! Emergency numbers. No new extension may have one: callers would reach the wrong party.
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_callflow::number::{ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, emergency_meant};
 pub use fipple_callflow::number::{account_country as country, is_emergency};
 use fipple_callflow::policy::Ranges;
@@ -35,11 +36,12 @@ pub async fn ranges(documents: &Documents, account: &str, country: &str) -> Resu
 }
 
 /// Why a number cannot be an extension, and what to do instead; none if it can.
-pub fn refusal(number: &str, country: &str) -> Option<String> {
+pub fn refusal(number: &str, country: &str) -> Option<Message> {
     is_emergency(number, country).then(|| {
-        format!(
-            "{number} is an emergency number, and no extension can have it: a caller has \
-             to reach the emergency services. Choose another one, such as {}",
+        message!(
+            "{0} is an emergency number, and no extension can have it: a caller has \
+             to reach the emergency services. Choose another one, such as {1}",
+            number,
             instead_of(number)
         )
     })

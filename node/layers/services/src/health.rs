@@ -3,8 +3,9 @@
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_model::{Document, Fields};
-pub(crate) use fipple_rest::operator::Notice;
 use fipple_store::documents::{Documents, database_of};
+
+pub(crate) use crate::notice::Notice;
 
 /// A service's current problems. One that is no longer reported is cleared, and an error leaves
 /// all notices as they are.

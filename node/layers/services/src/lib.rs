@@ -23,6 +23,7 @@ pub mod https;
 #[cfg(all(unix, feature = "server"))]
 pub mod managed;
 mod mwi;
+mod notice;
 pub mod notices;
 #[cfg(feature = "server")]
 pub mod notifications;

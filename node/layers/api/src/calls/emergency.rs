@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::Coded;
 use fipple_pbx::accounts::Rights;
 use fipple_pbx::carriers::emergency::standard_test_number;
 use fipple_pbx::emergency_numbers::country;
@@ -42,7 +43,8 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let office = Office::read(&state.documents, account).await?;
     let phones = state.alerts.phones(account).await?;
     let surveyed = state.notices.survey(Some(account)).await;
-    let problems = state.notices.emergency_problems(&office, &phones, &surveyed).await?;
+    let Coded { value: problems, codes } =
+        state.notices.emergency_problems(&office, &phones, &surveyed).await?;
     let emails = office.emails(&phones).await?;
     let standard = match standard_test_number(&country(&office.fields)) {
         Some(number) if !state.accounts.has_callflow(account, number).await? => Some(number),
@@ -66,7 +68,7 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
         phones: phones.collect(),
         emails: emails.into_iter().collect(),
     };
-    Ok(Success::ok(&status)?.into_response())
+    Ok(Success::coded(Coded { value: status, codes })?.into_response())
 }
 
 async fn calls(request: AccountRequest) -> Result<Response, Failure> {

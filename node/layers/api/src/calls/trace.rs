@@ -116,5 +116,5 @@ async fn tell(
     let call = call.filter(is_visible).ok_or_else(|| unknown(uuid))?;
     let story = Stories { log, documents, cluster }.tell(&call).await?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
-    Ok(Success::ok(&story)?.gaps(gaps))
+    Ok(Success::coded(story)?.gaps(gaps))
 }

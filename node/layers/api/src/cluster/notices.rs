@@ -55,7 +55,7 @@ async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
 async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Failure> {
     let (notices, unanswered) = state.notices.list(account).await?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
-    Ok(Success::ok(&notices)?.gaps(gaps))
+    Ok(Success::coded(notices)?.gaps(gaps))
 }
 
 /// `POST /v2/sinks/status`
@@ -73,5 +73,5 @@ async fn sink(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/cluster/warnings`
 async fn warnings(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.notices.warnings().await?)
+    Success::coded(state.notices.warnings().await?)
 }

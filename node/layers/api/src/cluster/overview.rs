@@ -191,7 +191,7 @@ fn switch_entry(control: &Control<'_>) -> Switch {
 /// `GET /v2/cluster/failover`
 #[cfg(feature = "server")]
 async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.server.failover.machines().await?)
+    Success::coded(state.server.failover.machines().await?)
 }
 
 /// `POST /v2/cluster/switches/{name}/api`

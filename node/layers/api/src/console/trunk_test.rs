@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message;
+use fipple_base::message::{Coded, Message};
 use fipple_control::calls::Calls;
 use fipple_control::switch::scripts::{self, Command, Script};
 use fipple_control::switch::trunk_tls::{self, Check};
@@ -70,20 +72,22 @@ struct Rung {
 }
 
 enum Verdict {
-    Passed(String),
-    Failed(String),
-    Skipped(String),
+    Passed(Message),
+    Failed(Message),
+    Skipped(Message),
 }
 
 use Verdict::{Failed, Passed, Skipped};
 
-fn step(server: &str, step: &str, verdict: Verdict) -> TrunkTestStep {
-    let (result, detail) = match verdict {
+fn step(server: &str, step: &str, verdict: Verdict) -> Coded<TrunkTestStep> {
+    let (result, Coded { value: detail, codes }) = match verdict {
         Passed(detail) => ("ok", detail),
         Failed(detail) => ("failed", detail),
         Skipped(detail) => ("skipped", detail),
     };
-    TrunkTestStep { server: server.into(), step: step.into(), result: result.into(), detail }
+    let value =
+        TrunkTestStep { server: server.into(), step: step.into(), result: result.into(), detail };
+    Coded { value, codes }
 }
 
 async fn test(request: AccountRequest) -> Result<Response, Failure> {
@@ -101,10 +105,10 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         Some(_) if !trunk.gateways().any(Gateway::is_enabled) => "it has no enabled gateway",
         Some(switch) => {
             let steps = Test { request: &request, trunk, switch }.run(number.as_deref()).await?;
-            return Ok(Success::ok(&steps)?.into_response());
+            return Ok(Success::coded(steps)?.into_response());
         }
     };
-    Ok(Success::ok(&[step("", "settings", Failed(refusal.into()))])?.into_response())
+    Ok(Success::ok(&[step("", "settings", Failed(refusal.into())).value])?.into_response())
 }
 
 struct Test<'a> {
@@ -114,7 +118,7 @@ struct Test<'a> {
 }
 
 impl Test<'_> {
-    async fn run(&self, number: Option<&str>) -> Result<Vec<TrunkTestStep>, Failure> {
+    async fn run(&self, number: Option<&str>) -> Result<Coded<Vec<TrunkTestStep>>, Failure> {
         let gateways = self.trunk.gateways().filter(|gateway| gateway.is_enabled());
         let steps = try_join_all(gateways.map(|gateway| self.gateway(gateway))).await?;
         let call = match number.map(str::trim).filter(|number| !number.is_empty()) {
@@ -130,13 +134,13 @@ impl Test<'_> {
         Ok(self.request.state.ask_calls(ask).await?.trim().to_owned())
     }
 
-    async fn gateway(&self, gateway: Gateway<'_>) -> Result<Vec<TrunkTestStep>, Failure> {
+    async fn gateway(&self, gateway: Gateway<'_>) -> Result<Vec<Coded<TrunkTestStep>>, Failure> {
         let (account, carrier) = (self.request.account(), self.trunk.id);
         let place = GatewayPosition { account, carrier, index: gateway.index };
         let step = |name, verdict| step(gateway.server(), name, verdict);
         let next_hop = match (problem(self.trunk.fields, place, None), Server::of(gateway)) {
             (Some(problem), _) | (_, Err(problem)) => {
-                return Ok(vec![step("settings", Failed(problem.to_string()))]);
+                return Ok(vec![step("settings", Failed(Message::uncoded(&problem)))]);
             }
             (None, Ok((server, proxy))) => proxy.unwrap_or(server),
         };
@@ -164,8 +168,8 @@ impl Test<'_> {
         };
         let addresses: Vec<_> = found.split(' ').flat_map(str::parse).collect();
         let verdict = match addresses.is_empty() {
-            true => Failed(format!("{} finds no address for {server}", self.switch)),
-            false => Passed(format!("{server} resolves to {}", found.replace(' ', ", "))),
+            true => Failed(message!("{0} finds no address for {1}", self.switch, server)),
+            false => Passed(message!("{0} resolves to {1}", server, found.replace(' ', ", "))),
         };
         Ok((verdict, addresses))
     }
@@ -192,26 +196,35 @@ impl Test<'_> {
             check = Check::of(&self.ask(self.switch, trunk_tls::QUESTION.into()).await?);
             if check.is_none() {
                 let switch = self.switch;
-                return Ok(Failed(format!(
-                    "{switch} has no TLS for trunks: see docs/office/carriers.md"
+                return Ok(Failed(message!(
+                    "{0} has no TLS for trunks: see docs/office/carriers.md",
+                    switch
                 )));
             }
         }
         let (id, how) = (state.accounts.new_id()?, transport.word().to_uppercase());
         Ok(match ping(&state.host, (server, address), transport, &id).await {
-            Err(error) => Failed(format!("no {how} connection to {address}: {error}")),
-            Ok(reply) if reply.has_only_wildcard && check == Some(Check::Name) => Failed(format!(
-                "the certificate covers {} only by a wildcard, which the switch refuses: see \
+            Err(error) => Failed(message!(
+                "no {0} connection to {1}: {2}",
+                how,
+                address,
+                Message::uncoded(&error)
+            )),
+            Ok(reply) if reply.has_only_wildcard && check == Some(Check::Name) => Failed(message!(
+                "the certificate covers {0} only by a wildcard, which the switch refuses: see \
                  docs/office/carriers.md",
                 server.name()
             )),
             Ok(Reply { response: Some(response), .. }) => {
-                Passed(format!("{address} answers OPTIONS over {how} with {response}"))
+                Passed(message!("{0} answers OPTIONS over {1} with {2}", address, how, response))
             }
-            Ok(_) if transport == Transport::Udp => Skipped(format!(
-                "{address} does not answer OPTIONS over UDP. Some carriers never do"
+            Ok(_) if transport == Transport::Udp => Skipped(message!(
+                "{0} does not answer OPTIONS over UDP. Some carriers never do",
+                address
             )),
-            Ok(_) => Passed(format!("{address} takes {how} connections, but ignores OPTIONS")),
+            Ok(_) => {
+                Passed(message!("{0} takes {1} connections, but ignores OPTIONS", address, how))
+            }
         })
     }
 
@@ -240,10 +253,10 @@ impl Test<'_> {
             if let Some(good) = all.iter().find(|it| matches!(&*it.state, "registered" | "resting"))
             {
                 let switch = good.switch.as_deref().unwrap_or_default();
-                return Ok(Passed(format!("{switch} is registered (200 OK)")));
+                return Ok(Passed(message!("{0} is registered (200 OK)", switch)));
             }
             if !all.iter().any(GatewayState::is_pending) || Instant::now() >= until {
-                let why = all.into_iter().find_map(|it| it.why);
+                let why = all.into_iter().find_map(|it| it.why).map(Message::from);
                 return Ok(Failed(why.unwrap_or_else(|| "the carrier does not answer".into())));
             }
             sleep(POLL).await;
@@ -255,7 +268,7 @@ impl Test<'_> {
         let call = Outgoing { account, device: "trunk-test", from: "", to, through: self.trunk.id };
         let legs = match state.router.authorize(&call).await? {
             Ok(legs) => legs,
-            Err(denial) => return Ok(Failed(format!("{to} {denial}"))),
+            Err(denial) => return Ok(Failed(format!("{to} {denial}").into())),
         };
         let (attempt, limit) = (state.accounts.new_id()?, limit_argument(&legs));
         let ring = Script::PROBE.verb("ring").arg(attempt).arg(account).arg(limit);
@@ -271,7 +284,7 @@ impl Test<'_> {
             }
             sleep(POLL).await;
         }
-        Ok(Failed(format!("no gateway has connected the call in {} s", CALL_MAX.as_secs())))
+        Ok(Failed(message!("no gateway has connected the call in {0} s", CALL_MAX.as_secs())))
     }
 }
 
@@ -279,9 +292,9 @@ impl Rung {
     fn verdict(self, to: &str) -> Verdict {
         let response = self.response.map(|it| format!(" ({it})")).unwrap_or_default();
         if let Some(cause) = self.obstacle.or(self.cause) {
-            return Failed(format!("{}{response}", reason_for(&cause)));
+            return Failed(format!("{}{response}", reason_for(&cause)).into());
         }
         let media = if self.srtp.is_some() { "SRTP" } else { "RTP" };
-        Passed(format!("{to} has answered{response}, with {} over {media}", self.codec))
+        Passed(message!("{0} has answered{1}, with {2} over {3}", to, response, self.codec, media))
     }
 }

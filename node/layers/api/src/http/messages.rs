@@ -1,17 +1,12 @@
 //! Gives the sentences of a response their codes and arguments, for clients that translate them.
-//!
-//! Sentences are stored and passed between nodes as English text, also by earlier releases. So they
-//! get their codes here, where they leave the node, from the templates in `messages.json`.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use axum::http::HeaderMap;
-use fipple_base::packed;
-use serde::Serialize;
+use fipple_base::message::{Codes, Parts};
 use serde_json::Value;
 
+use super::matcher::{self, ANY};
 use super::outcome::Outcome;
 
 /// The fields that can hold a sentence, or a list of them.
@@ -22,29 +17,15 @@ const FIELDS: &str = "affected description detail effect error listen_problem me
 /// What has this field is a public holiday, whose name is translated too.
 const HOLIDAY: &str = "date";
 
-/// The most sentences of one response that are looked up. Each is compared with every template.
+/// The most sentences of one response that are looked up. Each may be tried on every template.
 const SENTENCES_MAX: usize = 2_000;
 
-/// Each code with the texts around its arguments. The longest come first, because "{0} calls {1}"
-/// fits many sentences.
-static TEMPLATES: LazyLock<Vec<(String, Vec<String>)>> = LazyLock::new(|| {
-    let all = serde_json::from_str::<BTreeMap<String, String>>(&packed!("messages.json").text());
-    let split = |(code, template): (String, String)| (code, pieces_of(&template));
-    let mut all: Vec<_> = all.unwrap_or_default().into_iter().map(split).collect();
-    all.sort_by_cached_key(|(_, pieces)| Reverse(pieces.concat().len()));
-    all
-});
-
-#[derive(Debug, PartialEq, Eq, Serialize)]
-struct Message {
-    code: &'static str,
-    /// One that is a sentence itself has an entry too.
-    arguments: Vec<String>,
+struct Messages<'a> {
+    /// What the response's sentences were built from.
+    known: &'a Codes,
+    /// By their English texts. None if a text has no code.
+    entries: BTreeMap<String, Option<Parts>>,
 }
-
-/// By their English texts. None if a text has no code.
-#[derive(Default)]
-struct Messages(BTreeMap<String, Option<Message>>);
 
 pub(super) fn are_wanted(headers: &HeaderMap) -> bool {
     let preferences = headers.get_all("prefer").iter().filter_map(|line| line.to_str().ok());
@@ -52,10 +33,14 @@ pub(super) fn are_wanted(headers: &HeaderMap) -> bool {
 }
 
 pub(super) fn of(outcome: &Outcome) -> Value {
-    let mut found = Messages::default();
+    let known = match outcome {
+        Outcome::Failure(failure) => &failure.codes,
+        Outcome::Success(success) => &success.codes,
+    };
+    let mut found = Messages { known, entries: BTreeMap::new() };
     match outcome {
         Outcome::Failure(failure) => {
-            found.add(&failure.message);
+            found.add(&failure.message, ANY);
             failure.data.iter().for_each(|data| found.search(data, false));
         }
         Outcome::Success(success) => {
@@ -66,14 +51,14 @@ pub(super) fn of(outcome: &Outcome) -> Value {
             }
         }
     }
-    found.0.retain(|_, message| message.is_some());
-    serde_json::json!(found.0)
+    found.entries.retain(|_, message| message.is_some());
+    serde_json::json!(found.entries)
 }
 
-impl Messages {
+impl Messages<'_> {
     fn search(&mut self, value: &Value, is_sentence: bool) {
         match value {
-            Value::String(text) if is_sentence => text.lines().for_each(|line| self.add(line)),
+            Value::String(text) if is_sentence => text.lines().for_each(|line| self.add(line, ANY)),
             Value::Array(all) => all.iter().for_each(|one| self.search(one, is_sentence)),
             Value::Object(fields) => {
                 for (name, one) in fields {
@@ -85,83 +70,71 @@ impl Messages {
         }
     }
 
-    fn add(&mut self, text: &str) {
-        if self.0.len() >= SENTENCES_MAX || self.0.contains_key(text) {
+    fn add(&mut self, text: &str, allowed: &str) {
+        if self.entries.len() >= SENTENCES_MAX || self.entries.contains_key(text) {
             return;
         }
-        let (lower, all) = (text.to_ascii_lowercase(), &*TEMPLATES);
-        let message = all.iter().find_map(|(code, pieces)| {
-            let ends = [lower.strip_suffix('.'), Some(&lower)].into_iter().flatten();
-            let places = { ends }.find_map(|lower| arguments_in(lower, pieces))?;
-            let arguments = places.into_iter().map(|place| text[place].to_owned()).collect();
-            Some(Message { code, arguments })
-        });
-        let inner = message.iter().flat_map(|it| it.arguments.clone()).collect::<Vec<_>>();
-        self.0.insert(text.to_owned(), message);
-        inner.iter().for_each(|argument| self.add(argument));
+        // Stored codes come from other nodes. A sentence within itself would make clients loop.
+        let is_finite = |it: &&Parts| it.sentences().all(|(_, inner)| inner.len() < text.len());
+        let known = self.known.get(text).filter(is_finite).cloned();
+        let parts = known.or_else(|| matcher::parts_of(text, allowed));
+        self.entries.insert(text.to_owned(), parts.clone());
+        let Some(parts) = parts else { return };
+        for (place, inner) in parts.sentences() {
+            self.add(inner, matcher::allowed_in(&parts.code, place).unwrap_or(ANY));
+        }
     }
-}
-
-/// The texts around `{0}`, `{1}` and so on, in lower case: a sentence may begin with a capital.
-fn pieces_of(template: &str) -> Vec<String> {
-    let (mut pieces, mut rest) = (Vec::new(), template);
-    while let Some((piece, after)) = rest.split_once(&format!("{{{}}}", pieces.len())) {
-        pieces.push(piece);
-        rest = after;
-    }
-    pieces.into_iter().chain([rest]).map(str::to_ascii_lowercase).collect()
-}
-
-/// Where the arguments are, if the text fits. Each has a character at least.
-fn arguments_in(text: &str, pieces: &[String]) -> Option<Vec<std::ops::Range<usize>>> {
-    let [first, inner @ .., last] = pieces else { return (pieces == [text]).then(Vec::new) };
-    let (mut start, mut places) = (first.len(), Vec::new());
-    let end = start + text.strip_prefix(first)?.strip_suffix(last)?.len();
-    for piece in inner {
-        let earliest = start + text[start..end].chars().next()?.len_utf8();
-        let found = earliest + text[earliest..end].find(piece)?;
-        places.push(start..found);
-        start = found + piece.len();
-    }
-    places.push(start..end);
-    (start < end).then_some(places)
 }
 
 #[cfg(test)]
 mod tests {
+    use fipple_base::message;
+    use fipple_base::message::{Coded, Message};
     use serde_json::json;
 
     use super::*;
     use crate::http::outcome::Success;
 
-    #[test]
-    fn each_template_is_found_with_its_arguments() {
-        for (code, pieces) in &*TEMPLATES {
-            let (text, mut found) = (pieces.join("\u{e4}1"), Messages::default());
-            found.add(&text);
-            let message = found.0[&text].as_ref().unwrap();
-            // Templates can differ in case, or by a full stop.
-            let own = &TEMPLATES.iter().find(|(known, _)| known == message.code).unwrap().1;
-            assert_eq!(
-                own.join("{}").trim_end_matches('.'),
-                pieces.join("{}").trim_end_matches('.'),
-                "{code}"
-            );
-            // Where two arguments touch, only their sum is known.
-            let arguments = (message.arguments.len(), message.arguments.concat());
-            assert_eq!(arguments, (pieces.len() - 1, "\u{e4}1".repeat(pieces.len() - 1)), "{code}");
-        }
+    const NAMES: [&str; 5] =
+        ["Bank of America", "Support calls Berlin", "Operator Desk", "Good Friday", "Somebody"];
+
+    fn entries(Message { value, codes }: Message) -> Value {
+        let value = json!([{ "text": value, "name": "Boxing Day", "why": "?" }]);
+        of(&Outcome::Success(Success::coded(Coded { value, codes }).unwrap()))
     }
 
     #[test]
     fn sentences_within_sentences_get_codes_and_names_do_not() {
-        let data =
-            json!([{ "text": "Ann calls the menu Sales.", "name": "Good Friday", "why": "?" }]);
-        let expected = json!({
-            "Ann calls the menu Sales.":
-                { "code": "calls", "arguments": ["Ann", "the menu Sales"] },
-            "the menu Sales": { "code": "the_menu", "arguments": ["Sales"] },
-        });
-        assert_eq!(of(&Outcome::Success(Success::ok(&data).unwrap())), expected);
+        for name in NAMES {
+            let menu = message!("the menu {0}", name);
+            let call = message!("{0} calls {1}", Message::literal(name), menu);
+            let expected = json!({
+                format!("{name} calls the menu {name}"):
+                    { "code": "calls", "arguments": [name, *menu], "literals": [0] },
+                menu.as_str(): { "code": "the_menu", "arguments": [name], "literals": [0] },
+            });
+            assert_eq!(entries(call), expected);
+            assert_eq!(entries(Message::literal(name))[name]["code"], "verbatim");
+        }
+    }
+
+    #[test]
+    fn text_without_codes_gets_the_same_entries() {
+        for name in NAMES {
+            let more = message!("{0} and {1} more", name, 2);
+            let row = message!("row {0}: {1}", 3, message!("{0} is not a price", name));
+            let barred = message!("{0} is disabled", message!("the user"));
+            for message in [
+                message!("{0} belongs to {1}", 201, name),
+                message!("Phones are unreachable: {0}", name),
+                message!("Phones are unreachable: {0}", more),
+                message!("No node controls switch {0}: {1}", name, message!("it has crashed")),
+                message!("sheet {0}: {1}", format!("\"2027: {name}\""), row),
+                message!("The call to {0} is refused: {1}", name, barred),
+                message!("the gateway {0} is down", name).capitalized(),
+            ] {
+                assert_eq!(entries(message.as_str().into()), entries(message));
+            }
+        }
     }
 }

@@ -12,6 +12,8 @@ pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
 #[cfg(feature = "server")]
+mod matcher;
+#[cfg(feature = "server")]
 mod messages;
 pub(super) mod metrics;
 pub(super) mod outcome;

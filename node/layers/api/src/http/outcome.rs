@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::{Coded, Codes};
 use fipple_rest::UnansweredNode;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -27,6 +28,8 @@ pub(crate) struct Success {
     pub(crate) next: Option<String>,
     /// Further fields next to `data`.
     pub(crate) extra: Map<String, Value>,
+    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "a router returns no codes"))]
+    pub(crate) codes: Codes,
 }
 
 /// What may be missing from a list that other nodes contribute to.
@@ -46,7 +49,20 @@ impl Success {
             Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
         })?;
         let (status, extra) = (StatusCode::OK, Map::new());
-        Ok(Self { status, data, gaps: None, revision: None, next: None, extra })
+        Ok(Self {
+            status,
+            data,
+            gaps: None,
+            revision: None,
+            next: None,
+            extra,
+            codes: Codes::default(),
+        })
+    }
+
+    /// 200 with `data` that has sentences in it.
+    pub(crate) fn coded(data: Coded<impl Serialize>) -> Result<Self, Failure> {
+        Ok(Self { codes: data.codes, ..Self::ok(&data.value)? })
     }
 
     /// Replaces the status 200.
@@ -99,6 +115,8 @@ pub(crate) struct Failure {
     pub(crate) data: Option<Value>,
     /// Whether the JSON has the form that Kazoo's Crossbar gives errors.
     pub(crate) is_crossbar: bool,
+    /// For the sentences in `message` and `data`.
+    pub(crate) codes: Codes,
 }
 
 impl Failure {
@@ -111,6 +129,7 @@ impl Failure {
             retry_after_seconds: None,
             data: None,
             is_crossbar: false,
+            codes: Codes::default(),
         }
     }
 

@@ -114,7 +114,8 @@ impl From<Rejection> for Failure {
         let message = sentence(&rejection);
         match rejection {
             Rejection::Invalid(problems) => {
-                Self::new(StatusCode::BAD_REQUEST, "invalid data", message).with(problems.to_json())
+                let failure = Self::new(StatusCode::BAD_REQUEST, "invalid data", message);
+                Self { codes: problems.codes().clone(), ..failure.with(problems.to_json()) }
             }
             Rejection::NotAuthenticated | Rejection::WrongCredentials => {
                 Self::new(StatusCode::UNAUTHORIZED, "invalid_credentials", message)

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_pbx::catalog::Listed;
 use tokio::time::{sleep, timeout};
@@ -16,16 +18,20 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// Returns once a node is attached to the switch on its other machine.
 pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failure> {
-    let refused = |code, message: String| Failure::new(StatusCode::CONFLICT, code, message);
+    let refused = |code, Message { value, codes }| Failure {
+        codes,
+        ..Failure::new(StatusCode::CONFLICT, code, value)
+    };
     let switch = state.catalog.now().get(name).filter(|it| it.pair.is_some()).cloned();
     let switch = switch.ok_or_else(|| {
         refused(
             "not_a_pair",
-            format!("Switch {name} runs on one machine only: see `fipple up --pair`."),
+            message!("Switch {0} runs on one machine only: see `fipple up --pair`.", name),
         )
     })?;
     let not_ready = || {
-        let message = format!("The standby of switch {name} is not ready. The notices say why.");
+        let message =
+            message!("The standby of switch {0} is not ready. The notices say why.", name);
         refused("no_standby", message)
     };
     let standby = switch.ready_standby().ok_or_else(not_ready)?;
@@ -38,7 +44,8 @@ pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failu
         while state.catalog.now().get(name).and_then(Listed::home) != Some(standby) {
             if run(format!("global_getvar {MOVE}")).await.is_ok_and(|it| it.trim() == MOVE_REFUSED)
             {
-                let message = format!("Switch {name} has an emergency call. Try again afterward.");
+                let message =
+                    message!("Switch {0} has an emergency call. Try again afterward.", name);
                 return Err(refused("emergency_call", message));
             }
             sleep(POLL).await;
@@ -52,5 +59,5 @@ pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failu
         return outcome;
     }
     run(format!("global_setvar {MOVE}=")).await?;
-    Err(refused("not_moved", format!("Switch {name} has not moved. The notices say why.")))
+    Err(refused("not_moved", message!("Switch {0} has not moved. The notices say why.", name)))
 }

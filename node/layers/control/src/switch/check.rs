@@ -15,6 +15,7 @@ use tokio::time::timeout;
 
 use super::connection::{Connection, EventSink, Traffic};
 use super::detection::{has_module, has_snippet, missing_script};
+use super::mend::Managed;
 use super::phone_check::phones;
 use super::sessions::Sessions;
 use super::version::{SECURE_VERSION, insecure_version};
@@ -59,9 +60,16 @@ pub struct Finding {
     pub mend: Vec<String>,
 }
 
-impl Finding {
+/// A finding, before it is known who runs the switch.
+#[derive(Debug)]
+pub(super) struct Checked {
+    pub(super) finding: Finding,
+    managed: Managed,
+}
+
+impl Checked {
     pub(super) fn ok(subject: &'static str, detail: impl Into<String>) -> Self {
-        Self { subject, verdict: Verdict::Ok, detail: detail.into(), mend: Vec::new() }
+        Self::lacking(subject, Verdict::Ok, detail, Vec::new())
     }
 
     pub(super) fn lacking(
@@ -70,7 +78,12 @@ impl Finding {
         detail: impl Into<String>,
         mend: impl Into<Vec<String>>,
     ) -> Self {
-        Self { subject, verdict, detail: detail.into(), mend: mend.into() }
+        let finding = Finding { subject, verdict, detail: detail.into(), mend: mend.into() };
+        Self { finding, managed: Managed::Restart }
+    }
+
+    pub(super) fn if_managed(self, managed: Managed) -> Self {
+        Self { managed, ..self }
     }
 }
 
@@ -87,28 +100,30 @@ pub async fn check(host: &Host, config: &SwitchConfig) -> Vec<Finding> {
         Ok(connection) => connection,
         Err(loss) => {
             let mend = mend::login(&loss, config);
-            return vec![Finding::lacking("login", Verdict::Missing, loss.to_string(), mend)];
+            return vec![
+                Checked::lacking("login", Verdict::Missing, loss.to_string(), mend).finding,
+            ];
         }
     };
     let mut findings = vec![login(config)];
     if let Err(refusal) = ask(&connection, config, &heard, &mut findings).await {
         let mend = "check the switch's log, and try again".to_owned();
-        findings.push(Finding::lacking("answers", Verdict::Missing, refusal.to_string(), [mend]));
+        findings.push(Checked::lacking("answers", Verdict::Missing, refusal.to_string(), [mend]));
     }
-    findings
+    findings.into_iter().map(|it| it.finding).collect()
 }
 
 async fn ask(
     connection: &Connection,
     config: &SwitchConfig,
     heard: &Notify,
-    findings: &mut Vec<Finding>,
+    findings: &mut Vec<Checked>,
 ) -> Result<(), Refusal> {
     findings.push(events(connection, config, heard).await?);
     if !has_module(connection, "mod_commands").await? {
         let detail = "not loaded: most API commands come from this module";
         let mend = mend::loaded_at_start("mod_commands", ", and restart the switch");
-        findings.push(Finding::lacking("mod_commands", Verdict::Missing, detail, [mend]));
+        findings.push(Checked::lacking("mod_commands", Verdict::Missing, detail, [mend]));
         return Ok(());
     }
     let calls = connection.api("show channels count").await?;
@@ -125,13 +140,15 @@ async fn ask(
     findings.extend(caps(config, &status, Sessions::ask(connection, &status).await));
     let is_managed = connection.api("global_getvar fipple_managed").await?.trim() == "true";
     findings.extend(phones(connection, config, is_managed).await?);
-    for finding in findings.iter_mut().filter(|it| is_managed && it.verdict != Verdict::Ok) {
-        finding.mend = mend::for_managed(config, finding.subject, &finding.mend);
+    for Checked { finding, managed } in findings {
+        if is_managed && finding.verdict != Verdict::Ok {
+            finding.mend = managed.lines(config, finding.subject, &finding.mend);
+        }
     }
     Ok(())
 }
 
-fn login(config: &SwitchConfig) -> Finding {
+fn login(config: &SwitchConfig) -> Checked {
     if config.password == SHIPPED_PASSWORD && !mend::is_local(&config.address) {
         let detail =
             "the password is FreeSWITCH's default, and other machines can reach the Event Socket";
@@ -140,9 +157,9 @@ fn login(config: &SwitchConfig) -> Finding {
             mend::parameter("password", "a-long-secret", file),
             mend::fs_cli(config, "reload mod_event_socket"),
         ];
-        return Finding::lacking("login", Verdict::Advice, detail, mend);
+        return Checked::lacking("login", Verdict::Advice, detail, mend);
     }
-    Finding::ok("login", "the switch accepts the password")
+    Checked::ok("login", "the switch accepts the password")
 }
 
 /// Whether events come that this connection has subscribed to.
@@ -150,9 +167,10 @@ async fn events(
     connection: &Connection,
     config: &SwitchConfig,
     heard: &Notify,
-) -> Result<Finding, Refusal> {
+) -> Result<Checked, Refusal> {
     let lacking = |detail: String| {
-        Finding::lacking("events", Verdict::Missing, detail, [mend::slow_reader(config)])
+        Checked::lacking("events", Verdict::Missing, detail, [mend::slow_reader(config)])
+            .if_managed(Managed::Same)
     };
     if let Err(loss) = connection.subscribe(&["CHANNEL_PARK", "BACKGROUND_JOB"], &[TRIAL]).await {
         return Ok(lacking(loss.to_string()));
@@ -167,17 +185,17 @@ async fn events(
             reply.trim()
         )));
     }
-    Ok(Finding::ok("events", "the switch sends events"))
+    Ok(Checked::ok("events", "the switch sends events"))
 }
 
 /// Problems caused by the switch's own settings, from its replies to `show channels count` and
 /// `fsctl api_expansion`.
-fn core(config: &SwitchConfig, calls: &str, expansion: &str) -> Vec<Finding> {
+fn core(config: &SwitchConfig, calls: &str, expansion: &str) -> Vec<Checked> {
     let mut findings = Vec::new();
     if calls.contains("SQL disabled") {
         let detail = "off (-nosql): the switch cannot list its calls, so no node can attach";
         let mend = "freeswitch -nc   # remove -nosql from its service file too".into();
-        findings.push(Finding::lacking("core database", Verdict::Missing, detail, [mend]));
+        findings.push(Checked::lacking("core database", Verdict::Missing, detail, [mend]));
     }
     if expansion.trim_end().ends_with("is off") {
         let detail = "off: calls that arrive while no node is running wait forever";
@@ -186,22 +204,22 @@ fn core(config: &SwitchConfig, calls: &str, expansion: &str) -> Vec<Finding> {
             mend::fs_cli(config, "fsctl api_expansion on"),
             mend::parameter("api-expansion", "true", file),
         ];
-        findings.push(Finding::lacking("api-expansion", Verdict::Missing, detail, mend));
+        findings.push(Checked::lacking("api-expansion", Verdict::Missing, detail, mend));
     }
     findings
 }
 
 /// Whether the switch can keep the lock by which one node attaches.
-async fn hash(connection: &Connection, config: &SwitchConfig) -> Result<Finding, Refusal> {
+async fn hash(connection: &Connection, config: &SwitchConfig) -> Result<Checked, Refusal> {
     if has_module(connection, "mod_hash").await? {
-        return Ok(Finding::ok("mod_hash", "loaded: it ensures that only one node attaches"));
+        return Ok(Checked::ok("mod_hash", "loaded: it ensures that only one node attaches"));
     }
     let detail = "not loaded: no node can attach without it";
-    Ok(Finding::lacking("mod_hash", Verdict::Missing, detail, mend::load(config, "mod_hash")))
+    Ok(Checked::lacking("mod_hash", Verdict::Missing, detail, mend::load(config, "mod_hash")))
 }
 
 /// Which fence the switch has, and what a better one needs.
-async fn fence(connection: &Connection, config: &SwitchConfig) -> Result<Finding, Refusal> {
+async fn fence(connection: &Connection, config: &SwitchConfig) -> Result<Checked, Refusal> {
     let mut mend = Vec::new();
     let missing = if has_module(connection, "mod_lua").await? {
         missing_script(connection).await?
@@ -210,7 +228,7 @@ async fn fence(connection: &Connection, config: &SwitchConfig) -> Result<Finding
         Some("mod_lua is not loaded".to_owned())
     };
     let Some(missing) = missing else {
-        return Ok(Finding::ok("fence", "strict: the switch rejects outdated steps and commands"));
+        return Ok(Checked::ok("fence", "strict: the switch rejects outdated steps and commands"));
     };
     let (verdict, is) = match has_snippet(connection).await? {
         true => (
@@ -225,7 +243,7 @@ async fn fence(connection: &Connection, config: &SwitchConfig) -> Result<Finding
     };
     let scripts = directory(connection, config, "script_dir").await?;
     mend.push(format!("fipple switch install --scripts {scripts}   # on the switch's machine"));
-    Ok(Finding::lacking("fence", verdict, format!("{is}; {missing}"), mend))
+    Ok(Checked::lacking("fence", verdict, format!("{is}; {missing}"), mend))
 }
 
 /// Whether calls that no node controls have somewhere to go.
@@ -233,10 +251,10 @@ async fn fallback(
     connection: &Connection,
     config: &SwitchConfig,
     dialplan: &str,
-) -> Result<Finding, Refusal> {
+) -> Result<Checked, Refusal> {
     let Fallback { context, extension, .. } = &config.fallback;
     if dialplan.contains(extension.as_str()) {
-        return Ok(Finding::ok(
+        return Ok(Checked::ok(
             "fallback",
             format!("context {context} has the extension {extension}"),
         ));
@@ -258,7 +276,7 @@ async fn fallback(
         )
     };
     let reload = mend::fs_cli(config, "reloadxml");
-    Ok(Finding::lacking("fallback", Verdict::Advice, detail, [mend, reload]))
+    Ok(Checked::lacking("fallback", Verdict::Advice, detail, [mend, reload]))
 }
 
 /// Whether FreeSWITCH's stock dialplan delays every call, as it does until the default password for
@@ -267,7 +285,7 @@ async fn delay(
     connection: &Connection,
     config: &SwitchConfig,
     dialplan: &str,
-) -> Result<Option<Finding>, Refusal> {
+) -> Result<Option<Checked>, Refusal> {
     const VARIABLE: &str = "default_password";
     let shipped = "1234";
     if !dialplan.contains(VARIABLE)
@@ -287,11 +305,11 @@ async fn delay(
         ),
         mend::fs_cli(config, "reloadxml"),
     ];
-    Ok(Some(Finding::lacking(VARIABLE, Verdict::Missing, detail, mend)))
+    Ok(Some(Checked::lacking(VARIABLE, Verdict::Missing, detail, mend)))
 }
 
 /// Whether the switch lacks fixes of known faults, which the answer to `status` tells.
-fn version(status: &str) -> Option<Finding> {
+fn version(status: &str) -> Option<Checked> {
     insecure_version(status).map(|text| {
         let detail = format!(
             "{text} has known security faults: with a REFER, the other side can set variables of a \
@@ -301,29 +319,30 @@ fn version(status: &str) -> Option<Finding> {
             "apt install --only-upgrade freeswitch   # on the switch's machine, while no call is up"
                 .to_owned(),
         ];
-        Finding::lacking("version", Verdict::Advice, detail, mend)
+        Checked::lacking("version", Verdict::Advice, detail, mend)
+            .if_managed(Managed::SameAndRestart)
     })
 }
 
 /// The switch's limits on calls, from the answer to `status`.
-fn caps(config: &SwitchConfig, status: &str, sessions: Option<Sessions>) -> [Finding; 2] {
+fn caps(config: &SwitchConfig, status: &str, sessions: Option<Sessions>) -> [Checked; 2] {
     let number = |before: &str, after: &str| -> Option<u64> {
         let line = status.lines().find(|line| line.contains(before) && line.contains(after))?;
         let rest = &line[line.find(before)? + before.len()..];
         rest.split(|c: char| !c.is_ascii_digit()).find(|digits| !digits.is_empty())?.parse().ok()
     };
-    let unknown = |subject| Finding::ok(subject, "the switch does not report it");
+    let unknown = |subject| Checked::ok(subject, "the switch does not report it");
     let subject = "sessions-per-second";
     let rate = match number("out of max ", "per Sec") {
         None => unknown(subject),
-        Some(is) if is > SWITCH_SESSIONS_PER_SECOND_SHIPPED => Finding::ok(subject, is.to_string()),
+        Some(is) if is > SWITCH_SESSIONS_PER_SECOND_SHIPPED => Checked::ok(subject, is.to_string()),
         Some(is) => {
             let detail = format!("{is}: the switch rejects calls above this limit");
             let mend = [
                 mend::fs_cli(config, "fsctl sps 1000"),
                 mend::parameter(subject, "1000", "autoload_configs/switch.conf.xml"),
             ];
-            Finding::lacking(subject, Verdict::Advice, detail, mend)
+            Checked::lacking(subject, Verdict::Advice, detail, mend)
         }
     };
     // This limit protects the switch, and the right value depends on its machine.
@@ -340,9 +359,9 @@ fn caps(config: &SwitchConfig, status: &str, sessions: Option<Sessions>) -> [Fin
                 ),
                 mend::parameter(subject, "NUMBER", "autoload_configs/switch.conf.xml"),
             ];
-            Finding::lacking(subject, Verdict::Advice, detail, mend)
+            Checked::lacking(subject, Verdict::Advice, detail, mend)
         }
-        Some(sessions) => Finding::ok(subject, format!("{} call legs", sessions.limit)),
+        Some(sessions) => Checked::ok(subject, format!("{} call legs", sessions.limit)),
     };
     [rate, channels]
 }

@@ -114,7 +114,8 @@ const STATUS: &str = "UP 0 years, 0 days, 0 hours, 1 minute, 2 seconds, 0 millis
 #[test]
 fn the_shipped_call_rate_should_be_raised_and_the_shipped_channel_limit_not() {
     let config = SwitchConfig::example("127.0.0.1:8021", "ClueCon");
-    let caps = |status: &str| caps(&config, status, Sessions::read(status, ""));
+    let caps =
+        |status: &str| caps(&config, status, Sessions::read(status, "")).map(|it| it.finding);
     assert_eq!(caps(&STATUS.replace("5min 4", "5min 1000"))[1].verdict, Verdict::Advice);
     let [a_second, at_once] = caps(STATUS);
     assert_eq!((a_second.verdict, at_once.verdict), (Verdict::Advice, Verdict::Ok));
@@ -136,7 +137,7 @@ fn settings_of_the_switch_that_stop_nodes_or_callers_are_reported() {
     let config = SwitchConfig::example("127.0.0.1:8021", "ClueCon");
     let subjects = |calls: &str, expansion: &str| {
         let findings = core(&config, calls, expansion);
-        findings.iter().map(|finding| finding.subject).collect::<Vec<_>>()
+        findings.iter().map(|it| it.finding.subject).collect::<Vec<_>>()
     };
     assert_eq!(subjects("\n0 total.\n", "+OK api_expansion is on \n"), [""; 0]);
     assert_eq!(
@@ -147,7 +148,7 @@ fn settings_of_the_switch_that_stop_nodes_or_callers_are_reported() {
 
 #[test]
 fn a_switch_with_known_security_faults_is_named() {
-    let told = |number: &str| version(&STATUS.replace("1.10.12", number));
+    let told = |number: &str| version(&STATUS.replace("1.10.12", number)).map(|it| it.finding);
     for old in ["1.10.12", "1.10.12-release", "1.11.1", "1.9.99"] {
         let finding = told(old).unwrap();
         assert_eq!((finding.subject, finding.verdict), ("version", Verdict::Advice), "{old}");
@@ -155,5 +156,5 @@ fn a_switch_with_known_security_faults_is_named() {
     for new in ["1.11.2", "1.11.3-dev", "1.12.0", "2.0.0", "unknown"] {
         assert_eq!(told(new), None, "{new}");
     }
-    assert_eq!(version("-ERR no reply\n"), None);
+    assert!(version("-ERR no reply\n").is_none());
 }

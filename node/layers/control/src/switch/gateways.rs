@@ -5,6 +5,8 @@ use std::net::SocketAddr;
 use std::sync::Mutex;
 
 use async_trait::async_trait;
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_cluster::net::Locked;
 use fipple_protocol::esl::Event;
 use tokio::sync::watch;
@@ -105,16 +107,16 @@ pub fn states_of_gateways(xml: &str) -> BTreeMap<String, GatewayState> {
 pub fn emergency_problem(
     emergency: &[String],
     states: &BTreeMap<String, GatewayState>,
-) -> Option<String> {
+) -> Option<Message> {
     if emergency.iter().any(|name| states.get(name).is_some_and(|state| state.is_up)) {
         return None;
     }
     let why = emergency.iter().map(|name| match states.contains_key(name) {
-        true => format!("the gateway {name} is down"),
-        false => format!("there is no gateway {name}"),
+        true => message!("the gateway {0} is down", name),
+        false => message!("there is no gateway {0}", name),
     });
-    let why = why.collect::<Vec<_>>().join(", and ");
-    Some(if why.is_empty() { "no gateway is named for them".to_owned() } else { why })
+    let why = why.reduce(|one, other| message!("{0}, and {1}", one, other));
+    Some(why.unwrap_or_else(|| "no gateway is named for them".into()))
 }
 
 /// A change in a gateway's state.
@@ -248,7 +250,7 @@ mod tests {
             BTreeMap::from([("a".to_owned(), state(true)), ("b".to_owned(), state(false))]);
         let problem = |names: &[&str]| {
             let names: Vec<_> = names.iter().map(|name| (*name).to_owned()).collect();
-            emergency_problem(&names, &states).unwrap_or_default()
+            emergency_problem(&names, &states).unwrap_or_default().value
         };
         assert_eq!(problem(&["a"]), "");
         assert_eq!(problem(&["b", "a"]), "");

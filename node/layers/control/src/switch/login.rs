@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
 use super::SwitchConfig;
-use super::loss::Loss;
+use super::loss::{Cause, Loss};
 use super::pace::Pace;
 
 /// How long a switch may take to accept a connection, in milliseconds. TCP retransmits after 1 s,
@@ -45,7 +45,7 @@ pub(super) async fn connect_and_log_in(
              the switch is frozen",
             longest.as_millis()
         );
-        Loss::new(Silent, detail)
+        Loss::new(Silent, detail).caused_by(Cause::Frozen)
     })??;
     Ok((stream, decoder))
 }
@@ -53,8 +53,9 @@ pub(super) async fn connect_and_log_in(
 async fn connect(host: &Host, address: &str) -> Result<BoxStream, Loss> {
     let resolved = timeout(RESOLVE_TIMEOUT, host.network.resolve(address)).await;
     let resolved = resolved.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
-    let addresses = resolved
-        .map_err(|error| Loss::new(Unusable, format!("the name cannot be resolved: {error}")))?;
+    let addresses = resolved.map_err(|error| {
+        Loss::new(Unusable, format!("the name cannot be resolved: {error}")).caused_by(Cause::Dns)
+    })?;
     let mut problem = Loss::new(Unusable, "the name has no address");
     for address in addresses {
         let longest = Duration::from_millis(SWITCH_CONNECT_TIMEOUT_MS);
@@ -100,7 +101,7 @@ async fn log_in(
                 FrameKind::RudeRejection => {
                     let detail = "the switch's ACL does not allow this address: see \
                                   apply-inbound-acl in event_socket.conf.xml";
-                    return Err(Loss::new(Refused, detail));
+                    return Err(Loss::new(Refused, detail).caused_by(Cause::Acl));
                 }
                 kind => {
                     let detail = format!("this is not an Event Socket: it began with {kind:?}");

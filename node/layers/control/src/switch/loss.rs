@@ -16,11 +16,24 @@ pub struct Loss {
     pub(crate) trouble: SwitchTrouble,
     /// What went wrong and what to look at, for the operator's log.
     detail: String,
+    pub(super) cause: Option<Cause>,
+}
+
+/// A cause of a failed login that has its own fix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    Acl,
+    Dns,
+    Frozen,
 }
 
 impl Loss {
     pub(crate) fn new(trouble: SwitchTrouble, detail: impl fmt::Display) -> Self {
-        Self { trouble, detail: detail.to_string() }
+        Self { trouble, detail: detail.to_string(), cause: None }
+    }
+
+    pub(super) fn caused_by(self, cause: Cause) -> Self {
+        Self { cause: Some(cause), ..self }
     }
 
     pub(crate) fn shut_down() -> Self {

@@ -7,7 +7,7 @@ use fipple_cluster::SwitchTrouble;
 use fipple_cluster::net::address_towards;
 
 use super::SwitchConfig;
-use super::loss::Loss;
+use super::loss::{Cause, Loss};
 use crate::switch::SHIPPED_PASSWORD;
 
 const EVENT_SOCKET_FILE: &str = "autoload_configs/event_socket.conf.xml";
@@ -18,33 +18,46 @@ pub(super) const RESTART: &str = "systemctl restart freeswitch   # while no call
 /// Follows a command that raises a limit.
 pub(super) const IF_IDLE: &str = "# if it has CPU time to spare: see docs/operator/sizing.md";
 
-/// The same fix for a switch that `fipple up` runs. Its files are generated, and nobody knows its
-/// password, so lines that edit XML or use `fs_cli` are dropped.
-pub(super) fn for_managed(config: &SwitchConfig, subject: &str, lines: &[String]) -> Vec<String> {
-    if subject == "max-sessions" {
-        return vec![format!(
-            "fipple switch set {} --max-sessions NUMBER   {IF_IDLE}",
-            config.name
-        )];
+/// The fix for a switch that `fipple up` runs. Its files are generated, and nobody knows its
+/// password, so lines that edit XML or use `fs_cli` do not apply.
+#[derive(Debug)]
+pub(super) enum Managed {
+    Restart,
+    /// The lines for any other switch.
+    Same,
+    SameAndRestart,
+    /// `fipple switch set` with this flag.
+    Set {
+        first: Option<&'static str>,
+        flag: String,
+    },
+}
+
+impl Managed {
+    pub(super) fn lines(
+        &self,
+        config: &SwitchConfig,
+        subject: &str,
+        usual: &[String],
+    ) -> Vec<String> {
+        let set = |flag: &str| format!("fipple switch set {} {flag}", config.name);
+        let restart = "fipple down && fipple up   # on the switch's machine, while no call is up";
+        match self {
+            _ if subject == "max-sessions" => {
+                vec![set(&format!("--max-sessions NUMBER   {IF_IDLE}"))]
+            }
+            Self::Restart => {
+                let package = subject.strip_prefix("mod_").map(|name| name.replace('_', "-"));
+                let install = package.map(|name| format!("apt install freeswitch-mod-{name}"));
+                install.into_iter().chain([restart.to_owned()]).collect()
+            }
+            Self::Same => usual.to_vec(),
+            Self::SameAndRestart => [usual, &[restart.to_owned()]].concat(),
+            Self::Set { first, flag } => {
+                first.map(str::to_owned).into_iter().chain([set(flag)]).collect()
+            }
+        }
     }
-    let restart = "fipple down && fipple up   # on the switch's machine, while no call is up";
-    let setting = |line: &String| {
-        let flag = line.strip_prefix("fipple switch install --")?.split("   #").next()?;
-        let is_setting = flag.starts_with("public") || flag.starts_with("emergency-gateway");
-        is_setting.then(|| format!("fipple switch set {} --{flag}", config.name))
-    };
-    let starting = |starts: &[&str]| -> Vec<String> {
-        lines.iter().filter(|line| starts.iter().any(|it| line.starts_with(it))).cloned().collect()
-    };
-    let mut commands = starting(&["fipple carriers", "ss "]);
-    commands.extend(lines.iter().filter_map(setting));
-    if commands.is_empty() {
-        commands = starting(&["apt ", "make "]);
-        let package = subject.strip_prefix("mod_").map(|name| name.replace('_', "-"));
-        commands.extend(package.map(|name| format!("apt install freeswitch-mod-{name}")));
-        commands.push(restart.to_owned());
-    }
-    commands
 }
 
 /// Runs an API command on the switch's machine. The password is never printed: the line reads it
@@ -117,7 +130,7 @@ pub(super) fn login(loss: &Loss, config: &SwitchConfig) -> Vec<String> {
     // The module reads its parameters only when it is loaded.
     let reload = fs_cli(config, "reload mod_event_socket");
     match loss.trouble {
-        SwitchTrouble::Refused if loss.to_string().contains("apply-inbound-acl") => {
+        SwitchTrouble::Refused if loss.cause == Some(Cause::Acl) => {
             let allowed = allowed(&config.address);
             let list = format!(
                 "<param name=\"apply-inbound-acl\" value=\"{allowed}\"/>   <!-- \
@@ -143,13 +156,13 @@ pub(super) fn login(loss: &Loss, config: &SwitchConfig) -> Vec<String> {
             }
             lines
         }
-        SwitchTrouble::Silent if loss.to_string().contains("frozen") => vec![slow_reader(config)],
+        SwitchTrouble::Silent if loss.cause == Some(Cause::Frozen) => vec![slow_reader(config)],
         SwitchTrouble::Silent => vec![format!(
             "{}   # on the switch's machine: if this works, a firewall blocks {} from here",
             fs_cli(config, "status"),
             config.address
         )],
-        _ if loss.to_string().contains("resolved") => {
+        _ if loss.cause == Some(Cause::Dns) => {
             let name = config.address.rsplit_once(':').map_or("", |(name, _)| name);
             vec![format!(
                 "getent hosts '{name}'   # must print an address: if not, use the address instead \
@@ -204,11 +217,12 @@ mod tests {
 
     #[test]
     fn each_refused_login_has_lines_that_mend_it() {
-        let lines = |trouble, detail: &str, address: &str| {
-            login(&Loss::new(trouble, detail), &SwitchConfig::example(address, "ClueCon"))
-                .join("\n")
+        let lines = |trouble, cause, address: &str| {
+            let mut loss = Loss::new(trouble, "");
+            loss.cause = cause;
+            login(&loss, &SwitchConfig::example(address, "ClueCon")).join("\n")
         };
-        let acl = lines(SwitchTrouble::Refused, "see apply-inbound-acl", "127.0.0.1:8021");
+        let acl = lines(SwitchTrouble::Refused, Some(Cause::Acl), "127.0.0.1:8021");
         assert!(acl.contains("value=\"127.0.0.0/8,::1/128,127.0.0.1/32\""), "{acl}");
         assert!(
             acl.contains("every other node")
@@ -216,19 +230,16 @@ mod tests {
             "{acl}"
         );
         assert!(
-            lines(SwitchTrouble::Refused, "the password", "pbx:8021")
-                .contains("FIPPLE_SWITCH_PASSWORD=")
+            lines(SwitchTrouble::Refused, None, "pbx:8021").contains("FIPPLE_SWITCH_PASSWORD=")
         );
         assert!(
-            lines(SwitchTrouble::Silent, "is the switch frozen?", "pbx:8031")
+            lines(SwitchTrouble::Silent, Some(Cause::Frozen), "pbx:8031")
                 .starts_with("ss -tn 'sport = :8031'")
         );
-        let unknown = lines(SwitchTrouble::Unusable, "the name cannot be resolved", "pbx:8021");
+        let unknown = lines(SwitchTrouble::Unusable, Some(Cause::Dns), "pbx:8021");
         assert!(unknown.starts_with("getent hosts 'pbx'"), "{unknown}");
-        let here = lines(SwitchTrouble::NotRunning, "refused", "127.0.0.1:8021");
+        let here = lines(SwitchTrouble::NotRunning, None, "127.0.0.1:8021");
         assert!(here.contains("mod_event_socket") && !here.contains("listen-ip"), "{here}");
-        assert!(
-            lines(SwitchTrouble::NotRunning, "refused", "192.0.2.1:8021").contains("listen-ip")
-        );
+        assert!(lines(SwitchTrouble::NotRunning, None, "192.0.2.1:8021").contains("listen-ip"));
     }
 }

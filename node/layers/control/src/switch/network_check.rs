@@ -6,8 +6,9 @@ use std::time::Duration;
 use fipple_base::stun;
 use fipple_protocol::peer::Refusal;
 
-use super::check::{Finding, Verdict};
+use super::check::{Checked, Verdict};
 use super::connection::Connection;
+use super::mend::Managed;
 use super::{SwitchConfig, mend};
 
 /// FreeSWITCH waits five seconds for a STUN server, and much longer for DNS.
@@ -34,7 +35,7 @@ impl Addresses {
 pub(super) async fn network(
     connection: &Connection,
     config: &SwitchConfig,
-) -> Result<Vec<Finding>, Refusal> {
+) -> Result<Vec<Checked>, Refusal> {
     let (mut findings, mut addresses) = (Vec::new(), None);
     for (profile, peers) in [("internal", "phones"), ("external", "carriers")] {
         let status = connection.api(&format!("sofia xmlstatus profile {profile}")).await?;
@@ -43,7 +44,7 @@ pub(super) async fn network(
                 "{profile} is not running, so {peers} cannot connect. The switch's log says why"
             );
             let lines = [mend::fs_cli(config, &format!("sofia profile {profile} start"))];
-            findings.push(Finding::lacking("SIP profile", Verdict::Missing, detail, lines));
+            findings.push(Checked::lacking("SIP profile", Verdict::Missing, detail, lines));
         }
         addresses = addresses.or(Addresses::read(&status));
     }
@@ -63,12 +64,14 @@ pub(super) async fn network(
 }
 
 /// `seen` is what STUN reports, and `is_chosen` whether the operator has named the public address.
-fn judge(addresses: &Addresses, seen: Option<Ipv4Addr>, is_chosen: bool) -> Finding {
+fn judge(addresses: &Addresses, seen: Option<Ipv4Addr>, is_chosen: bool) -> Checked {
     let (subject, Addresses { own, public, is_autonat }) = ("public address", addresses);
     let lacking = |verdict, detail: String| {
         let value = seen.filter(|_| is_chosen).map_or("auto".to_owned(), |seen| seen.to_string());
-        let install = format!("fipple switch install --public {value}   # on the switch's machine");
-        Finding::lacking(subject, verdict, detail, [install, mend::RESTART.to_owned()])
+        let flag = format!("--public {value}");
+        let install = format!("fipple switch install {flag}   # on the switch's machine");
+        Checked::lacking(subject, verdict, detail, [install, mend::RESTART.to_owned()])
+            .if_managed(Managed::Set { first: None, flag })
     };
     match seen {
         Some(seen) if seen != *public => lacking(
@@ -94,7 +97,7 @@ fn judge(addresses: &Addresses, seen: Option<Ipv4Addr>, is_chosen: bool) -> Find
         None if public != own => {
             lacking(Verdict::Advice, format!("{public}, not confirmed by STUN"))
         }
-        _ => Finding::ok(subject, public.to_string()),
+        _ => Checked::ok(subject, public.to_string()),
     }
 }
 
@@ -119,7 +122,8 @@ mod tests {
                 "<auto-nat>{is_autonat}</auto-nat><sip-ip>{own}</sip-ip>\
                  <ext-sip-ip>{public}</ext-sip-ip>"
             );
-            let finding = judge(&Addresses::read(&status).unwrap(), seen.parse().ok(), is_chosen);
+            let finding =
+                judge(&Addresses::read(&status).unwrap(), seen.parse().ok(), is_chosen).finding;
             assert_eq!(finding.verdict, expected, "{finding:?}");
         }
     }

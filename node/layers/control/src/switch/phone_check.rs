@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 
 use fipple_protocol::peer::Refusal;
 
-use super::check::{Finding, Verdict};
+use super::check::{Checked, Verdict};
 use super::connection::Connection;
 use super::detection::has_module;
 use super::gateways::{
     EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
 };
 use super::handwritten::{flaws, flaws_command};
+use super::mend::Managed;
 use super::network_check::network;
 use super::sample_check::samples;
 use super::scripts::{Feature, Features, Reply, Script};
@@ -59,7 +60,7 @@ pub(super) async fn phones(
     connection: &Connection,
     config: &SwitchConfig,
     is_managed: bool,
-) -> Result<Vec<Finding>, Refusal> {
+) -> Result<Vec<Checked>, Refusal> {
     let ask = async |command: &str| connection.api(command).await;
     let mut told = Told {
         dialplan: ask("xml_locate dialplan context name fipple_phones").await?,
@@ -79,7 +80,7 @@ pub(super) async fn phones(
         if !has_module(connection, module).await? {
             let detail = format!("not loaded: {purpose}");
             let lines = mend::load(config, module);
-            findings.push(Finding::lacking(module, verdict, detail, lines));
+            findings.push(Checked::lacking(module, verdict, detail, lines));
         }
     }
     let configuration =
@@ -93,7 +94,8 @@ pub(super) async fn phones(
         if !name.is_empty() && !name.starts_with('-') {
             let status = ask(&format!("sofia xmlstatus gateway {name}")).await?;
             told.gateways.extend(states_of_gateways(&status));
-            told.flaws.extend(flaws(&config.name, &name, &ask(&flaws_command(&name)).await?));
+            let found = flaws(&config.name, &name, &ask(&flaws_command(&name)).await?);
+            told.flaws.extend(found.into_iter().map(|flaw| flaw.value));
             told.emergency.push(name);
         }
     }
@@ -118,12 +120,12 @@ pub(super) async fn phones(
     Ok(findings)
 }
 
-fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
+fn judge(told: &Told, config: &SwitchConfig) -> Vec<Checked> {
     let install = [mend::INSTALL, mend::RESTART].map(str::to_owned);
     let subject = "phones";
     if !told.dialplan.contains("fipple_account") {
         let detail = "the switch is not prepared for the phones of accounts";
-        return vec![Finding::lacking(subject, Verdict::Advice, detail, install)];
+        return vec![Checked::lacking(subject, Verdict::Advice, detail, install)];
     }
     let has = |name: &str| told.profiles.contains(&format!("name=\"{name}\""));
     // The operator's other profiles may serve a single realm.
@@ -141,29 +143,32 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
         None
     };
     let phones = match problem {
-        Some(detail) => Finding::lacking(subject, Verdict::Missing, detail, install),
+        Some(detail) => Checked::lacking(subject, Verdict::Missing, detail, install),
         None if !has("aggressive-nat-detection") || !has("sip-force-expires-max") => {
             let detail = "the SIP profile lacks fipple's NAT settings: phones behind routers can \
                           be unreachable for up to an hour";
-            Finding::lacking(subject, Verdict::Advice, detail, install)
+            Checked::lacking(subject, Verdict::Advice, detail, install)
         }
-        None => Finding::ok(subject, "phones of all accounts can register"),
+        None => Checked::ok(subject, "phones of all accounts can register"),
     };
     let emergency = if let Some(why) = emergency_problem(&told.emergency, &told.gateways) {
-        let detail = format!("phones cannot call 911 or 112: {why}");
+        let detail = format!("phones cannot call 911 or 112: {}", why.value);
+        let list = "fipple carriers   # lists the gateways of accounts";
+        let flag = "--emergency-gateway NAME".to_owned();
         let lines = [
-            "fipple carriers   # lists the gateways of accounts".to_owned(),
+            list.to_owned(),
             format!("{}   # lists all gateways", mend::fs_cli(config, "sofia status")),
-            "fipple switch install --emergency-gateway NAME   # on the switch's machine".to_owned(),
+            format!("fipple switch install {flag}   # on the switch's machine"),
             mend::fs_cli(config, "reloadxml"),
         ];
-        Finding::lacking("emergency calls", Verdict::Missing, detail, lines)
+        Checked::lacking("emergency calls", Verdict::Missing, detail, lines)
+            .if_managed(Managed::Set { first: Some(list), flag })
     } else if told.lacks_libraries {
         let detail = "their scripts fail: fipple_common.lua, fipple_files.lua or \
                       fipple_resolver.lua is missing or broken";
-        Finding::lacking("emergency calls", Verdict::Missing, detail, [mend::INSTALL.to_owned()])
+        Checked::lacking("emergency calls", Verdict::Missing, detail, [mend::INSTALL.to_owned()])
     } else if !told.flaws.is_empty() {
-        Finding::lacking(
+        Checked::lacking(
             "emergency calls",
             Verdict::Advice,
             told.flaws.join("; "),
@@ -171,7 +176,7 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
         )
     } else {
         let gateways = told.emergency.join(", or else to ");
-        Finding::ok("emergency calls", format!("they go to the gateway {gateways}"))
+        Checked::ok("emergency calls", format!("they go to the gateway {gateways}"))
     };
     // Without any, the switch says "-ERR no reply".
     let down = Some(told.down.as_str()).filter(|down| !down.starts_with('-')).unwrap_or_default();
@@ -179,14 +184,14 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Finding> {
     let down = (!down.is_empty()).then(|| {
         let detail = format!("calls through these gateways fail: {}", down.join(", "));
         let lines = ["fipple carriers   # says why".to_owned()];
-        Finding::lacking("carriers", Verdict::Advice, detail, lines)
+        Checked::lacking("carriers", Verdict::Advice, detail, lines).if_managed(Managed::Same)
     });
     let others = [silent(told), without_music(told), outdated(told)];
     [phones, emergency].into_iter().chain(down).chain(others.into_iter().flatten()).collect()
 }
 
 /// Whether prompts are missing.
-fn silent(told: &Told) -> Option<Finding> {
+fn silent(told: &Told) -> Option<Checked> {
     told.sounds.iter().any(|there| there.trim() == "false").then(|| {
         let detail = "not installed: voicemail and menus are silent, and calls that are forwarded \
                       to a mobile phone end when it answers";
@@ -194,13 +199,14 @@ fn silent(told: &Told) -> Option<Finding> {
             "apt install freeswitch-sounds-en-us-callie   # on the switch's machine".to_owned(),
             "make sounds-install   # or this, in FreeSWITCH's source folder".to_owned(),
         ];
-        Finding::lacking("sounds", Verdict::Missing, detail, lines)
+        Checked::lacking("sounds", Verdict::Missing, detail, lines)
+            .if_managed(Managed::SameAndRestart)
     })
 }
 
 /// Whether callers on hold hear nothing. The answer to `local_stream show` has a line for each
 /// stream, such as `moh/8000,/usr/share/freeswitch/sounds/music/8000`.
-fn without_music(told: &Told) -> Option<Finding> {
+fn without_music(told: &Told) -> Option<Checked> {
     let name = told.hold_music.trim().strip_prefix("local_stream://")?;
     let is_there = told
         .music
@@ -212,18 +218,19 @@ fn without_music(told: &Told) -> Option<Finding> {
             "apt install freeswitch-music-default   # on the switch's machine".to_owned(),
             "make moh-install   # or this, in FreeSWITCH's source folder".to_owned(),
         ];
-        Finding::lacking("music on hold", Verdict::Advice, detail, lines)
+        Checked::lacking("music on hold", Verdict::Advice, detail, lines)
+            .if_managed(Managed::SameAndRestart)
     })
 }
 
 /// Whether the scripts are older than this program.
-fn outdated(told: &Told) -> Option<Finding> {
+fn outdated(told: &Told) -> Option<Checked> {
     let has_legs = told.features.has(Feature::LEGS);
     (!has_legs).then(|| {
         let detail = "from an older version of fipple: transfers to the outside and forwarding on \
                       the phone itself fail, and limits on calls do not count";
         let lines = [mend::INSTALL.to_owned()];
-        Finding::lacking("scripts", Verdict::Advice, detail, lines)
+        Checked::lacking("scripts", Verdict::Advice, detail, lines)
     })
 }
 
@@ -236,7 +243,7 @@ mod tests {
         let config = SwitchConfig::example("127.0.0.1:8021", "ClueCon");
         let verdicts = |told: &Told| {
             let found = judge(told, &config);
-            found.into_iter().map(|finding| (finding.subject, finding.verdict)).collect::<Vec<_>>()
+            found.into_iter().map(|it| (it.finding.subject, it.finding.verdict)).collect::<Vec<_>>()
         };
         assert_eq!(verdicts(&Told::default()), [("phones", Verdict::Advice)]);
 
@@ -280,11 +287,11 @@ mod tests {
             &Told { down: "a-telco-1 a-telco-1-ping b-telco-1 \n".into(), ..ready() },
             &config,
         );
-        assert_eq!(with_carriers[2].verdict, Verdict::Advice);
-        assert!(with_carriers[2].detail.ends_with("fail: a-telco-1, b-telco-1"));
+        assert_eq!(with_carriers[2].finding.verdict, Verdict::Advice);
+        assert!(with_carriers[2].finding.detail.ends_with("fail: a-telco-1, b-telco-1"));
         let third = |told: Told| {
             let found = judge(&told, &config);
-            (found.len() == 3).then(|| (found[2].subject, found[2].verdict))
+            (found.len() == 3).then(|| (found[2].finding.subject, found[2].finding.verdict))
         };
         for missing in [["false", "true"], ["true", "false"]] {
             let silent = Told { sounds: missing.map(str::to_owned), ..ready() };

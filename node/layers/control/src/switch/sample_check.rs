@@ -3,7 +3,7 @@
 
 use fipple_protocol::peer::Refusal;
 
-use super::check::{Finding, Verdict};
+use super::check::{Checked, Verdict};
 use super::connection::Connection;
 use super::detection::has_module;
 
@@ -25,7 +25,7 @@ const EXTENSIONS: [(&str, &str, &str); 3] = [
 pub(super) async fn samples(
     connection: &Connection,
     profiles: &str,
-) -> Result<Vec<Finding>, Refusal> {
+) -> Result<Vec<Checked>, Refusal> {
     let mut open = Vec::new();
     let domain = connection.api("global_getvar domain").await?;
     for (user, file) in USERS {
@@ -67,6 +67,6 @@ pub(super) async fn samples(
     ];
     let found = all.into_iter().filter(|(.., lines)| !lines.is_empty());
     Ok(found
-        .map(|(subject, detail, lines)| Finding::lacking(subject, Verdict::Advice, detail, lines))
+        .map(|(subject, detail, lines)| Checked::lacking(subject, Verdict::Advice, detail, lines))
         .collect())
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use fipple_protocol::peer::Refusal;
 use tokio::time::sleep;
 
-use super::check::{Finding, Verdict};
+use super::check::{Checked, Verdict};
 use super::connection::Connection;
 use super::detection::has_module;
 use super::{SwitchConfig, mend};
@@ -26,19 +26,19 @@ const POLL_PAUSE: Duration = Duration::from_millis(100);
 pub(super) async fn steps(
     connection: &Connection,
     config: &SwitchConfig,
-) -> Result<Finding, Refusal> {
+) -> Result<Checked, Refusal> {
     if !has_module(connection, "mod_loopback").await? {
         let (detail, lines) =
             ("not tested: that needs mod_loopback", mend::load(config, "mod_loopback"));
-        return Ok(Finding::lacking(SUBJECT, Verdict::Advice, detail, lines));
+        return Ok(Checked::lacking(SUBJECT, Verdict::Advice, detail, lines));
     }
     let answer = connection.background(CALL, connection.timeout()).await?;
     let Some(uuid) = answer.trim().strip_prefix("+OK ") else {
         let detail = format!("not tested: the switch refuses a test call ({})", answer.trim());
         let lines = [mend::fs_cli(config, "status")];
-        return Ok(Finding::lacking(SUBJECT, Verdict::Advice, detail, lines));
+        return Ok(Checked::lacking(SUBJECT, Verdict::Advice, detail, lines));
     };
-    let mut finding = Finding::lacking(
+    let mut finding = Checked::lacking(
         SUBJECT,
         Verdict::Missing,
         "the scripts fail in a test call, so callers hear silence. The switch's log has the error",
@@ -46,7 +46,7 @@ pub(super) async fn steps(
     );
     for _ in 0..POLLS {
         if connection.api(&format!("uuid_getvar {uuid} fipple_done")).await?.trim() == "2" {
-            finding = Finding::ok(SUBJECT, "the scripts ran the steps of a test call");
+            finding = Checked::ok(SUBJECT, "the scripts ran the steps of a test call");
             break;
         }
         sleep(POLL_PAUSE).await;

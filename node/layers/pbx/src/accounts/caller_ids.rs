@@ -3,7 +3,7 @@
 //! Nobody can allow more than they may do themselves. So a call needs only the limits of its own
 //! account.
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::{Account, Fields, Limits};
 use fipple_store::documents::database_of;
 
@@ -41,14 +41,14 @@ impl Accounts {
         after: &Fields,
     ) -> Result<(), Error> {
         let refused =
-            |field, why| Err(Rejection::Invalid(Problems::one(field, "invalid", why)).into());
+            |field, why| Err(Rejection::Invalid(Problems::coded(field, "invalid", why)).into());
         let (before, after) = (Limits(before), Limits(after));
         let is_new = |number: &&str| before.approved_caller_ids().all(|old| old != *number);
         let new: Vec<_> = after.approved_caller_ids().filter(is_new).collect();
         if let Some(wrong) = new.iter().find(|number| !is_number(number)) {
             return refused(
                 APPROVED,
-                format!("{wrong} is not a phone number: write it like +14155550100"),
+                message!("{0} is not a phone number: write it like +14155550100", wrong),
             );
         }
         let Caller::Member(session) = caller else { return Ok(()) };
@@ -61,10 +61,7 @@ impl Accounts {
             return Ok(());
         }
         if before.has_own_caller_ids() && !after.has_own_caller_ids() {
-            return refused(
-                OWN_CALLER_IDS,
-                "only your provider can allow any caller ID".to_owned(),
-            );
+            return refused(OWN_CALLER_IDS, "only your provider can allow any caller ID".into());
         }
         for number in new.into_iter().filter(|_| !Account::new("", &own).may_add_numbers()) {
             if Limits(&limits).approved_caller_ids().all(|approved| approved != number)
@@ -72,7 +69,7 @@ impl Accounts {
             {
                 return refused(
                     APPROVED,
-                    format!("your provider has to approve {number} for you first"),
+                    message!("your provider has to approve {0} for you first", number),
                 );
             }
         }

@@ -1,6 +1,7 @@
 //! Adds a reseller's customer: an account with a number, an admin with a phone, and a route out.
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_model::{Account, Document, Fields};
 use serde::Deserialize;
 use serde_json::json;
@@ -29,8 +30,8 @@ pub struct NewCustomer {
     limits: Fields,
 }
 
-fn invalid(why: String) -> Error {
-    Rejection::Invalid(Problems::one("number", "invalid", why)).into()
+fn invalid(why: Message) -> Error {
+    Rejection::Invalid(Problems::coded("number", "invalid", why)).into()
 }
 
 impl Accounts {
@@ -72,8 +73,9 @@ impl Accounts {
         number: &str,
     ) -> Result<(), Error> {
         if !is_number(number) {
-            return Err(invalid(format!(
-                "{number} is not a phone number: write it like +14155550100"
+            return Err(invalid(message!(
+                "{0} is not a phone number: write it like +14155550100",
+                number
             )));
         }
         let may_add = self.check_may_add_numbers(&requester.caller).await.is_ok();
@@ -84,10 +86,10 @@ impl Accounts {
                 Ok(())
             }
             None if !may_add => {
-                Err(invalid(format!("your provider has not assigned {number} to you")))
+                Err(invalid(message!("your provider has not assigned {0} to you", number)))
             }
             None if self.is_free(number).await? => Ok(()),
-            _ => Err(invalid(format!("{number} is in use"))),
+            _ => Err(invalid(message!("{0} is in use", number))),
         }
     }
 

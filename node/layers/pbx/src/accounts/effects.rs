@@ -1,8 +1,9 @@
 //! Refuses new values that are well formed, but could have no effect beside the account's other
 //! documents.
 
-use fipple_base::Error;
 use fipple_base::hex::mac;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_cluster::PERMANENT_AGENTS_FORMAT;
 use fipple_model::{CallForward, Device, Document, Fields, Queue};
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -25,8 +26,8 @@ impl Accounts {
         before: &Fields,
         after: &Fields,
     ) -> Result<(), Error> {
-        let refuse = |field, rule, why: String| {
-            Err(Rejection::Invalid(Problems::one(field, rule, why)).into())
+        let refuse = |field, rule, why: Message| {
+            Err(Rejection::Invalid(Problems::coded(field, rule, why)).into())
         };
         if let Some(number) = forward_of(after).filter(|it| Some(*it) != forward_of(before))
             && !number
@@ -34,7 +35,7 @@ impl Accounts {
                 .all(|it| it.is_ascii_digit() || "+*#()-./".contains(it) || it.is_whitespace())
             && !self.has_callflow(place.account, number).await?
         {
-            let why = "must be a phone number or an extension".to_owned();
+            let why = "must be a phone number or an extension".into();
             return refuse("call_forward.number", "invalid", why);
         }
         if place.kind.name == "queue"
@@ -42,7 +43,8 @@ impl Accounts {
             && !Queue(before).has_permanent_agents()
             && let Some(node) = self.documents().members_behind(PERMANENT_AGENTS_FORMAT).first()
         {
-            let why = format!("start or upgrade node {node} first: it could log these agents out");
+            let why =
+                message!("start or upgrade node {0} first: it could log these agents out", node);
             return refuse("permanent_agents", "invalid", why);
         }
         let new = mac_of(after).filter(|new| mac_of(before).as_ref() != Some(new));
@@ -54,9 +56,10 @@ impl Accounts {
         let mut others = others.iter().map(|entry| entry.fields());
         let Some(other) = others.find(|other| mac_of(other) == new) else { return Ok(()) };
         let name = Document(&other).name();
-        let why = format!(
-            "{name} has it, and a phone is provisioned with one line: let the second extension \
-             ring that phone"
+        let why = message!(
+            "{0} has it, and a phone is provisioned with one line: let the second extension \
+             ring that phone",
+            name
         );
         refuse("mac_address", "unique", why)
     }

@@ -53,7 +53,7 @@ pub(super) fn emergency_numbers(
     let mut new = Callflow(after).numbers().filter(|number| !Callflow(before).has_number(number));
     new.find_map(|number| {
         let why = emergency_numbers::refusal(number, country)?;
-        Some(Problems::one(NUMBERS, "forbidden", why).caused_by(NUMBERS, "forbidden", number))
+        Some(Problems::coded(NUMBERS, "forbidden", why).caused_by(NUMBERS, "forbidden", number))
     })
 }
 

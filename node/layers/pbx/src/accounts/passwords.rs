@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 
-use fipple_base::Error;
 use fipple_base::hex::{from_hex, to_hex};
+use fipple_base::{Error, message};
 use ring::pbkdf2::{self, PBKDF2_HMAC_SHA256};
 use tokio::sync::oneshot;
 
@@ -25,8 +25,8 @@ pub(super) fn check_password(password: &str) -> Result<(), Rejection> {
     if password.chars().count() >= PASSWORD_MIN {
         return Ok(());
     }
-    let why = format!("needs at least {PASSWORD_MIN} characters");
-    Err(Rejection::Invalid(Problems::one("password", "minLength", why)))
+    let why = message!("needs at least {0} characters", PASSWORD_MIN);
+    Err(Rejection::Invalid(Problems::coded("password", "minLength", why)))
 }
 
 /// What people type in a row, in either direction.

@@ -1,7 +1,7 @@
 //! Who may use which rate deck. The account that has a trunk sells the calls through it. Its decks
 //! apply, and those of the resellers between it and the caller.
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::{Document, Limits, Trunk};
 use fipple_rest::account::RatedeckUser;
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -110,8 +110,8 @@ impl Accounts {
         else {
             return Ok(());
         };
-        let why = format!("{} uses this rate deck: choose another one there first", user.name);
-        Err(Rejection::Invalid(Problems::one("id", "forbidden", why)).into())
+        let why = message!("{0} uses this rate deck: choose another one there first", user.name);
+        Err(Rejection::Invalid(Problems::coded("id", "forbidden", why)).into())
     }
 
     /// The account's carriers, the account and the accounts below it, each with its price list.

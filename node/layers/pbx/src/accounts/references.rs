@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::{Document, Fields, Step, is_media_id};
 use fipple_store::documents::database_of;
 use serde_json::Value;
@@ -72,10 +72,10 @@ impl Accounts {
             };
             if !fits {
                 let why = match kind {
-                    MEDIA => format!("{id} is not a media file, or belongs to another user"),
-                    _ => format!("{id} is not a document of the type {kind}"),
+                    MEDIA => message!("{0} is not a media file, or belongs to another user", id),
+                    _ => message!("{0} is not a document of the type {1}", id, kind),
                 };
-                return Err(Rejection::Invalid(Problems::one(&path, "invalid", why)).into());
+                return Err(Rejection::Invalid(Problems::coded(&path, "invalid", why)).into());
             }
         }
         Ok(())

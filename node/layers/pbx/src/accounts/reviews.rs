@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::MutexGuard;
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_callflow::number::emergency_numbers;
 use fipple_cluster::net::Locked;
 use fipple_model::{Account, Device, Fields, Party, is_enabled};
@@ -47,6 +48,14 @@ impl Named {
         }
     }
 
+    pub fn message(&self) -> Message {
+        let names = self.first.join(", ");
+        match self.count - self.first.len() {
+            0 => Message::literal(&names),
+            more => message!("{0} and {1} more", names, more),
+        }
+    }
+
     /// Adds those of an account.
     pub fn extend(&mut self, more: &Self, account: &str) {
         self.count += more.count;
@@ -57,11 +66,7 @@ impl Named {
 
 impl fmt::Display for Named {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.first.join(", "))?;
-        match self.count - self.first.len() {
-            0 => Ok(()),
-            more => write!(f, " and {more} more"),
-        }
+        f.write_str(&self.message())
     }
 }
 

@@ -1,5 +1,7 @@
 //! Checks documents against the declared fields, and lists all errors at once.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_base::problems::{Problems, UNUSABLE};
 use serde_json::{Map, Value, json};
 
@@ -102,41 +104,42 @@ fn below(above: &str, name: &str) -> String {
 }
 
 fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
-    let mut wrong =
-        |rule, message: String, target: Value| problems.add(path, rule, message, Some(target));
+    let mut wrong = |rule, message: Message, target: Value| {
+        problems.add_coded(path, rule, message, Some(target))
+    };
     match (kind, value) {
         (Kind::Text { min, max, form }, Value::String(text)) => {
             let length = text.chars().count();
             if length < *min {
                 let message = match min {
-                    1 => "must not be empty".to_owned(),
-                    _ => format!("must have at least {min} characters"),
+                    1 => "must not be empty".into(),
+                    _ => message!("must have at least {0} characters", min),
                 };
                 wrong("minLength", message, json!(min));
             } else if length > *max {
-                wrong("maxLength", format!("must have at most {max} characters"), json!(max));
+                wrong("maxLength", message!("must have at most {0} characters", max), json!(max));
             } else if !form.fits(text) {
-                wrong("pattern", format!("must be {}", form.rule()), json!(form.pattern()));
+                wrong("pattern", format!("must be {}", form.rule()).into(), json!(form.pattern()));
             } else if !form.is_usable(text) {
-                wrong(UNUSABLE, format!("must be {}", form.rule()), Value::Null);
+                wrong(UNUSABLE, format!("must be {}", form.rule()).into(), Value::Null);
             }
         }
         (Kind::Word(words), Value::String(text)) => {
             if !words.contains(&text.as_str()) {
-                wrong("enum", format!("must be one of {}", words.join(", ")), json!(words));
+                wrong("enum", message!("must be one of {0}", words.join(", ")), json!(words));
             }
         }
         (Kind::Integer { min, max }, Value::Number(number)) if !number.is_f64() => {
             let number = number.as_i64().unwrap_or(i64::MAX);
             if number < *min {
-                wrong("minimum", format!("must be at least {min}"), json!(min));
+                wrong("minimum", message!("must be at least {0}", min), json!(min));
             } else if number > *max {
-                wrong("maximum", format!("must be at most {max}"), json!(max));
+                wrong("maximum", message!("must be at most {0}", max), json!(max));
             }
         }
         (Kind::Amount, Value::Number(number)) => {
             if number.as_f64().is_none_or(|number| number < 0.0) {
-                wrong("minimum", "must be at least 0".to_owned(), json!(0));
+                wrong("minimum", "must be at least 0".into(), json!(0));
             }
         }
         (Kind::Flag, Value::Bool(_)) => {}
@@ -159,7 +162,7 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
         }
         _ => {
             let wanted = type_of(kind);
-            wrong("type", format!("must be of type {wanted}"), json!(wanted));
+            wrong("type", message!("must be of type {0}", wanted), json!(wanted));
         }
     }
 }

@@ -12,6 +12,7 @@ mod wording;
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::message::Coded;
 use fipple_cluster::Cluster;
 use fipple_model::Document;
 use fipple_rest::account::Story;
@@ -37,7 +38,7 @@ pub struct Stories<'a> {
 impl Stories<'_> {
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
-    pub async fn tell(&self, call: &Call) -> Result<Story, Error> {
+    pub async fn tell(&self, call: &Call) -> Result<Coded<Story>, Error> {
         // A called leg runs a callflow once it is transferred, so only an unanswered one has none.
         let legs = call.legs.iter().filter(|it| !it.is_outbound() || it.answered_at_ms.is_some());
         let mut all = BTreeMap::new();

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
+use fipple_base::message::{Coded, Codes, Message};
 use fipple_callflow::engine::RECALL_STEP;
-use fipple_rest::account::{AudioQuality, Moment, Story};
+use fipple_rest::account::{self, AudioQuality, Story};
 use serde_json::{Value, json};
 
 use super::{Names, wording};
@@ -21,22 +23,29 @@ const EARLY_MS: u64 = 250;
 /// The causes of a phone that stops ringing because the call has gone elsewhere, or has ended.
 const CALLED_OFF: [&str; 3] = ["LOSE_RACE", "ORIGINATOR_CANCEL", "PICKED_OFF"];
 
-fn moment(at_ms: u64, kind: &'static str, text: String, about: Value) -> Moment {
+type Moment = Coded<account::Moment>;
+
+fn moment(at_ms: u64, kind: &'static str, text: Message, about: Value) -> Moment {
     let Value::Object(mut about) = about else { return moment(at_ms, kind, text, json!({})) };
     about.retain(|_, value| value != "");
-    Moment { at_ms, kind: kind.to_owned(), text, about }
+    let value = account::Moment { at_ms, kind: kind.to_owned(), text: text.value, about };
+    Coded { value, codes: text.codes }
+}
+
+fn text_of(moment: &Moment) -> Message {
+    Coded { value: moment.text.clone(), codes: moment.codes.clone() }
 }
 
 /// A leg, and the display name of the party at its far end.
 struct Party<'a> {
     leg: &'a Record,
-    name: String,
+    name: Message,
 }
 
 impl<'a> Party<'a> {
     fn of(leg: &'a Record, names: &Names) -> Self {
         if leg.kind() == LegKind::Bot {
-            return Self { leg, name: "The program".to_owned() };
+            return Self { leg, name: "The program".into() };
         }
         let (name, number) = (leg.party().0, leg.party_number());
         // A phone is called under the name of its registration or its contact, such as
@@ -48,14 +57,14 @@ impl<'a> Party<'a> {
         Self { leg, name: wording::party(name, number) }
     }
 
-    fn moment(&self, at_ms: u64, kind: &'static str, text: String) -> Moment {
+    fn moment(&self, at_ms: u64, kind: &'static str, text: Message) -> Moment {
         let Record { uuid, device, .. } = self.leg;
         moment(at_ms, kind, text, json!({ "leg": uuid, "device": device }))
     }
 
-    fn end(&self, kind: &'static str, text: String) -> Moment {
+    fn end(&self, kind: &'static str, text: Message) -> Moment {
         let mut end = self.moment(self.leg.ended_at_ms, kind, text);
-        end.about.insert("cause".to_owned(), self.leg.hangup_cause.as_str().into());
+        end.value.about.insert("cause".to_owned(), self.leg.hangup_cause.as_str().into());
         end
     }
 
@@ -67,7 +76,7 @@ impl<'a> Party<'a> {
             return Some(self.end("cut_off", wording::ack_timeout(&self.name)));
         }
         if hung_up_by == own {
-            return Some(self.end("hangs_up", format!("{} hangs up", self.name)));
+            return Some(self.end("hangs_up", message!("{0} hangs up", self.name)));
         }
         Some(self.end("cut_off", wording::cut_off(hangup_cause, &self.name)?))
     }
@@ -83,7 +92,7 @@ impl<'a> Party<'a> {
             });
             at_ms = next.map(|(at_ms, _)| at_ms - 1).fold(last.ended_at_ms, u64::min);
         }
-        Some(self.moment(at_ms, "transfers", format!("{} transfers the call", self.name)))
+        Some(self.moment(at_ms, "transfers", message!("{0} transfers the call", self.name)))
     }
 
     /// How a phone joins the call by dialing: to consult, or to pick up a ringing or parked call.
@@ -93,17 +102,19 @@ impl<'a> Party<'a> {
             segment.legs.iter().any(|other| call.legs[*other].created_at_ms < leg.created_at_ms)
         });
         match picks_up {
-            Some(segment) => {
-                self.moment(segment.started_at_ms, "answers", format!("{name} picks up the call"))
-            }
+            Some(segment) => self.moment(
+                segment.started_at_ms,
+                "answers",
+                message!("{0} picks up the call", name),
+            ),
             None => self.calls(),
         }
     }
 
     fn calls(&self) -> Moment {
         let text = match self.leg.is_outbound() {
-            true => format!("An application calls {}", self.name),
-            false => format!("{} calls {}", self.name, self.leg.destination_number),
+            true => message!("An application calls {0}", self.name),
+            false => message!("{0} calls {1}", self.name, self.leg.destination_number),
         };
         self.moment(self.leg.created_at_ms, "calls", text)
     }
@@ -112,14 +123,14 @@ impl<'a> Party<'a> {
     fn called(&self, steps: &[Moment]) -> Vec<Moment> {
         let (Record { created_at_ms, hangup_cause, .. }, name) = (self.leg, &self.name);
         if self.leg.kind() == LegKind::Bot {
-            return vec![self.end("stream", wording::stream_ends(hangup_cause).to_owned())];
+            return vec![self.end("stream", wording::stream_ends(hangup_cause).into())];
         }
-        let rings = self.moment(*created_at_ms, "rings", format!("The switch rings {name}"));
+        let rings = self.moment(*created_at_ms, "rings", message!("The switch rings {0}", name));
         let mut moments = vec![rings];
         match self.leg.answered_at_ms {
             Some(at_ms) => {
                 let after = wording::duration(at_ms.saturating_sub(*created_at_ms));
-                let text = format!("{name} answers after {after}");
+                let text = message!("{0} answers after {1}", name, after);
                 moments.push(self.moment(at_ms, "answers", text));
             }
             None if CALLED_OFF.contains(&hangup_cause.as_str()) => {}
@@ -127,7 +138,7 @@ impl<'a> Party<'a> {
                 let mut end = self.end("no_answer", wording::not_taken(hangup_cause, name));
                 // It comes before the step that it leads to, even within one millisecond.
                 if end.at_ms > *created_at_ms && steps.iter().any(|it| it.at_ms == end.at_ms) {
-                    end.at_ms -= 1;
+                    end.value.at_ms -= 1;
                 }
                 moments.push(end);
             }
@@ -135,14 +146,14 @@ impl<'a> Party<'a> {
         let steps = steps.iter().filter(|step| step.kind == "step").map(|step| step.at_ms);
         let steps = steps.filter(|at_ms| *at_ms <= created_at_ms + EARLY_MS);
         let called_ms = steps.min_by_key(|at_ms| at_ms.abs_diff(*created_at_ms)).unwrap_or(0);
-        moments.iter_mut().for_each(|moment| moment.at_ms = moment.at_ms.max(called_ms));
+        moments.iter_mut().for_each(|moment| moment.value.at_ms = moment.at_ms.max(called_ms));
         moments
     }
 
-    fn sound(&self) -> Option<AudioQuality> {
+    fn sound(&self, codes: &mut Codes) -> Option<AudioQuality> {
         let Record { uuid, lost_percent, jitter_ms, mos, .. } = self.leg.clone();
         let sound = self.leg.sound()?;
-        let text = wording::sound(&self.name, sound, self.leg);
+        let text = wording::sound(&self.name, sound, self.leg).into_part(codes);
         Some(AudioQuality {
             leg: uuid,
             text,
@@ -154,45 +165,46 @@ impl<'a> Party<'a> {
     }
 }
 
-fn of_step((at_ms, step): (u64, Step), caller: &str, names: &Names) -> Option<Moment> {
+fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Option<Moment> {
     let node = |id: &String| names.get(id).unwrap_or(id).clone();
     let (kind, text, about) = match step {
         Step::Module { module, document } if module == "sleep" && document == RECALL_STEP => {
-            ("step", wording::RECALL.to_owned(), json!({ "module": module }))
+            ("step", wording::RECALL.into(), json!({ "module": module }))
         }
         Step::Module { module, document } => {
             let text = wording::module(&module, names.get(&document))?;
             ("step", text, json!({ "module": module, "document": document }))
         }
         Step::Application { name } => {
-            ("step", format!("The switch runs {name}"), json!({ "application": name }))
+            ("step", message!("The switch runs {0}", name), json!({ "application": name }))
         }
         Step::Keys { keys } => {
-            ("keys", format!("{caller} presses {keys}"), json!({ "keys": keys }))
+            ("keys", message!("{0} presses {1}", caller, keys), json!({ "keys": keys }))
         }
         Step::Unreached { cause } => {
             ("unreached", wording::unreached(&cause), json!({ "cause": cause }))
         }
         Step::Refused { number, reason } => {
-            let text = format!("The call to {number} is refused: {reason}");
+            let text =
+                message!("The call to {0} is refused: {1}", number, Message::uncoded(&reason));
             ("refused", text, json!({ "number": number }))
         }
         Step::Limit { calls, is_own } => {
             let text = match is_own {
-                true => format!("The account has reached its call limit of {calls}"),
-                false => format!("A parent account has reached its call limit of {calls}"),
+                true => message!("The account has reached its call limit of {0}", calls),
+                false => message!("A parent account has reached its call limit of {0}", calls),
             };
             ("refused", text, json!({}))
         }
         Step::Takeover { node: id, former } => {
-            let text = format!("Node {} takes the call over from {}", node(&id), node(&former));
+            let text = message!("Node {0} takes the call over from {1}", node(&id), node(&former));
             ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))
         }
         Step::Fallback => {
             let text = "No node controls the call, so the switch sends it to the fallback";
-            ("fallback", text.to_owned(), json!({}))
+            ("fallback", text.into(), json!({}))
         }
-        Step::Gap { count } => ("gap", format!("{count} steps are left out"), json!({})),
+        Step::Gap { count } => ("gap", message!("{0} steps are left out", count), json!({})),
     };
     Some(moment(at_ms, kind, text, about))
 }
@@ -207,7 +219,7 @@ fn is_merge(call: &Call, (at_ms, step): &(u64, Step)) -> bool {
 }
 
 /// The story of a call. `steps` has those of each leg, by UUID.
-pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) -> Story {
+pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) -> Coded<Story> {
     let parties: Vec<_> = call.parties().into_iter().map(|leg| Party::of(leg, names)).collect();
     let (caller, others) = (&parties[0], &parties[1..]);
     let mut moments = vec![caller.calls()];
@@ -248,15 +260,15 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
     let reason = match (last.own_end(), by_other) {
         // The switch passes the cause of one leg on to the other.
         (Some(own), Some(other)) if own.kind == "cut_off" || other.at_ms < own.at_ms => {
-            other.text.clone()
+            text_of(other)
         }
-        (None, Some(other)) => other.text.clone(),
+        (None, Some(other)) => text_of(other),
         (own, _) => {
             let own =
                 own.unwrap_or_else(|| last.end("ends", wording::ended(&last.leg.hangup_cause)));
             let refused =
                 moments.last().filter(|last| last.kind == "refused" && own.kind == "ends");
-            let reason = refused.unwrap_or(&own).text.clone();
+            let reason = text_of(refused.unwrap_or(&own));
             moments.push(own);
             reason
         }
@@ -264,12 +276,14 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
     let start_ms = caller.leg.created_at_ms;
     moments.sort_by_key(|moment| moment.at_ms.max(start_ms));
     let length = wording::duration(last.leg.ended_at_ms.saturating_sub(start_ms));
-    Story {
+    let Coded { value: moments, mut codes } = Coded::<Vec<_>>::from_iter(moments);
+    let value = Story {
         call: call.id().to_owned(),
         account: call.first().account.clone(),
         switch: call.first().switch.clone(),
-        summary: format!("{reason}. The call lasted {length}."),
+        summary: message!("{0}. The call lasted {1}.", reason, length).into_part(&mut codes),
         moments,
-        sound: parties.iter().filter_map(Party::sound).collect(),
-    }
+        sound: parties.iter().filter_map(|party| party.sound(&mut codes)).collect(),
+    };
+    Coded { value, codes }
 }

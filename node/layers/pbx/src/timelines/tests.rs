@@ -4,7 +4,7 @@ use super::*;
 use crate::history::assemble;
 use crate::records::Record;
 
-fn tell(first: &Record, others: Vec<Record>, steps: Steps, names: &Names) -> Story {
+fn tell(first: &Record, others: Vec<Record>, steps: Steps, names: &Names) -> Coded<Story> {
     let calls = assemble([first.clone()].into_iter().chain(others).collect());
     telling::tell(&calls[0], &[(first.uuid.clone(), steps)].into(), names)
 }
@@ -41,6 +41,21 @@ fn phone(device: &str, answered_at_ms: Option<u64>, end: (u64, &str, &str)) -> R
 fn names() -> Names {
     let names = [("main", "Main"), ("d1", "Ann"), ("d2", "Bob"), ("d3", "Cy"), ("n2", "west-2")];
     names.into_iter().map(|(id, name)| (id.to_owned(), name.to_owned())).collect()
+}
+
+#[cfg(feature = "server")]
+#[test]
+fn names_are_literals_even_if_they_read_like_our_own_words() {
+    for name in ["Bank of America", "Support calls Berlin", "Somebody", "The program"] {
+        let mut unknown = caller(9_000, "NORMAL_CLEARING", "caller");
+        (unknown.caller_id_name, unknown.caller_id_number) = Default::default();
+        let busy = phone("d1", None, (4_200, "USER_BUSY", "callee"));
+        let names = [("d1".to_owned(), name.to_owned())].into();
+        let codes = tell(&unknown, vec![busy], Vec::new(), &names).codes;
+        let busy = codes.get(&format!("{name} is busy")).unwrap();
+        assert_eq!((busy.code.as_str(), &busy.literals[..]), ("is_busy", &[0][..]));
+        assert_eq!(codes.get("Somebody calls 100").unwrap().literals, [1]);
+    }
 }
 
 #[test]
@@ -95,7 +110,7 @@ fn a_call_that_was_cut_off_says_why_after_everything_that_led_there() {
 fn the_summary_names_whoever_ended_the_call() {
     let summary = |first: Record, other: Option<(u64, &str, &str)>| {
         let others = other.map(|end| phone("d1", Some(5_000), end)).into_iter().collect();
-        let summary = tell(&first, others, Vec::new(), &names()).summary;
+        let summary = tell(&first, others, Vec::new(), &names()).value.summary;
         summary.split(". ").next().unwrap().to_owned()
     };
     let ended = |by| caller(9_000, "NORMAL_CLEARING", by);

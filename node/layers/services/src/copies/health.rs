@@ -1,7 +1,7 @@
 //! Data that has only one copy, or none.
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::{Error, message};
 
 use super::Copies;
 use crate::health::{HealthCheck, Notice};
@@ -19,9 +19,9 @@ impl Copies {
             let name = loss.name;
             Notice::new(
                 format!("records_lost/{node}"),
-                format!("Records may have been lost with node {name}"),
+                message!("Records may have been lost with node {0}", name),
                 "Sums and exports that cover its time are marked as incomplete.",
-                format!("Restore a backup, then run `fipple members accept-loss {name}`."),
+                message!("Restore a backup, then run `fipple members accept-loss {0}`.", name),
             )
         });
         notices.collect()
@@ -33,7 +33,7 @@ impl Copies {
         (total > 0 && !redundancy.is_alone).then(|| {
             Notice::new(
                 "single_copies",
-                format!("Records and audio files with only one copy: {total}"),
+                message!("Records and audio files with only one copy: {0}", total),
                 "They will be lost if the disk that holds them fails.",
                 "Keep two full members running with free disk space. They restore the copies.",
             )

@@ -1,7 +1,7 @@
 //! Prepaid credit that no call can reach any more.
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::{Error, message};
 
 use super::Credit;
 use crate::health::{HealthCheck, Notice};
@@ -13,9 +13,9 @@ impl HealthCheck for Credit {
         let stranded = |switch: String| {
             Notice::new(
                 format!("stranded_credit/{switch}"),
-                format!("The removed switch {switch} still holds prepaid credit"),
+                message!("The removed switch {0} still holds prepaid credit", switch),
                 "Accounts cannot spend their whole balance.",
-                format!("If it is gone for good, run `fipple credit write-off {switch}`."),
+                message!("If it is gone for good, run `fipple credit write-off {0}`.", switch),
             )
         };
         Ok(self.removed_switches().await.into_iter().map(stranded).collect())

@@ -1,7 +1,8 @@
 //! What keeps browsers from reaching the console over HTTPS.
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 
 use super::Https;
 use crate::health::{HealthCheck, Notice};
@@ -12,7 +13,7 @@ impl HealthCheck for Https {
         let Some(problem) = self.problem() else { return Ok(Vec::new()) };
         Ok(vec![Notice::new(
             "https",
-            format!("HTTPS needs a new certificate: {problem}"),
+            message!("HTTPS needs a new certificate: {0}", Message::uncoded(&problem)),
             "Without a valid one, browsers and Linphone refuse the name. Calls go on.",
             "Check that the name leads to port 443 of the full members, or upload new files.",
         )])
@@ -22,7 +23,7 @@ impl HealthCheck for Https {
         let Some(problem) = self.listen_problem() else { return Vec::new() };
         vec![Notice::new(
             "https_port",
-            format!("Node {node} does not serve HTTPS: {problem}"),
+            message!("Node {0} does not serve HTTPS: {1}", node, Message::uncoded(&problem)),
             "Browsers cannot reach this node over HTTPS.",
             "Stop the program that has the port, or choose another one with the setting `https`.",
         )]

@@ -4,9 +4,9 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::Error;
 use fipple_base::address::is_web_name;
 use fipple_base::external::{connect, handshake};
+use fipple_base::{Error, message};
 use fipple_cluster::net::{Host, Locked};
 use fipple_pbx::sip_health::Health;
 use fipple_store::journal::Log;
@@ -70,7 +70,7 @@ impl SwitchCertificates {
                 let left_s =
                     end_s.timestamp().cast_unsigned().saturating_sub(self.log.now_ms() / 1_000);
                 let days = Some(left_s.div_ceil(86_400)).filter(|days| *days <= WARNING_DAYS)?;
-                format!("the certificate expires within {days} days")
+                message!("the certificate expires within {0} days", days)
             }
             // Browsers may trust a CA that this machine does not.
             Err(error) if error.to_string().contains("expired") => {
@@ -80,7 +80,7 @@ impl SwitchCertificates {
         };
         Some(Notice::new(
             format!("switch_certificate/{switch}"),
-            format!("Switch {switch} needs a new certificate for browsers: {problem}"),
+            message!("Switch {0} needs a new certificate for browsers: {1}", switch, problem),
             "Without a valid one, the console's phone and call buttons cannot connect.",
             "Run `fipple switch install` there with the new --web-certificate and --web-key, and \
              restart FreeSWITCH.",

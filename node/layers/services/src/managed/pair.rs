@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::net::{Ipv4Addr, SocketAddr};
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_pbx::catalog::PairMachine;
 use fipple_protocol::pair::{Address, Rank, Taken};
 use fipple_rest::operator::PairStatus;
@@ -112,20 +113,23 @@ impl Problem {
     pub fn no_standby(standby: Readiness, link_failure: Option<&String>) -> Self {
         let (title, remedy) = match (standby, link_failure) {
             (Readiness::Missing, None) => (
-                "The pair has no standby".to_owned(),
+                "The pair has no standby".into(),
                 "Run the command that `fipple token create` prints on a second machine, with the \
                  same `--pair`. Or end the pair: `sudo fipple up --pair none`."
-                    .to_owned(),
+                    .into(),
             ),
             (Readiness::Missing, Some(why)) => (
-                format!("The pair's standby is missing ({why})"),
-                format!("Run `sudo fipple up` on it, and open TCP port {PORT} between the two."),
+                message!("The pair's standby is missing ({0})", Message::uncoded(&why)),
+                message!(
+                    "Run `sudo fipple up` on it, and open TCP port {0} between the two.",
+                    PORT
+                ),
             ),
             _ => (
-                "The pair's standby is not ready".to_owned(),
+                "The pair's standby is not ready".into(),
                 "Run `fipple switch show` on it. If that finds nothing, check its load and its \
                  disk."
-                    .to_owned(),
+                    .into(),
             ),
         };
         Self::new("pair", title, NO_FAILOVER, remedy)
@@ -134,7 +138,7 @@ impl Problem {
     pub fn vrrp_fails(why: impl Display) -> Self {
         Self::new(
             "vrrp",
-            format!("VRRP does not work: {why}"),
+            message!("VRRP does not work: {0}", Message::uncoded(&why)),
             "This machine cannot take the pair's address.",
             "Run `sudo fipple up` on it.",
         )

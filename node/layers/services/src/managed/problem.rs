@@ -5,6 +5,8 @@ use std::fmt::{self, Display};
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
 
+use fipple_base::message;
+use fipple_base::message::{Codes, Message};
 use fipple_rest::operator::SwitchProblem;
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +19,9 @@ pub struct Problem {
     pub title: String,
     pub effect: String,
     pub remedy: String,
+    /// A keeper of an earlier release reports none.
+    #[serde(default)]
+    pub codes: Codes,
 }
 
 const NO_CALLS: &str = "No calls work on this switch, including emergency calls.";
@@ -28,7 +33,7 @@ impl Display for Problem {
 }
 
 impl From<Problem> for SwitchProblem {
-    fn from(Problem { key, is_critical, title, effect, remedy }: Problem) -> Self {
+    fn from(Problem { key, is_critical, title, effect, remedy, .. }: Problem) -> Self {
         Self { key, is_critical, title, effect, remedy }
     }
 }
@@ -36,17 +41,24 @@ impl From<Problem> for SwitchProblem {
 impl Problem {
     pub(super) fn new(
         key: impl Display,
-        title: impl Display,
+        title: impl Into<Message>,
         effect: &str,
-        remedy: impl Display,
+        remedy: impl Into<Message>,
     ) -> Self {
+        let mut codes = Codes::default();
         Self {
             key: format!("switch_{key}"),
             is_critical: false,
-            title: title.to_string(),
+            title: title.into().into_part(&mut codes),
             effect: effect.into(),
-            remedy: remedy.to_string(),
+            remedy: remedy.into().into_part(&mut codes),
+            codes,
         }
+    }
+
+    fn titled(mut self, title: Message) -> Self {
+        self.title = title.into_part(&mut self.codes);
+        self
     }
 
     fn critical(self) -> Self {
@@ -66,7 +78,7 @@ impl Problem {
     pub fn unresponsive(part: &str) -> Self {
         let problem = Self::new(
             "unresponsive",
-            format!("FreeSWITCH does not respond on {part}"),
+            message!("FreeSWITCH does not respond on {0}", part),
             "Calls in progress continue, but new calls fail.",
             "It is restarted after the last call. To restart it now, send it SIGKILL: answered \
              calls are restored.",
@@ -77,29 +89,41 @@ impl Problem {
     pub fn not_applied(why: impl Display) -> Self {
         Self::new(
             "settings",
-            format!("The settings cannot be applied: {why}"),
+            message!("The settings cannot be applied: {0}", Message::uncoded(&why)),
             "The switch keeps its previous settings.",
             "Fix the cause. fipple retries automatically.",
         )
     }
 
     pub fn not_running(why: impl Display, logs: &Path) -> Self {
-        let remedy = format!("fipple keeps restarting it. Check the logs in {}.", logs.display());
-        Self::new("process", format!("FreeSWITCH is down: {why}"), NO_CALLS, remedy).critical()
+        let remedy = message!("fipple keeps restarting it. Check the logs in {0}.", logs.display());
+        Self::new(
+            "process",
+            message!("FreeSWITCH is down: {0}", Message::uncoded(&why)),
+            NO_CALLS,
+            remedy,
+        )
+        .critical()
     }
 
     pub fn node_fails(why: impl Display) -> Self {
         let effect = "Without another node, only emergency calls and calls in progress work.";
         let remedy = "Fix the cause. fipple retries automatically.";
-        Self::new("node", format!("The node does not start: {why}"), effect, remedy).critical()
+        Self::new(
+            "node",
+            message!("The node does not start: {0}", Message::uncoded(&why)),
+            effect,
+            remedy,
+        )
+        .critical()
     }
 
     pub fn profile_fails(profile: &str, logs: &Path) -> Self {
         let problem = Self::new(
             format!("profile/{profile}"),
-            format!("The SIP profile {profile} does not start"),
+            message!("The SIP profile {0} does not start", profile),
             "Its phones or trunks cannot make or receive calls.",
-            format!("fipple keeps restarting it. Check the logs in {}.", logs.display()),
+            message!("fipple keeps restarting it. Check the logs in {0}.", logs.display()),
         );
         problem.critical()
     }
@@ -109,12 +133,14 @@ impl Problem {
         let (ip, port) = (socket.ip(), socket.port());
         let problem = Self::new(
             format!("port/{socket}"),
-            format!("Port {port} on {ip} is in use by another process"),
+            message!("Port {0} on {1} is in use by another process", port, ip),
             "The switch cannot accept SIP there.",
-            format!(
-                "Find the process with `sudo ss -tulpn sport = :{port}` and stop it, or run \
-                 `fipple up {flag}`. If it is FreeSWITCH's own service, run `sudo systemctl \
-                 disable --now freeswitch`."
+            message!(
+                "Find the process with `sudo ss -tulpn sport = :{0}` and stop it, or run `fipple \
+                 up {1}`. If it is FreeSWITCH's own service, run `sudo systemctl disable --now \
+                 freeswitch`.",
+                port,
+                flag
             ),
         );
         Self { is_critical: is_fatal, ..problem }
@@ -132,25 +158,25 @@ impl Problem {
         let flag = if address.is_ipv4() { "--address" } else { "--ipv6-address" };
         let problem = Self::new(
             format!("address/{address}"),
-            format!("The machine does not have the address {address}"),
+            message!("The machine does not have the address {0}", address),
             "Phones and carriers that use this address cannot reach the switch.",
-            format!("Check the machine's network, or run `fipple switch set {flag} auto`."),
+            message!("Check the machine's network, or run `fipple switch set {0} auto`.", flag),
         );
         problem.critical()
     }
 
     pub fn link_down(address: IpAddr) -> Self {
         Self {
-            title: format!("The network link for {address} is down"),
             remedy: "Check the machine's cable and its port on the network switch.".into(),
             ..Self::address_missing(address)
         }
+        .titled(message!("The network link for {0} is down", address))
     }
 
     pub fn file_set_aside(path: &Path) -> Self {
         Self::new(
             format!("file/{}", path.file_name().unwrap_or_default().display()),
-            format!("A malformed XML file was renamed to {}", path.display()),
+            message!("A malformed XML file was renamed to {0}", path.display()),
             "FreeSWITCH could not start with it, and now runs without it.",
             "Fix it and rename it back, or delete it.",
         )
@@ -168,7 +194,7 @@ impl Problem {
     pub fn no_public_address(server: &str) -> Self {
         Self::new(
             "public_address",
-            format!("The public address is unknown: the lookup of {server} failed"),
+            message!("The public address is unknown: the lookup of {0} failed", server),
             "Local calls work. Behind NAT, trunks and remote phones may have no audio.",
             "Check the internet connection, or run `fipple switch set --public ADDRESS`. Without \
              NAT, use `--public none`.",
@@ -177,10 +203,10 @@ impl Problem {
 
     pub fn stale_public_address(server: &str) -> Self {
         Self {
-            title: format!("The public address cannot be verified: the lookup of {server} failed"),
             effect: "The switch keeps the last known address, and would miss a change.".into(),
             ..Self::no_public_address(server)
         }
+        .titled(message!("The public address cannot be verified: the lookup of {0} failed", server))
     }
 
     pub fn restart_pending(hour: Option<i8>) -> Self {
@@ -189,7 +215,9 @@ impl Problem {
             "A change is waiting for a restart of SIP",
             "Calls work with the previous addresses, ports, certificate and FreeSWITCH.",
             match hour {
-                Some(hour) => format!("It applies between {hour}:00 and {hour}:59, when idle."),
+                Some(hour) => {
+                    message!("It applies between {0}:00 and {1}:59, when idle.", hour, hour)
+                }
                 None => "It applies as soon as no call is up.".into(),
             },
         )
@@ -198,14 +226,14 @@ impl Problem {
     pub fn no_prompts(sounds: &Path, install: &str) -> Self {
         Self::new(
             "prompts",
-            format!("FreeSWITCH's sound files are not in {}", sounds.display()),
+            message!("FreeSWITCH's sound files are not in {0}", sounds.display()),
             "Calls work, but voicemail and other prompts are silent.",
-            format!("Install them ({install}), or run `fipple up --sounds DIR`."),
+            message!("Install them ({0}), or run `fipple up --sounds DIR`.", install),
         )
     }
 
     pub fn no_module(module: &str, effect: &str, install: &str) -> Self {
-        let title = format!("FreeSWITCH lacks {module}");
-        Self::new(format!("module/{module}"), title, effect, format!("Install it ({install})."))
+        let title = message!("FreeSWITCH lacks {0}", module);
+        Self::new(format!("module/{module}"), title, effect, message!("Install it ({0}).", install))
     }
 }

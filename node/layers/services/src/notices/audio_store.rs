@@ -1,5 +1,7 @@
 //! Problems with the audio on this node's disk.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_pbx::media::Sounds;
 
 use crate::health::{HealthCheck, Notice};
@@ -10,9 +12,15 @@ impl HealthCheck for Sounds {
         let migration = state.migration.unwrap_or_default();
         let room = migration.needs_free_bytes.map(|bytes| {
             let megabytes = bytes.div_ceil(1_000_000);
-            format!("Node {node} needs {megabytes} MB of free space to move its audio to files")
+            message!(
+                "Node {0} needs {1} MB of free space to move its audio to files",
+                node,
+                megabytes
+            )
         });
-        let failed = |error| format!("Node {node} cannot move its audio to files: {error}");
+        let failed = |error| {
+            message!("Node {0} cannot move its audio to files: {1}", node, Message::uncoded(&error))
+        };
         let mut found = Vec::from_iter(room.or(migration.error.map(failed)).map(|title| {
             Notice::new(
                 "audio_migration",
@@ -24,7 +32,7 @@ impl HealthCheck for Sounds {
         if let count @ 1.. = state.damaged_files {
             found.push(Notice::new(
                 "audio_damaged",
-                format!("Node {node} has damaged audio files with no other copy: {count}"),
+                message!("Node {0} has damaged audio files with no other copy: {1}", node, count),
                 "These prompts, messages, recordings or faxes are unavailable.",
                 "Start the nodes that are down, or restore a backup. The files are in \
                  audio/.damaged in its data directory.",

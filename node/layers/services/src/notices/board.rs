@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use fipple_rest::operator::{Notice, Severity};
+use fipple_rest::operator::Severity;
+
+use crate::notice::Notice;
 
 /// How long a problem must last, or be gone, before people are notified, in milliseconds. A node
 /// that restarts for an upgrade is back sooner, and a flapping problem makes one notice.
@@ -56,15 +58,15 @@ impl Board {
         };
         let gone = self.open.iter().filter(|(key, _)| !found.contains_key(*key));
         let cleared = gone.filter(|(key, _)| lasts(key).is_some());
-        let cleared = cleared.map(|(_, (open, _))| Notice { is_cleared: true, ..open.clone() });
+        let cleared = cleared.map(|(_, (open, _))| open.clone().cleared());
         let mut updates: Vec<_> = cleared.map(Update::Tell).collect();
         for (key, finding) in found {
             let Some((open, stored_ms)) = self.open.get(&key) else {
-                let raise = |since_ms| Update::Tell(Notice { since_ms, ..finding });
+                let raise = |since_ms| Update::Tell(finding.since(since_ms));
                 updates.extend(lasts(&key).map(raise));
                 continue;
             };
-            let notice = Notice { since_ms: open.since_ms, ..finding };
+            let notice = finding.since(open.since_ms);
             let wait_ms = if notice == *open {
                 RENEWAL_MS
             } else if notice.severity == Severity::Critical || !subject(&notice).eq(subject(open)) {

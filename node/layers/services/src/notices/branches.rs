@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use fipple_base::message;
 use fipple_cluster::MemberState;
 use fipple_pbx::accounts::reviews::Named;
 use fipple_pbx::catalog::Listed;
@@ -28,7 +29,7 @@ impl Notices {
         let cut_off = |account: &str, site: &str| {
             Notice::new(
                 format!("cut_off/{account}"),
-                format!("This site is cut off from the rest of the cluster: {site}"),
+                message!("This site is cut off from the rest of the cluster: {0}", site),
                 "Local calls and voicemail work, but other sites may be unreachable. Changes, \
                  messages and CDRs are merged when the link is back.",
                 "Check this site's internet connection, and that a full member is running.",
@@ -52,7 +53,7 @@ impl Notices {
                 let name = self.accounts.name_or_id(&account).await;
                 let notice = Notice::new(
                     format!("branch_media/{switch}/{account}"),
-                    format!("Switch {switch} lacks greetings or hold music of {name}"),
+                    message!("Switch {0} lacks greetings or hold music of {1}", switch, name),
                     "Callers do not hear them while the branch is cut off.",
                     "Check the branch's link and disk space, or use shorter recordings.",
                 );
@@ -78,9 +79,9 @@ impl Notices {
         if accounts.is_empty() && switch.home().is_some() {
             let notice = Notice::new(
                 format!("branch_empty/{zone}"),
-                format!("Branch {zone} serves no account"),
+                message!("Branch {0} serves no account", zone),
                 "No phone can register there.",
-                format!("Run `fipple zones add {zone} ACCOUNT`."),
+                message!("Run `fipple zones add {0} ACCOUNT`.", zone),
             );
             found.push(notice.critical());
         }
@@ -90,7 +91,7 @@ impl Notices {
             if !is_up {
                 let notice = Notice::new(
                     format!("branch_down/{zone}/{id}"),
-                    format!("Branch {zone} of {name} is cut off or down"),
+                    message!("Branch {0} of {1} is cut off or down", zone, name),
                     "Its phones may be unreachable from other sites. If only its link is down, \
                      local calls continue there.",
                     "Check the branch's power and internet connection.",
@@ -101,7 +102,7 @@ impl Notices {
             if is_up && switch.edge.is_some_and(|edge| !keepers.contains(&edge)) {
                 found.push(Notice::new(
                     format!("branch_partial/{zone}/{id}"),
-                    format!("Branch {zone} keeps only a part of {name}"),
+                    message!("Branch {0} keeps only a part of {1}", zone, name),
                     "Phones and calls that need the rest fail there.",
                     "Remove the `keep` setting from its node, and restart the node.",
                 ));
@@ -110,9 +111,13 @@ impl Notices {
             if suppliers.iter().any(|parent| !self.catalog.may_serve(&switch.name, parent)) {
                 let notice = Notice::new(
                     format!("branch_trunks/{zone}/{id}"),
-                    format!("Branch {zone} lacks the parent account whose trunks {name} uses"),
+                    message!(
+                        "Branch {0} lacks the parent account whose trunks {1} uses",
+                        zone,
+                        name
+                    ),
                     "Its outbound calls fail there.",
-                    format!("Give it its own trunk, or run `fipple zones add {zone} {id}`."),
+                    message!("Give it its own trunk, or run `fipple zones add {0} {1}`.", zone, id),
                 );
                 found.push(notice.critical());
             }
@@ -138,9 +143,13 @@ impl Notices {
         (phones.count > 0).then(|| {
             Notice::new(
                 format!("branch_foreign/{name}"),
-                format!("Branch {zone} refuses phones of accounts it does not serve: {phones}"),
+                message!(
+                    "Branch {0} refuses phones of accounts it does not serve: {1}",
+                    zone,
+                    phones.message()
+                ),
                 "They cannot register there, or make emergency calls.",
-                format!("If they belong there, run `fipple zones add {zone} ACCOUNT`."),
+                message!("If they belong there, run `fipple zones add {0} ACCOUNT`.", zone),
             )
         })
     }

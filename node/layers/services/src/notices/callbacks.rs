@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::{Account, is_enabled};
 use fipple_pbx::accounts::reviews::Named;
 
@@ -33,7 +33,7 @@ impl Notices {
         }
         let notice = Notice::new(
             format!("emergency_unreachable/{}", office.id),
-            format!("Emergency callback numbers ring nobody in this account: {dead}"),
+            message!("Emergency callback numbers ring nobody in this account: {0}", dead.message()),
             "A dispatcher who calls back may not get through.",
             "Check the number, have it assigned to this account, and give it to a person or group.",
         );
@@ -55,7 +55,7 @@ impl Notices {
 fn suspension(office: &Office<'_>) -> Notice {
     Notice::new(
         format!("emergency_suspended/{}", office.id),
-        format!("Emergency calls may fail: {} is suspended", office.account().name()),
+        message!("Emergency calls may fail: {0} is suspended", office.account().name()),
         "Its phones cannot register, and many phones do not dial while unregistered.",
         "Tell the customer. To stop only outbound calls, enable the account and set its call limit \
          to 0.",

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::hex::from_hex;
+use fipple_base::message;
 use fipple_model::{Document, User};
 use fipple_pbx::accounts::reviews::Named;
 use fipple_store::documents::database_of;
@@ -62,7 +63,7 @@ fn named(all: impl IntoIterator<Item = String>) -> Named {
 fn missing(switch: &str, files: impl Iterator<Item = String>) -> Notice {
     Notice::new(
         format!("prompts_missing/{switch}"),
-        format!("Prompts are missing on switch {switch}: {}", named(files)),
+        message!("Prompts are missing on switch {0}: {1}", switch, named(files).message()),
         "Callers hear them in the switch's own language, or not at all. Without any recording \
          announcement, they hear a warning tone.",
         "Add the files on the switch's machine, or upload custom prompts to the account.",
@@ -72,7 +73,7 @@ fn missing(switch: &str, files: impl Iterator<Item = String>) -> Notice {
 fn logged_out(account: &str, agents: BTreeSet<String>) -> Notice {
     Notice::new(
         format!("agents_logged_out/{account}"),
-        format!("Agents were logged out for not answering: {}", named(agents)),
+        message!("Agents were logged out for not answering: {0}", named(agents).message()),
         "They get no queue calls, and a queue without agents may turn callers away.",
         "Have them log in again. Automatic logout can be turned off on the Settings page.",
     )

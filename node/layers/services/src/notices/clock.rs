@@ -1,5 +1,6 @@
 //! A clock by which this node deletes nothing.
 
+use fipple_base::message;
 use fipple_cluster::Doubt;
 
 use super::Notice;
@@ -11,10 +12,10 @@ const UNWITNESSED_MS: u64 = 86_400_000;
 pub(super) fn unconfirmed(name: &str, doubt: Doubt) -> Option<Notice> {
     let title = match doubt {
         Doubt::Unwitnessed { uptime_ms } if uptime_ms < UNWITNESSED_MS => return None,
-        Doubt::Unset => format!("The clock of node {name} is not set"),
-        Doubt::Jumped { .. } => format!("The clock of node {name} has jumped"),
+        Doubt::Unset => message!("The clock of node {0} is not set", name),
+        Doubt::Jumped { .. } => message!("The clock of node {0} has jumped", name),
         Doubt::Disputed | Doubt::Unwitnessed { .. } => {
-            format!("Too few full members confirm the clock of node {name}")
+            message!("Too few full members confirm the clock of node {0}", name)
         }
     };
     Some(Notice::new(

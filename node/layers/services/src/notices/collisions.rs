@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_crdt::Conflict;
 use fipple_pbx::accounts::reviews::Named;
 use fipple_store::documents::ACCOUNT_DATABASE;
@@ -28,7 +28,7 @@ impl Notices {
         let usernames = usernames.into_iter().map(|(account, phones)| {
             Notice::new(
                 format!("username_conflict/{account}"),
-                format!("Phones have another phone's SIP username: {phones}"),
+                message!("Phones have another phone's SIP username: {0}", phones.message()),
                 "They can make calls, including emergency calls, but their inbound calls ring the \
                  other phone.",
                 "Add each of them again with a new username, set the phone up with it, and then \
@@ -40,7 +40,10 @@ impl Notices {
         let extensions = extensions.into_iter().map(|(account, callflows)| {
             Notice::new(
                 format!("extension_conflict/{account}"),
-                format!("Extensions were already assigned at another site: {callflows}"),
+                message!(
+                    "Extensions were already assigned at another site: {0}",
+                    callflows.message()
+                ),
                 "Calls go to whoever had the extension first.",
                 "Give them other extensions, on the People or Numbers page or with `fipple person \
                  change ACCOUNT NAME --extension NUMBER`.",

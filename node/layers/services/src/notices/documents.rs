@@ -19,7 +19,7 @@ impl Notices {
                  often",
                 size_bytes / 1024
             );
-            warnings.push(Warning { subject: "long_history", message });
+            warnings.push(Warning::new("long_history", message.into()));
         }
         let mut others = members.all.keys().filter(|it| **it != own && members.is_alive(**it));
         if others.any(|other| self.cluster.is_full(*other))
@@ -28,7 +28,7 @@ impl Notices {
             let message = "no other running member has all keys for secrets, so passwords and PINs \
                            would be lost with this node's disk: run `fipple backup`, and check \
                            that the other full members can write to their disks";
-            warnings.push(Warning { subject: "lone_key", message: message.to_owned() });
+            warnings.push(Warning::new("lone_key", message.into()));
         }
         Ok(warnings)
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_pbx::records::{Record, words};
 use fipple_store::journal::Search;
 
@@ -65,12 +65,17 @@ impl Notices {
         let notice = |(switch, count)| {
             let notice = Notice::new(
                 format!("ack_timeout/{switch}"),
-                format!("Switch {switch} drops calls for lack of an ACK: {count} in the last hour"),
+                message!(
+                    "Switch {0} drops calls for lack of an ACK: {1} in the last hour",
+                    switch,
+                    count
+                ),
                 "Calls end within 32 seconds of being answered. Emergency calls can drop too.",
-                format!(
+                message!(
                     "Callers cannot reach the address that the switch advertises. Check its public \
-                     address and local networks (`fipple switch check {switch}`), and turn off SIP \
-                     ALG in the router. `fipple records` shows the calls as dropped."
+                     address and local networks (`fipple switch check {0}`), and turn off SIP ALG \
+                     in the router. `fipple records` shows the calls as dropped.",
+                    switch
                 ),
             );
             if count >= CRITICAL_CALLS { notice.critical() } else { notice }

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_base::Error;
+use fipple_base::message::Coded;
+use fipple_base::{Error, message};
 use fipple_callflow::number::has_emergency_numbers;
 use fipple_control::switch::scripts::{Feature, Features, Spool, SpoolError};
 use fipple_model::MailServer;
@@ -11,6 +12,7 @@ use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::emergency::{Route, Site};
 use fipple_pbx::emergency_numbers::country;
 use fipple_pbx::webhook_events::EMERGENCY_CALL;
+use fipple_rest::operator;
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use fipple_store::journal::{MAIL, receiver_of};
 use futures_util::future::{join, join_all};
@@ -118,9 +120,9 @@ impl Notices {
         office: &Office<'_>,
         phones: &[Phone],
         switches: &[Surveyed],
-    ) -> Result<Vec<Notice>, Error> {
+    ) -> Result<Coded<Vec<operator::Notice>>, Error> {
         if phones.is_empty() {
-            return Ok(Vec::new());
+            return Ok(Coded::default());
         }
         self.accounts.review().await?;
         let switches: Vec<_> = switches.iter().collect();
@@ -146,7 +148,7 @@ impl Notices {
             );
             found.push(notice.of_account(office.id));
         }
-        Ok(found)
+        Ok(found.into_iter().map(Notice::coded).collect())
     }
 
     /// Whether each account on a switch has a working route, although the switch has none itself.
@@ -189,23 +191,24 @@ impl Notices {
         let (title, remedy) = match outlooks.last() {
             Some((Outlook::Works, _)) => return Ok(None),
             Some((Outlook::NoRoute, switch)) => (
-                format!("Emergency calls fail on {switch}: no carrier takes them"),
+                message!("Emergency calls fail on {0}: no carrier takes them", switch),
                 "Enable emergency calls for a trunk on the SIP trunks page, or ask your operator \
                  for a route.",
             ),
-            Some((Outlook::Down, switch)) => {
-                (format!("Emergency calls fail on {switch}: all their carriers are down"), check)
-            }
+            Some((Outlook::Down, switch)) => (
+                message!("Emergency calls fail on {0}: all their carriers are down", switch),
+                check,
+            ),
             Some((Outlook::Silent, switch)) => {
-                (format!("Emergency calls may fail on {switch}: no carrier responds"), check)
+                (message!("Emergency calls may fail on {0}: no carrier responds", switch), check)
             }
             None => (
-                "Emergency calls may fail: no switch responds".to_owned(),
+                "Emergency calls may fail: no switch responds".into(),
                 "Check that the switch is running, or contact your operator.",
             ),
         };
         let name = office.account().name();
-        let effect = format!("Tell everyone at {name} to use a mobile phone in an emergency.");
+        let effect = message!("Tell everyone at {0} to use a mobile phone in an emergency.", name);
         let notice = Notice::new(format!("{ROUTE_KEY}{}", office.id), title, effect, remedy);
         Ok(Some(notice.critical().of_account(office.id)))
     }
@@ -226,19 +229,25 @@ impl Notices {
             (
                 &no_number,
                 "emergency_callback",
-                format!("Phones have no emergency address or callback number: {no_number}"),
+                message!(
+                    "Phones have no emergency address or callback number: {0}",
+                    no_number.message()
+                ),
                 "Dispatchers can neither locate the caller nor call back.",
             ),
             (
                 &no_address,
                 "emergency_address",
-                format!("Phones have no emergency address: {no_address}"),
+                message!("Phones have no emergency address: {0}", no_address.message()),
                 "Alerts cannot say where the caller is.",
             ),
             (
                 &elsewhere,
                 "emergency_site",
-                format!("Phones at another site use the main emergency address: {elsewhere}"),
+                message!(
+                    "Phones at another site use the main emergency address: {0}",
+                    elsewhere.message()
+                ),
                 "Responders may go to the wrong building.",
             ),
         ];
@@ -274,16 +283,16 @@ impl Notices {
             .iter()
             .find(|it| it.waiting.as_ref().is_none_or(|all| all.iter().any(is_stuck)));
         let remedy = if let Some(switch) = failing {
-            format!(
-                "Ask your operator to upgrade the scripts and nodes of {}, and to check their disk \
-                 space.",
+            message!(
+                "Ask your operator to upgrade the scripts and nodes of {0}, and to check their \
+                 disk space.",
                 switch.name
             )
         } else if !needs_email {
             return Ok(None);
         } else if MailServer(&self.document(CLUSTER_DATABASE, MAIL_SERVER).await).server().is_none()
         {
-            "Ask your operator to set up a mail server.".to_owned()
+            "Ask your operator to set up a mail server.".into()
         } else {
             let progress = self.log.progress(&receiver_of(office.id, MAIL)).await?;
             if progress.is_none_or(|progress| progress.failing_since_ms.is_none()) {
@@ -291,11 +300,11 @@ impl Notices {
             }
             "The last email failed. Check the addresses, and ask your operator to check the mail \
              server."
-                .to_owned()
+                .into()
         };
         let notice = Notice::new(
             format!("emergency_alerts/{}", office.id),
-            format!("Emergency alerts for {} cannot be sent", office.account().name()),
+            message!("Emergency alerts for {0} cannot be sent", office.account().name()),
             "The people you named may not learn of an emergency call.",
             remedy,
         );

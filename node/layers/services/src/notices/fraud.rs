@@ -9,7 +9,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_callflow::FRAUD_ALARM;
 use fipple_callflow::number::country_code;
 use fipple_cluster::net::Locked;
@@ -108,7 +109,11 @@ impl HealthCheck for Fraud {
             };
             let notice = Notice::new(
                 format!("fraud/{account}"),
-                format!("Possible fraud in {}: {reason}", name.unwrap_or(account)),
+                message!(
+                    "Possible fraud in {0}: {1}",
+                    name.unwrap_or(account),
+                    Message::uncoded(&reason)
+                ),
                 effect,
                 "Look at the calls. If nobody knows them, change the phone's password and check \
                  its forwarding. Then clear the alarm, in the console or with \

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_cluster::is_off;
 use fipple_cluster::net::Room;
 
@@ -29,7 +31,7 @@ impl Notices {
         if let Some(skew_ms) = self.cluster.clock_skew_ms().filter(|skew_ms| is_off(*skew_ms)) {
             found.push(Notice::new(
                 "clock",
-                format!("The clock of node {name} is off by {} s", skew_ms.abs() / 1_000),
+                message!("The clock of node {0} is off by {1} s", name, skew_ms.abs() / 1_000),
                 "Opening hours and the times in records can be wrong.",
                 "Set the clock of its machine, and let NTP keep it.",
             ));
@@ -40,7 +42,7 @@ impl Notices {
         if own.certificate_expires_at_ms < warned_ms {
             found.push(Notice::new(
                 "certificate",
-                format!("No full member renews the certificate of node {name}"),
+                message!("No full member renews the certificate of node {0}", name),
                 "Nobody notices yet. When it ends, the other nodes stop talking to this one.",
                 "Check that the node can reach a full member: `fipple members` on its machine.",
             ));
@@ -49,7 +51,7 @@ impl Notices {
         if self.cluster.is_copied() {
             let copied = Notice::new(
                 "copied",
-                format!("Two machines run with the data directory of node {name}"),
+                message!("Two machines run with the data directory of node {0}", name),
                 "Both keep losing their connections, and their calls stall.",
                 "Stop one of them, delete its data directory, and let it join as a new node. \
                  Then restart the other, which clears this notice.",
@@ -59,7 +61,7 @@ impl Notices {
         for task in self.cluster.watchdog().restarted_within(RESTART_REPORTED) {
             found.push(Notice::new(
                 format!("task_failed/{task}"),
-                format!("The task {task} of node {name} has failed, and was started again"),
+                message!("The task {0} of node {1} has failed, and was started again", task, name),
                 "Its work was delayed, and stops if the task keeps failing.",
                 "This is a bug. Run `fipple support` on that machine, and report it.",
             ));
@@ -67,9 +69,14 @@ impl Notices {
         for (switch, problem) in self.records.problems() {
             found.push(Notice::new(
                 format!("records/{switch}"),
-                format!("Node {name} cannot collect the records of switch {switch}: {problem}"),
+                message!(
+                    "Node {0} cannot collect the records of switch {1}: {2}",
+                    name,
+                    switch,
+                    Message::uncoded(&problem)
+                ),
                 "Call records, stories and new voicemail wait on the switch, and fill its disk.",
-                format!("Mend the cause. `fipple switch check {switch}` examines the switch."),
+                message!("Mend the cause. `fipple switch check {0}` examines the switch.", switch),
             ));
         }
         found.extend(self.about_switch_load());
@@ -82,7 +89,7 @@ impl Notices {
         for (switch, shortage) in self.calls.busy_switches() {
             found.push(Notice::new(
                 format!("switch_busy/{switch}"),
-                format!("Switch {switch} is short of CPU time: {shortage}"),
+                message!("Switch {0} is short of CPU time: {1}", switch, shortage),
                 "Audio may break up, and new calls wait or go to the fallback.",
                 "Stop other programs on its machine, or limit its calls: see \
                  docs/operator/sizing.md.",
@@ -91,7 +98,7 @@ impl Notices {
         for switch in self.calls.overloaded_switches() {
             found.push(Notice::new(
                 format!("switch_overloaded/{switch}"),
-                format!("Switch {switch} has rejected calls in an overload"),
+                message!("Switch {0} has rejected calls in an overload", switch),
                 "Excess calls got 503, and have no CDR.",
                 "Give it more CPU, or spread the calls: see docs/operator/sizing.md.",
             ));
@@ -99,7 +106,7 @@ impl Notices {
         for (switch, limit) in self.calls.full_switches() {
             found.push(Notice::new(
                 format!("switch_full/{switch}"),
-                format!("Switch {switch} has reached its limit of {limit} call legs"),
+                message!("Switch {0} has reached its limit of {1} call legs", switch, limit),
                 "While it is full, new calls get 503.",
                 "If it has CPU time to spare, raise max-sessions: see docs/operator/sizing.md.",
             ));
@@ -112,7 +119,12 @@ fn disk(node: &str, Room { free_bytes, total_bytes }: Room) -> Option<Notice> {
     let percent = free_bytes.saturating_mul(100).checked_div(total_bytes)?;
     let notice = Notice::new(
         "disk",
-        format!("The disk of node {node} has {percent} % free ({} MB)", free_bytes / 1_000_000),
+        message!(
+            "The disk of node {0} has {1} % free ({2} MB)",
+            node,
+            percent,
+            free_bytes / 1_000_000
+        ),
         "When it is full, the node takes no changes, CDRs or voicemail. A switch with its \
          databases on that disk refuses new calls.",
         "Make room on the disk with its data directory, or lower `record_days`.",

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_base::message;
 use fipple_cluster::{Member, MemberState, Members};
 use fipple_pbx::catalog::Control;
 use fipple_protocol::NodeId;
@@ -52,7 +53,7 @@ fn findings<'a>(
 fn without_callflows(Member { id, name, .. }: &Member) -> Notice {
     Notice::new(
         format!("node_outdated/{id}"),
-        format!("Node {name} runs a release without callflows"),
+        message!("Node {0} runs a release without callflows", name),
         "While it is attached to a switch, calls from phones there go to the fallback.",
         "Upgrade it before phones make calls.",
     )
@@ -67,7 +68,7 @@ fn misspelled_zone(members: &Members) -> Option<Notice> {
         zones.into_iter().find_map(|zone| Some((seen.insert(zone.to_lowercase(), zone)?, zone)))?;
     Some(Notice::new(
         "zone_spelling",
-        format!("{one} and {other} are different zones"),
+        message!("{0} and {1} are different zones", one, other),
         "An edge in one zone does not get the other zone's calls or accounts.",
         "If they are meant to be one zone, spell it the same way on all nodes.",
     ))
@@ -76,9 +77,12 @@ fn misspelled_zone(members: &Members) -> Option<Notice> {
 fn node_down(id: NodeId, name: &str) -> Notice {
     Notice::new(
         format!("node_down/{id}"),
-        format!("Node {name} does not answer"),
+        message!("Node {0} does not answer", name),
         "The other nodes have its calls, if they reach its switches. The cluster has less reserve.",
-        format!("Start it, or check its network. If it is gone: `fipple members remove {name}`."),
+        message!(
+            "Start it, or check its network. If it is gone: `fipple members remove {0}`.",
+            name
+        ),
     )
 }
 
@@ -95,7 +99,7 @@ mod tests {
         let members = members(second.into_iter().chain([member(1, Alive, &[])]));
         let (enrolled, switches) = ([(id(1), "n1"), (id(2), "n2")], Switches::of(switches));
         let found = findings(enrolled.into_iter(), &members, &switches.controls(&members, id(1)));
-        found.into_iter().map(|notice| notice.title).collect()
+        found.into_iter().map(|notice| notice.shown.title).collect()
     }
 
     #[test]

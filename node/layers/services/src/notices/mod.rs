@@ -41,6 +41,7 @@ use std::time::Duration;
 
 use board::{Board, RENEWAL_MS, Update};
 use fipple_base::Error;
+use fipple_base::message::Coded;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
 use fipple_control::calls::Calls;
@@ -56,15 +57,15 @@ use fipple_pbx::routing::Router;
 use fipple_pbx::sip_health::Health;
 use fipple_pbx::webhook_events::Announcer;
 use fipple_protocol::NodeId;
-pub(crate) use fipple_rest::operator::Notice;
+use fipple_rest::operator;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use fipple_store::journal::{Entry, Kind, Log, Search};
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
 pub(crate) use scripts::ScriptWatch;
-use serde_json::json;
 use tokio::time::sleep;
 
 use crate::health::{self, HealthCheck};
+pub(crate) use crate::notice::Notice;
 
 /// How often a node looks at what it has in memory.
 const ROUND: Duration = Duration::from_secs(15);
@@ -109,7 +110,10 @@ impl Notices {
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
-    pub async fn list(&self, account: Option<String>) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
+    pub async fn list(
+        &self,
+        account: Option<String>,
+    ) -> Result<(Coded<Vec<operator::Notice>>, Vec<NodeId>), Error> {
         let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
         // The operator has one notice for the switch, instead of one for each tenant.
         stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
@@ -118,7 +122,7 @@ impl Notices {
             self.add_own_storage(&mut notices);
         }
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
-        Ok((notices, unanswered))
+        Ok((notices.into_iter().map(Notice::coded).collect(), unanswered))
     }
 
     /// The open notices among these entries, each with when it was stored last.
@@ -135,7 +139,7 @@ impl Notices {
         let unanswered = loop {
             let page = self.log.page(search.clone()).await?;
             for Entry { content, at_ms, .. } in page.entries().filter(is_past) {
-                let notice: Notice = serde_json::from_value(content.into()).unwrap_or_default();
+                let notice = Notice::from_stored(content);
                 latest.entry(notice.key.clone()).or_insert((notice, at_ms));
             }
             match page.next {
@@ -180,7 +184,7 @@ impl Notices {
         let mut findings = self.about_machine(&watch.checks);
         findings.extend(self.about_site().await);
         findings.extend(self.about_missing_policy().await);
-        for finding in &mut findings {
+        for Notice { shown: finding, .. } in &mut findings {
             (finding.key, finding.node) = (format!("{}/{own}", finding.key), own.clone());
         }
         if is_lead {
@@ -211,7 +215,7 @@ impl Notices {
             self.tell(notice).await?;
         }
         let (Update::Tell(notice) | Update::Store(notice)) = update;
-        let content = json!(notice).as_object().cloned().unwrap_or_default();
+        let content = notice.to_stored();
         let id = format!("{}@{now_ms}", notice.key);
         let entry = Entry::new(&notice.account_id, Kind::Notice, id, now_ms, content);
         self.log.append(&[entry]).await?;

@@ -1,5 +1,6 @@
 //! Managed switches whose name is taken, as after two machines joined on both sides of a partition.
 
+use fipple_base::message;
 use fipple_pbx::catalog::Listed;
 
 use super::{Notice, Notices};
@@ -11,11 +12,13 @@ impl Notices {
             let machine = switch.sip.phones.map_or(home.to_string(), |sip| sip.ip().to_string());
             let notice = Notice::new(
                 format!("switch_namesake/{home}"),
-                format!("Two switches are named {name}"),
+                message!("Two switches are named {0}", name),
                 "Calls and commands can go to the wrong one.",
-                format!(
-                    "On {machine}, run `fipple switch remove {name}`, and then `fipple up` with \
-                     another --name."
+                message!(
+                    "On {0}, run `fipple switch remove {1}`, and then `fipple up` with another \
+                     --name.",
+                    machine,
+                    name
                 ),
             );
             Some(notice.critical())

@@ -1,5 +1,7 @@
 //! Outside services that keep failing on this node.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages, Service};
 
 use crate::health::{HealthCheck, Notice};
@@ -15,37 +17,37 @@ fn notice((Service { kind, account, name }, problem): (Service, String)) -> Noti
     let notice = match kind {
         Kind::Store => Notice::new(
             "audio_store",
-            format!("The S3 store for recordings fails: {problem}"),
+            message!("The S3 store for recordings fails: {0}", Message::uncoded(&problem)),
             "New audio stays on the nodes' disks. What has moved to the store may not play.",
             "Check the bucket and its settings: `fipple docs get cluster recordings`.",
         ),
         Kind::Program => Notice::new(
             key("stream"),
-            format!("The application at {name} fails: {problem}"),
+            message!("The application at {0} fails: {1}", name, Message::uncoded(&problem)),
             "Its callers take the branch `failed`, and nothing is transcribed.",
             "Start the application, or correct its URL.",
         ),
         Kind::Pivot => Notice::new(
             key("pivot"),
-            format!("The pivot server at {name} fails: {problem}"),
+            message!("The pivot server at {0} fails: {1}", name, Message::uncoded(&problem)),
             "Its calls go on without its answer.",
             "Repair the server, or correct its URL in the callflow.",
         ),
         Kind::Smsc => Notice::new(
             key("smsc_refusing"),
-            format!("The SMSC of {name} refuses messages: {problem}"),
+            message!("The SMSC of {0} refuses messages: {1}", name, Message::uncoded(&problem)),
             "They use another carrier, wait for up to a day, or fail.",
             "Check your balance and your sender numbers with the carrier.",
         ),
         Kind::Pdu => Notice::new(
             key("smsc_pdu"),
-            format!("An SMSC sends what fipple cannot take: {problem}"),
+            message!("An SMSC sends what fipple cannot take: {0}", Message::uncoded(&problem)),
             "A message or a receipt may be lost.",
             "Give each of your numbers a callflow. For other causes, ask the carrier.",
         ),
         Kind::Sink => Notice::new(
             key("sink"),
-            format!("The export to {name} fails: {problem}"),
+            message!("The export to {0} fails: {1}", name, Message::uncoded(&problem)),
             "It gets nothing new. Call records wait on the nodes.",
             "Check that server, and the output of the command that feeds it.",
         ),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
 use fipple_pbx::accounts::quantities::ACCOUNT_PAID_CALLS;
 use fipple_pbx::accounts::reviews::Named;
 
@@ -22,7 +23,11 @@ impl Notices {
                 };
                 let notice = Notice::new(
                     format!("foreign_caller_id/{id}"),
-                    format!("{name} presents caller IDs that it does not own: {numbers}"),
+                    message!(
+                        "{0} presents caller IDs that it does not own: {1}",
+                        name,
+                        numbers.message()
+                    ),
                     effect,
                     "Change the caller ID, or have the number added to the account.",
                 );
@@ -45,9 +50,13 @@ impl Notices {
         found.extend(capped.into_iter().map(|((id, parent, limit), (names, _))| {
             Notice::new(
                 format!("parent_limit/{id}"),
-                format!("The call limit of {parent} also caps its sub-accounts: {names}"),
-                format!("Together with it, they get no more than {limit} concurrent calls."),
-                format!("If that is too few, run `fipple account limit {id} CALLS`."),
+                message!(
+                    "The call limit of {0} also caps its sub-accounts: {1}",
+                    parent,
+                    names.message()
+                ),
+                message!("Together with it, they get no more than {0} concurrent calls.", limit),
+                message!("If that is too few, run `fipple account limit {0} CALLS`.", id),
             )
         }));
         found
@@ -68,7 +77,10 @@ impl Notices {
         (names.count > 0).then(|| {
             Notice::new(
                 "branch_policy",
-                format!("A branch lacks the outbound policy of the accounts above {names}"),
+                message!(
+                    "A branch lacks the outbound policy of the accounts above {0}",
+                    names.message()
+                ),
                 "Calls go out there without the parent accounts' restrictions and limits.",
                 "Upgrade a full member that keeps all accounts, and check the branch's link.",
             )

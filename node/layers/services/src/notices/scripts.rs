@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::message;
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::script_errors::{self, ScriptError, summary};
@@ -92,7 +93,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
     if api.0.has_feature(Feature::CALLFLOW) && !api.0.has_feature(Feature::SELFTEST) {
         return Ok(Some(Notice::new(
             key,
-            format!("Switch {switch} has older scripts, which cannot test themselves"),
+            message!("Switch {0} has older scripts, which cannot test themselves", switch),
             "With BusyBox, no CDRs or voicemail arrive. With Lua 5.5, some calls fail.",
             "Upgrade fipple on its machine, and run `fipple up` or `fipple switch install` there.",
         )));
@@ -102,7 +103,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
     let problem = summary(Reply(&answer).error().unwrap_or(&answer));
     let failed = Notice::new(
         key,
-        format!("Switch {switch} fails its self-test: {problem}"),
+        message!("Switch {0} fails its self-test: {1}", switch, problem),
         "Calls that need a broken script fail. CDRs, voicemail and texts may not arrive.",
         "Fix the cause on its machine. To restore the scripts, run `fipple switch install`, or \
          restart a managed switch.",
@@ -113,7 +114,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
 fn lua_error(switch: &str, error: &str) -> Notice {
     Notice::new(
         format!("switch_lua_error/{switch}"),
-        format!("A script has failed on switch {switch}: {error}"),
+        message!("A script has failed on switch {0}: {1}", switch, error),
         "A call may have failed, or a file was not collected.",
         "See FreeSWITCH's log. Unless the disk or its permissions are the cause, report a bug. \
          This notice clears an hour after the last error.",

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
 use fipple_control::switch::version::SECURE_VERSION;
 use fipple_model::Device;
 use fipple_pbx::accounts::reviews::Named;
@@ -35,7 +36,7 @@ impl Notices {
         let notice = |(account, phones): (String, Named)| {
             Notice::new(
                 format!("phones_unreachable/{account}"),
-                format!("Phones are unreachable: {phones}"),
+                message!("Phones are unreachable: {0}", phones.message()),
                 "They do not ring, and their callers get voicemail.",
                 "Check their power and network. If their router drops idle UDP mappings, switch \
                  them to TCP or TLS. Disable phones that are no longer in use.",
@@ -61,7 +62,7 @@ impl Notices {
         (addresses.count > 0).then(|| {
             Notice::new(
                 "password_guessing",
-                format!("SIP passwords are being guessed from {addresses}"),
+                message!("SIP passwords are being guessed from {0}", addresses.message()),
                 "The attempts are throttled. Registered phones and emergency calls keep working.",
                 "If the address is one of your sites, `fipple phones` shows which phone has a \
                  wrong password. Otherwise block it in the firewall: see \
@@ -75,19 +76,29 @@ fn findings(switch: &str, report: &Report) -> Vec<Notice> {
     let version = report.insecure_version.as_ref().map(|version| {
         Notice::new(
             format!("switch_version/{switch}"),
-            format!("Switch {switch} runs FreeSWITCH {version}, which has known security faults"),
+            message!(
+                "Switch {0} runs FreeSWITCH {1}, which has known security faults",
+                switch,
+                version
+            ),
             "Nothing, until an attacker exploits one, for example to change who pays for a call.",
-            format!("Install FreeSWITCH {SECURE_VERSION} or later, and restart it when idle."),
+            message!("Install FreeSWITCH {0} or later, and restart it when idle.", SECURE_VERSION),
         )
     });
     let address = report.stale_address.map(|StaleAddress { advertised, actual }| {
         Notice::new(
             format!("switch_address/{switch}"),
-            format!("Switch {switch} advertises {advertised}, but its public address is {actual}"),
+            message!(
+                "Switch {0} advertises {1}, but its public address is {2}",
+                switch,
+                advertised,
+                actual
+            ),
             "Inbound calls can fail, drop or have no audio, although the trunks are registered.",
-            format!(
-                "Run `fipple switch install --public {actual}` on its machine, and restart \
-                 FreeSWITCH. With `fipple up`, the switch follows its address automatically."
+            message!(
+                "Run `fipple switch install --public {0}` on its machine, and restart FreeSWITCH. \
+                 With `fipple up`, the switch follows its address automatically.",
+                actual
             ),
         )
         .critical()
@@ -98,8 +109,8 @@ fn findings(switch: &str, report: &Report) -> Vec<Notice> {
 fn sip_down(switch: &str, report: &Report) -> Option<Notice> {
     let profiles = Some(report.profiles_down.join(", ")).filter(|names| !names.is_empty())?;
     let title = match report.is_sofia_missing {
-        true => format!("Switch {switch} has no SIP: mod_sofia is not loaded"),
-        false => format!("SIP profiles are down on switch {switch}: {profiles}"),
+        true => message!("Switch {0} has no SIP: mod_sofia is not loaded", switch),
+        false => message!("SIP profiles are down on switch {0}: {1}", switch, profiles),
     };
     let effect = match report.serves_calls() {
         true => "Phones and browsers that use these profiles cannot make or receive calls.",

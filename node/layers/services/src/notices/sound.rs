@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_pbx::records::{Record, words};
 use fipple_store::journal::Search;
 
@@ -79,25 +80,31 @@ impl Notices {
         }
         let (latest, mut found) = (self.records.page(all).await?.records, Vec::new());
         for (suspect, count) in suspects(&bad, &latest) {
-            let title = |who: &str| format!("{count} calls of {who} had bad audio within an hour");
+            let title = |who: Message| {
+                message!("{0} calls of {1} had bad audio within an hour", count, who)
+            };
             found.push(match suspect {
                 Suspect::Switch(switch) => Notice::new(
                     format!("sound/switch/{switch}"),
-                    title(&format!("switch {switch}")),
+                    title(message!("switch {0}", switch)),
                     "People at several phones or carriers hear gaps.",
                     "Check the network and the load of the switch's machine.",
                 ),
-                Suspect::Carrier(carrier) => Notice::new(
-                    format!("sound/carrier/{carrier}"),
-                    title(&format!("the carrier {}", self.name_of_gateway(carrier).await)),
-                    "People hear gaps when somebody outside speaks.",
-                    "Check the line to the carrier, and send it the times from `fipple records`.",
-                ),
+                Suspect::Carrier(carrier) => {
+                    let name = self.name_of_gateway(carrier).await;
+                    Notice::new(
+                        format!("sound/carrier/{carrier}"),
+                        title(message!("the carrier {0}", name)),
+                        "People hear gaps when somebody outside speaks.",
+                        "Check the line to the carrier, and send it the times from \
+                         `fipple records`.",
+                    )
+                }
                 Suspect::Phone { account, device } => {
                     let Some(name) = self.name_of(account, device).await else { continue };
                     let notice = Notice::new(
                         format!("sound/phone/{account}/{device}"),
-                        title(&format!("the phone {name}")),
+                        title(message!("the phone {0}", name)),
                         "People who talk to this phone hear gaps.",
                         "Check its cable or Wi-Fi, and whether uploads saturate the site's uplink.",
                     );

@@ -1,5 +1,6 @@
 //! Members that cannot store. The lead reports them, because they cannot store a notice either.
 
+use fipple_base::message;
 use fipple_cluster::{Member, MemberState, Storage};
 
 use super::{Notice, Notices};
@@ -16,15 +17,15 @@ impl Notices {
         let members = self.cluster.members().borrow().clone();
         let own = members.all.get(&self.cluster.local()).and_then(|own| self.cannot_store(own));
         let missing = own.filter(|own| notices.iter().all(|listed| listed.key != own.key));
-        notices.extend(missing.map(|own| Notice { since_ms: self.log.now_ms(), ..own }));
+        notices.extend(missing.map(|own| own.since(self.log.now_ms())));
     }
 
     fn cannot_store(&self, Member { id, name, .. }: &Member) -> Option<Notice> {
         let title = match self.cluster.storage(*id)? {
             Storage::Healthy => return None,
-            Storage::Full => format!("Node {name} cannot store: its disk is full"),
-            Storage::ReadOnly => format!("Node {name} cannot store: its disk is read-only"),
-            Storage::Failing => format!("Node {name} cannot store: its disk is failing"),
+            Storage::Full => message!("Node {0} cannot store: its disk is full", name),
+            Storage::ReadOnly => message!("Node {0} cannot store: its disk is read-only", name),
+            Storage::Failing => message!("Node {0} cannot store: its disk is failing", name),
         };
         let notice = Notice::new(
             format!("storage/{id}"),

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_cluster::SwitchTrouble;
 use fipple_pbx::catalog::{Control, Listed, Switches};
 use fipple_protocol::peer::{Request, Response};
@@ -44,7 +46,7 @@ pub(super) fn finding(
     if attached.fence.is_some_and(|fence| fence != Fence::Strict) {
         return Some(Notice::new(
             format!("switch_scripts/{name}"),
-            format!("Switch {name} lacks fipple's scripts"),
+            message!("Switch {0} lacks fipple's scripts", name),
             "Callflows do not run there. If a node dies, a command can run twice.",
             "Load mod_lua, and run `fipple switch install` on its machine.",
         ));
@@ -57,10 +59,16 @@ pub(super) fn finding(
 fn wrong_zone(Listed { name, zone, .. }: &Listed, of_edge: &str) -> Notice {
     Notice::new(
         format!("switch_zone/{name}"),
-        format!("Switch {name} is configured for zone {zone}, but its edge is in zone {of_edge}"),
+        message!(
+            "Switch {0} is configured for zone {1}, but its edge is in zone {2}",
+            name,
+            zone,
+            of_edge
+        ),
         "Calls work there, but the other nodes see neither its calls nor its phones.",
-        format!(
-            "Add `zone = \"{of_edge}\"` to its [[switch]] on each full member, and restart them."
+        message!(
+            "Add `zone = \"{0}\"` to its [[switch]] on each full member, and restart them.",
+            of_edge
         ),
     )
 }
@@ -71,13 +79,14 @@ fn down(control: &Control<'_>) -> Notice {
     if control.is_machine_down() {
         return Notice::new(
             key,
-            format!("Machine {name} is down or cut off, with its node and its switch"),
+            message!("Machine {0} is down or cut off, with its node and its switch", name),
             "If it is down, its phones work only through a backup server. If it is cut off, local \
              calls continue there. Until it is back, other switches serve the conferences, queues \
              and parking lots whose home it is.",
-            format!(
+            message!(
                 "Check its power and network, and run `fipple up` there. If it is gone for good: \
-                 `fipple members remove {name}`."
+                 `fipple members remove {0}`.",
+                name
             ),
         );
     }
@@ -92,16 +101,16 @@ fn down(control: &Control<'_>) -> Notice {
     };
     Notice::new(
         key,
-        format!("No node controls switch {name}: {cause}"),
+        message!("No node controls switch {0}: {1}", name, Message::from(cause)),
         "New calls there fail, or go to its fallback.",
-        format!("`fipple switch check {name}` says what to fix."),
+        message!("`fipple switch check {0}` says what to fix.", name),
     )
 }
 
 fn without_standby(name: &str) -> Notice {
     Notice::new(
         format!("switch_standby/{name}"),
-        format!("Switch {name} has no standby node"),
+        message!("Switch {0} has no standby node", name),
         "Nothing, until its node stops. Then new calls fail, except emergency calls.",
         "Run `fipple up` on its machine, and open the other members' UDP port to it.",
     )
@@ -128,7 +137,7 @@ mod tests {
     #[test]
     fn a_switch_is_judged_by_what_living_nodes_say() {
         let dead = member(1, Down, &[("a", "", Attached)]);
-        let title = |other: &Member| notice(Configured, &[&dead, other], &[]).title;
+        let title = |other: &Member| notice(Configured, &[&dead, other], &[]).shown.title;
         assert_eq!(
             title(&member(2, Alive, &[("a", "", Unreachable)])),
             "No node controls switch a: FreeSWITCH does not run there"
@@ -149,7 +158,7 @@ mod tests {
     #[test]
     fn a_standby_is_missed_only_if_a_member_could_be_one() {
         let home = member(1, Alive, &[("a", "", Attached)]);
-        let key = |other| notice(Managed(id(1)), &[&home, &other], &[]).key;
+        let key = |other| notice(Managed(id(1)), &[&home, &other], &[]).shown.key;
         assert_eq!(key(member(2, Alive, &[("a", "keeper", Unreachable)])), "switch_standby/a");
         assert_eq!(key(member(2, Alive, &[("a", "keeper", Standby)])), "");
         assert_eq!(key(member(2, Down, &[])), "");

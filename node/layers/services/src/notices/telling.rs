@@ -3,11 +3,12 @@
 use fipple_base::Error;
 use fipple_model::{Account, NoticeSettings};
 use fipple_pbx::webhook_events::{Announcement, NOTICE};
+use fipple_rest::operator::Notice;
 use fipple_store::documents::{CLUSTER_DATABASE, database_of};
 use fipple_store::journal::{Entry, Kind};
 use serde_json::{Value, json};
 
-use super::{Notice, Notices};
+use super::Notices;
 
 /// The document in the cluster's database that says who hears of the cluster's notices: `email`,
 /// and the `account` whose webhooks get them.

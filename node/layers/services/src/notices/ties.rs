@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_base::message;
 use fipple_pbx::accounts::reviews::Named;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_pbx::sip_health::Report;
@@ -47,32 +48,45 @@ fn notice(switch: &Listed, others: &Named, fault: Fault) -> Option<Notice> {
         Fault::Unencrypted => {
             return Some(Notice::new(
                 format!("tie_plain/{name}"),
-                format!("Calls between switch {name} and {others} are not encrypted"),
+                message!(
+                    "Calls between switch {0} and {1} are not encrypted",
+                    name,
+                    others.message()
+                ),
                 "Anyone on the network between them can listen.",
-                format!(
-                    "In the router or firewall of {name}, forward TCP port {tls_port} to {ip}."
+                message!(
+                    "In the router or firewall of {0}, forward TCP port {1} to {2}.",
+                    name,
+                    tls_port,
+                    ip
                 ),
             ));
         }
         Fault::NoRoute => Notice::new(
             format!("tie_down/{name}"),
-            format!("Calls between switch {name} and {others} fail"),
+            message!("Calls between switch {0} and {1} fail", name, others.message()),
             "Phones on the other switch do not ring, and their callers get voicemail. Each side \
              has its own conferences, queues and parked calls.",
-            format!(
-                "In the router or firewall of {name}, forward UDP port {port}, TCP port \
-                 {tls_port} and the RTP ports (by default 16384-32768) to {ip}, or connect the \
-                 sites by a VPN. On a FreeSWITCH that you manage, also run `fipple switch install`."
+            message!(
+                "In the router or firewall of {0}, forward UDP port {1}, TCP port {2} and the RTP \
+                 ports (by default 16384-32768) to {3}, or connect the sites by a VPN. On a \
+                 FreeSWITCH that you manage, also run `fipple switch install`.",
+                name,
+                port,
+                tls_port,
+                ip
             ),
         ),
         Fault::NoAudio => Notice::new(
             format!("tie_silent/{name}"),
-            format!("Calls between switch {name} and {others} have no audio"),
+            message!("Calls between switch {0} and {1} have no audio", name, others.message()),
             "Phones on the other switch ring, but people cannot hear each other.",
-            format!(
-                "In the router or firewall of {name}, forward the RTP ports (by default UDP \
-                 16384-32768) to {ip}. Over a VPN, add its range to the local networks of both \
-                 switches."
+            message!(
+                "In the router or firewall of {0}, forward the RTP ports (by default UDP \
+                 16384-32768) to {1}. Over a VPN, add its range to the local networks of both \
+                 switches.",
+                name,
+                ip
             ),
         ),
     };

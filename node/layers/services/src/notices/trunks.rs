@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
 use fipple_model::{Account, Document, Fields, Transport, Trunk};
 use fipple_pbx::carriers::Server;
 use fipple_store::documents::database_of;
@@ -50,7 +51,7 @@ impl Notices {
 fn oversized(account: &str, trunk: Trunk<'_>) -> Notice {
     Notice::new(
         format!("trunk_oversized/{account}/{}", trunk.id),
-        format!("INVITEs to trunk {} are too large for UDP", trunk.name()),
+        message!("INVITEs to trunk {0} are too large for UDP", trunk.name()),
         "Calls can fail on a network that drops IP fragments.",
         "Change the trunk to TCP or TLS, or remove custom headers.",
     )
@@ -61,7 +62,11 @@ fn shared(account: Account<'_>, trunk: Trunk<'_>) -> Notice {
     let (name, owner) = (trunk.name(), Document(account.fields).name());
     Notice::new(
         format!("trunk_shared/{}/{}", account.id, trunk.id),
-        format!("Trunk {name} of {owner} is registered at a carrier that trusts your IP address"),
+        message!(
+            "Trunk {0} of {1} is registered at a carrier that trusts your IP address",
+            name,
+            owner
+        ),
         "The carrier may bill its calls to another account's trunk.",
         "Disable the trunk, or approve its server if the carrier bills by login: see \
          docs/office/carriers.md.",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::MailServer;
 use fipple_pbx::webhook_events::EMERGENCY_CALL;
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
@@ -44,7 +44,11 @@ impl Notices {
             }
             let notice = Notice::new(
                 format!("emergency_unalerted/{account}"),
-                format!("Somebody at {name} has dialed {number}, and no email or webhook said so"),
+                message!(
+                    "Somebody at {0} has dialed {1}, and no email or webhook said so",
+                    name,
+                    number
+                ),
                 "The alert is only in the console and in `fipple emergency calls`.",
                 "Look after the caller. Then name who is alerted, on the Emergency calls page.",
             );

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use fipple_base::Error;
+use fipple_base::message::{Coded, Message};
+use fipple_base::{Error, message};
 use fipple_control::calls::Calls;
 use fipple_control::switch::handwritten::{flaws, flaws_command};
 use fipple_control::switch::{
@@ -11,6 +12,7 @@ use fipple_control::switch::{
 };
 use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::state::{FAILURES, resting};
+use fipple_rest::operator;
 use futures_util::future::join_all;
 use tokio::time::timeout;
 
@@ -24,7 +26,27 @@ const READING_MAX: Duration = Duration::from_secs(1);
 const SWITCH_MAX: Duration = Duration::from_secs(2);
 
 /// Something that the operator has to mend.
-pub(crate) type Warning = fipple_rest::operator::Warning<'static>;
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Warning {
+    subject: &'static str,
+    message: Message,
+    /// Whether a notice shows it without a capital, as it must if it begins with a name.
+    keeps_case: bool,
+}
+
+impl Warning {
+    pub(super) fn new(subject: &'static str, message: Message) -> Self {
+        Self { subject, message, keeps_case: false }
+    }
+
+    fn keeping_case(self) -> Self {
+        Self { keeps_case: true, ..self }
+    }
+
+    fn sentence(&self) -> Message {
+        if self.keeps_case { self.message.clone() } else { self.message.clone().capitalized() }
+    }
+}
 
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -41,7 +63,7 @@ struct Gateways {
     /// Those that the switch does not use, because the carrier does not answer or refuses it.
     down: Vec<String>,
     /// What weakens the handwritten ones among the emergency gateways.
-    flaws: BTreeSet<String>,
+    flaws: BTreeSet<Message>,
     /// Those whose calls keep failing.
     resting: Vec<String>,
 }
@@ -88,7 +110,15 @@ impl Notices {
     ///
     /// # Errors
     /// If the documents cannot be read.
-    pub async fn warnings(&self) -> Result<Vec<Warning>, Error> {
+    pub async fn warnings(&self) -> Result<Coded<Vec<operator::Warning<'static>>>, Error> {
+        let shown = |Warning { subject, message, .. }| Coded {
+            value: operator::Warning { subject, message: message.value },
+            codes: message.codes,
+        };
+        Ok(self.find_warnings().await?.into_iter().map(shown).collect())
+    }
+
+    async fn find_warnings(&self) -> Result<Vec<Warning>, Error> {
         let accounts = self.accounts.clone();
         let reading = fipple_cluster::spawn(async move { accounts.review().await });
         if let Ok(Ok(Err(error))) = timeout(READING_MAX, reading).await {
@@ -112,19 +142,24 @@ impl Notices {
             catalog.get(name).is_some_and(|it| it.edge.is_some() && it.home().is_some())
         };
         warnings.extend(about_branches(&review, &switches, is_branch));
-        warnings.extend((carriers.count > 0).then(|| Warning {
-            subject: "carriers",
-            message: format!(
-                "carriers do not answer, or refuse the login: {carriers}. `fipple carriers` says \
-                 why"
-            ),
+        warnings.extend((carriers.count > 0).then(|| {
+            Warning::new(
+                "carriers",
+                message!(
+                    "carriers do not answer, or refuse the login: {0}. `fipple carriers` says why",
+                    carriers.message()
+                ),
+            )
         }));
-        warnings.extend((resting.count > 0).then(|| Warning {
-            subject: "resting_carriers",
-            message: format!(
-                "carriers rest, because their last five calls have failed: {resting}. Ask them \
-                 why, with the times from `fipple records`"
-            ),
+        warnings.extend((resting.count > 0).then(|| {
+            Warning::new(
+                "resting_carriers",
+                message!(
+                    "carriers rest, because their last five calls have failed: {0}. Ask them why, \
+                     with the times from `fipple records`",
+                    resting.message()
+                ),
+            )
         }));
         warnings.extend(about_accounts(&review));
         #[cfg(feature = "server")]
@@ -134,7 +169,7 @@ impl Notices {
             let message = "the webhooks of every account can reach each port of the nodes' own \
                            machines. Allow single addresses with `fipple account allow`, and take \
                            loopback out of the document `webhooks` in the database `cluster`";
-            warnings.push(Warning { subject: "open_loopback", message: message.to_owned() });
+            warnings.push(Warning::new("open_loopback", message.into()).keeping_case());
         }
         Ok(warnings)
     }
@@ -163,13 +198,16 @@ impl Notices {
     pub(super) async fn about_accounts(&self) -> Result<Vec<Notice>, Error> {
         // With accounts unread, notices would be cleared that still apply.
         self.accounts.review().await?;
-        let mut found = as_notices(&self.warnings().await?);
+        let mut found = as_notices(&self.find_warnings().await?);
         let mut values = Named::default();
         self.documents.conflicts().await?.into_iter().for_each(|one| values.add(|| one.value));
         found.extend((values.count > 0).then(|| {
             Notice::new(
                 "conflicts",
-                format!("Sites that were cut off have given the same value away twice: {values}"),
+                message!(
+                    "Sites that were cut off have given the same value away twice: {0}",
+                    values.message()
+                ),
                 "Only the number, login or name that was given first works.",
                 "`fipple docs conflicts` lists them, and `fipple docs resolve` decides.",
             )
@@ -211,22 +249,14 @@ pub(super) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
     let mut found = Vec::new();
     for (subject, title, effect) in NOTICES {
         let own = warnings.iter().filter(|warning| warning.subject == subject);
-        let remedy = own.map(|warning| sentence(&warning.message)).collect::<Vec<_>>();
-        if !remedy.is_empty() {
-            let notice = Notice::new(subject, title, effect, remedy.join("\n"));
+        let lines: Coded<Vec<_>> = own.map(Warning::sentence).collect();
+        if !lines.is_empty() {
+            let remedy = Message { value: lines.join("\n"), codes: lines.codes };
+            let notice = Notice::new(subject, title, effect, remedy);
             found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
         }
     }
     found
-}
-
-/// A warning with a capital at its start, unless it starts with a name.
-fn sentence(message: &str) -> String {
-    let starts = ["calls ", "carriers ", "emergency ", "extensions ", "no "];
-    match starts.iter().any(|start| message.starts_with(start)) {
-        true => message[..1].to_uppercase() + &message[1..],
-        false => message.to_owned(),
-    }
 }
 
 async fn gateways_of(
@@ -288,7 +318,7 @@ async fn gateways_of(
 
 /// Whether the emergency calls of all phones would get through.
 fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<Warning> {
-    let warning = |message: String| Warning { subject: "emergency_calls", message };
+    let warning = |message| Warning::new("emergency_calls", message);
     let mut warnings = Vec::new();
     if review.phones == 0 {
         return warnings;
@@ -296,10 +326,14 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
     for (switch, gateways) in switches {
         let Some(Gateways { is_managed, emergency, states, needs_none, flaws, .. }) = gateways
         else {
-            warnings.push(warning(format!(
-                "{switch} does not answer in time, so nobody knows whether emergency calls work \
-                 there: check its load"
-            )));
+            warnings.push(
+                warning(message!(
+                    "{0} does not answer in time, so nobody knows whether emergency calls work \
+                     there: check its load",
+                    switch
+                ))
+                .keeping_case(),
+            );
             continue;
         };
         if emergency.is_empty() {
@@ -308,19 +342,25 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
         }
         if let Some(why) = emergency_problem(emergency, states).filter(|_| !needs_none) {
             let verb = if *is_managed { "set" } else { "install" };
-            warnings.push(warning(format!(
-                "emergency calls fail on {switch}: {why}. To use another gateway, run there:  \
-                 fipple switch {verb} --emergency-gateway NAME"
+            warnings.push(warning(message!(
+                "emergency calls fail on {0}: {1}. To use another gateway, run there:  fipple \
+                 switch {2} --emergency-gateway NAME",
+                switch,
+                why,
+                verb
             )));
         }
         warnings.extend(flaws.iter().cloned().map(warning));
         let silent =
             emergency.iter().filter(|name| states.get(*name).is_some_and(|one| one.is_silent));
         warnings.extend(silent.map(|name| {
-            warning(format!(
-                "{name}, a gateway for emergency calls on {switch}, answers no OPTIONS requests: \
-                 call the carrier's test number. If calls work, set \"ping\": false"
+            warning(message!(
+                "{0}, a gateway for emergency calls on {1}, answers no OPTIONS requests: call the \
+                 carrier's test number. If calls work, set \"ping\": false",
+                name,
+                switch
             ))
+            .keeping_case()
         }));
     }
     let examined: Vec<_> = switches.iter().filter_map(|(_, found)| found.as_ref()).collect();
@@ -329,10 +369,12 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
     };
     let missing = review.gateways.iter().filter(|(gateway, _)| !is_up(gateway));
     warnings.extend(missing.filter(|_| !examined.is_empty()).map(|(gateway, phones)| {
-        warning(format!(
-            "no switch has the gateway {gateway}, or it is down, and the emergency calls of \
-             {phones} phones are meant for it. They go through the gateway of the switch, which \
-             may name another site: correct `pvt_emergency_gateway`, or the gateway"
+        warning(message!(
+            "no switch has the gateway {0}, or it is down, and the emergency calls of {1} phones \
+             are meant for it. They go through the gateway of the switch, which may name another \
+             site: correct `pvt_emergency_gateway`, or the gateway",
+            gateway,
+            phones
         ))
     }));
     warnings
@@ -346,26 +388,34 @@ fn about_branches(
 ) -> Vec<Warning> {
     let examined = switches.iter().filter_map(|(name, found)| Some((name, found.as_ref()?)));
     let (branches, others): (Vec<_>, Vec<_>) = examined.partition(|(name, _)| is_branch(name));
-    let mut messages = Vec::new();
+    let warning = |message| Warning::new("emergency_calls", message);
+    let mut warnings = Vec::new();
     for (switch, Gateways { emergency, states, .. }) in branches {
         if review.phones > 0 && !emergency.iter().any(|name| states.contains_key(name)) {
-            messages.push(format!(
-                "{switch} is a branch, so it needs an emergency gateway of its own: a carrier that \
-                 has its street address. Add one with `fipple carrier add --switch {switch}`"
-            ));
+            warnings.push(
+                warning(message!(
+                    "{0} is a branch, so it needs an emergency gateway of its own: a carrier that \
+                     has its street address. Add one with `fipple carrier add --switch {1}`",
+                    switch,
+                    switch
+                ))
+                .keeping_case(),
+            );
         }
         let borrowed = states.keys().filter(|name| {
             !emergency.contains(name) && others.iter().any(|(_, it)| it.states.contains_key(*name))
         });
-        messages.extend(borrowed.map(|gateway| {
-            format!(
-                "emergency calls on {switch} may show another site's address, because \
-                 `pvt_emergency_gateway` sends them to {gateway}. Remove that field and give each \
-                 site its own emergency gateway, or restrict the carrier with `switches`"
-            )
+        warnings.extend(borrowed.map(|gateway| {
+            warning(message!(
+                "emergency calls on {0} may show another site's address, because \
+                 `pvt_emergency_gateway` sends them to {1}. Remove that field and give each site \
+                 its own emergency gateway, or restrict the carrier with `switches`",
+                switch,
+                gateway
+            ))
         }));
     }
-    messages.into_iter().map(|message| Warning { subject: "emergency_calls", message }).collect()
+    warnings
 }
 
 /// What is wrong in the accounts.
@@ -376,58 +426,67 @@ pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
         (
             "emergency_numbers",
             unknown,
-            format!(
-                "local emergency numbers are unknown: {unknown}. Set the account's country or time \
-                 zone. If it is set, ask the carrier whether 112 or 911 reaches emergency services \
-                 there"
+            message!(
+                "local emergency numbers are unknown: {0}. Set the account's country or time zone. \
+                 If it is set, ask the carrier whether 112 or 911 reaches emergency services there",
+                unknown.message()
             ),
         ),
         (
             "emergency_extensions",
             emergency_extensions,
-            format!(
-                "extensions are emergency numbers: {emergency_extensions}. Callers may \
-                 reach a colleague instead of the emergency services, or the other way round: give \
-                 their call flows other numbers"
+            message!(
+                "extensions are emergency numbers: {0}. Callers may reach a colleague instead of \
+                 the emergency services, or the other way round: give their call flows other \
+                 numbers",
+                emergency_extensions.message()
             ),
         ),
         (
             "emergency_caller_id",
             without_number,
-            format!(
-                "emergency calls show an extension, and nobody can call back: {without_number}. \
-                 Name a number:  fipple docs put account.ID ID '{{\"caller_id\": {{\"external\": \
-                 {{\"number\": \"+13125550100\"}}}}}}' --merge"
+            message!(
+                "emergency calls show an extension, and nobody can call back: {0}. Name a number:  \
+                 fipple docs put account.ID ID '{\"caller_id\": {\"external\": {\"number\": \
+                 \"+13125550100\"}}}' --merge",
+                without_number.message()
             ),
         ),
         (
             "external_caller_id",
             without_external,
-            format!(
-                "calls to the outside show an extension, and many carriers refuse them: \
-                 {without_external}. Set `caller_id.external` of the account, user or device"
+            message!(
+                "calls to the outside show an extension, and many carriers refuse them: {0}. Set \
+                 `caller_id.external` of the account, user or device",
+                without_external.message()
             ),
         ),
         (
             "unlimited_calls",
             unlimited,
-            format!(
-                "no limit on simultaneous calls through carriers: {unlimited}. With a stolen \
-                 password, somebody could make as many as the carrier takes. To set a limit:  \
-                 fipple account limit ACCOUNT 10"
+            message!(
+                "no limit on simultaneous calls through carriers: {0}. With a stolen password, \
+                 somebody could make as many as the carrier takes. To set a limit:  fipple account \
+                 limit ACCOUNT 10",
+                unlimited.message()
             ),
         ),
     ];
     let found = found.into_iter().filter(|(_, named, _)| named.count > 0);
-    let mut warnings: Vec<_> =
-        found.map(|(subject, _, message)| Warning { subject, message }).collect();
+    let mut warnings: Vec<_> = found
+        .map(|(subject, _, message)| Warning {
+            subject,
+            message,
+            keeps_case: subject == "emergency_numbers",
+        })
+        .collect();
     if review.unread > 0 {
-        let message = format!(
-            "{} accounts have not been checked yet, because there are many: ask again in a few \
+        let message = message!(
+            "{0} accounts have not been checked yet, because there are many: ask again in a few \
              seconds",
             review.unread
         );
-        warnings.push(Warning { subject: "unread", message });
+        warnings.push(Warning::new("unread", message));
     }
     warnings
 }
@@ -452,7 +511,7 @@ mod tests {
         let review = Review { phones: 3, ..Review::default() };
         let said = |switch: (String, Option<Gateways>)| {
             let warnings = about_calls(&review, &[switch]);
-            warnings.into_iter().map(|warning| warning.message).collect::<Vec<_>>().join("\n")
+            warnings.into_iter().map(|warning| warning.message.value).collect::<Vec<_>>().join("\n")
         };
         let (up, down) = (state(true, false), state(false, false));
         assert_eq!(said(switch(&["telco"], &[("telco", up.clone())])), "");
@@ -480,7 +539,7 @@ mod tests {
             let hq = ("hq".to_owned(), switch(&["telco"], &[("telco", state(true, false))]).1);
             let review = Review { phones: 3, ..Review::default() };
             let found = about_branches(&review, &[hq, switch(&[own], &states)], |it| it == "fs1");
-            found.into_iter().map(|warning| warning.message).collect::<String>()
+            found.into_iter().map(|warning| warning.message.value).collect::<String>()
         };
         assert!(said("emergency", &[]).contains("of its own"));
         assert!(said("local", &["local", "telco"]).contains("another site's address"));

@@ -1,7 +1,8 @@
 //! Paths whose probes fail.
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 
 use super::{Path, Probes, Stored};
 use crate::health::{HealthCheck, Notice, name_of};
@@ -26,19 +27,27 @@ impl Probes {
         if let Some([one, other]) = &path.switches {
             return Notice::new(
                 key,
-                format!("Test calls between {one} and {other} fail: {outage}"),
+                message!(
+                    "Test calls between {0} and {1} fail: {2}",
+                    one,
+                    other,
+                    Message::uncoded(&outage)
+                ),
                 "Calls between the phones of these switches fail, or sound bad.",
                 "Check both switches, and that the network lets SIP and RTP pass between them.",
             )
             .critical();
         }
-        let way = match name_of(&self.documents, account, &probe.through).await {
-            Some(carrier) => format!("{} through {carrier}", probe.to),
-            None => probe.to.clone(),
+        let outage = Message::from(outage);
+        let title = match name_of(&self.documents, account, &probe.through).await {
+            Some(carrier) => {
+                message!("Test calls to {0} through {1} fail: {2}", probe.to, carrier, outage)
+            }
+            None => message!("Test calls to {0} fail: {1}", probe.to, outage),
         };
         let notice = Notice::new(
             key,
-            format!("Test calls to {way} fail: {outage}"),
+            title,
             "Outside calls on this path fail, or sound bad.",
             "Check that the number still answers with an echo. Then tell the carrier, or \
              disable it.",

@@ -1,5 +1,8 @@
 //! SMSCs to which this node cannot bind.
 
+use fipple_base::message;
+use fipple_base::message::Message;
+
 use super::Inbox;
 use crate::health::{HealthCheck, Notice};
 
@@ -9,10 +12,10 @@ impl HealthCheck for Inbox {
         for ((account, carrier), (label, problem)) in self.problems() {
             let lost = Notice::new(
                 format!("smsc/{account}/{carrier}"),
-                format!("A carrier's SMSC is not connected: {problem}"),
+                message!("A carrier's SMSC is not connected: {0}", Message::uncoded(&problem)),
                 "No SMS arrive through it. Those to be sent wait for a day, or use another \
                  carrier.",
-                format!("Check `smpp` of the carrier {label}, or ask the carrier."),
+                message!("Check `smpp` of the carrier {0}, or ask the carrier.", label),
             );
             found.push(lost.of_account(&account));
         }

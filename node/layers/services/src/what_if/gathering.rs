@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::message::Coded;
 use fipple_cluster::{MemberState, Role};
 use fipple_control::switch::is_trunk;
 use fipple_model::{Account, Limits};
@@ -49,7 +50,7 @@ impl Failover {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
-    pub async fn machines(&self) -> Result<Vec<Machine>, Error> {
+    pub async fn machines(&self) -> Result<Coded<Vec<Machine>>, Error> {
         let Notices { cluster, documents, .. } = &self.notices;
         let mut facts = Facts { keys: documents.key_holders(cluster).await?, ..Facts::default() };
         self.read_machines(&mut facts).await?;
@@ -65,7 +66,7 @@ impl Failover {
         facts.lacks_credit = !matches!(read, Ok(Ok(())));
         let mut machines = assess(&facts);
         machines.retain(|machine| only_zone.as_ref().is_none_or(|zone| *zone == machine.zone));
-        Ok(machines)
+        Ok(machines.into_iter().collect())
     }
 
     async fn read_machines(&self, facts: &mut Facts) -> Result<(), Error> {

@@ -23,6 +23,7 @@ use std::collections::BTreeSet;
 
 pub(crate) use copies::CopyReporter;
 use facts::Facts;
+use fipple_base::message::Coded;
 pub use gathering::Failover;
 use outage::{Answers, Outage, Topic, Verdict};
 
@@ -30,7 +31,7 @@ use outage::{Answers, Outage, Topic, Verdict};
 pub type Machine = fipple_rest::operator::Machine<Topic>;
 
 /// All machines: those that are down first, then from the worst verdict to the best.
-fn assess(facts: &Facts) -> Vec<Machine> {
+fn assess(facts: &Facts) -> Vec<Coded<Machine>> {
     let of_nodes = facts.nodes.values().map(|node| &node.place);
     let places: BTreeSet<_> = facts.switches.values().map(|it| &it.place).chain(of_nodes).collect();
     let mut all: Vec<_> =
@@ -39,7 +40,7 @@ fn assess(facts: &Facts) -> Vec<Machine> {
     all
 }
 
-fn machine(outage: &Outage<'_>) -> Machine {
+fn machine(outage: &Outage<'_>) -> Coded<Machine> {
     let mut answers = Answers::default();
     if outage.facts.lacks_accounts {
         for topic in [Topic::Phones, Topic::Trunks, Topic::Emergency, Topic::Data] {
@@ -49,13 +50,13 @@ fn machine(outage: &Outage<'_>) -> Machine {
     for judge in [calls::judge, phones::judge, trunks::judge, data::judge] {
         judge(outage, &mut answers);
     }
-    let answers = answers.into_list();
+    let Coded { value: answers, codes } = answers.into_list();
     let mut nodes: Vec<_> = outage.nodes().map(|(_, node)| node.name.clone()).collect();
     nodes.sort();
     let switches: Vec<_> = outage.switches().map(|switch| switch.name.clone()).collect();
     let mut zones =
         outage.nodes().map(|(_, it)| &it.zone).chain(outage.switches().map(|it| &it.zone));
-    Machine {
+    let value = Machine {
         name: if nodes.is_empty() { &switches } else { &nodes }.join("+"),
         zone: zones.find(|zone| !zone.is_empty()).cloned().unwrap_or_default(),
         is_down: outage.nodes().all(|(_, it)| !it.is_up)
@@ -64,5 +65,6 @@ fn machine(outage: &Outage<'_>) -> Machine {
         nodes,
         switches,
         answers,
-    }
+    };
+    Coded { value, codes }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
+use fipple_base::message::{Coded, Message};
 use fipple_pbx::accounts::reviews::Named;
 use fipple_protocol::NodeId;
 use fipple_rest::operator::FailoverAnswer;
@@ -25,25 +27,33 @@ pub enum Topic {
     Branches,
 }
 
-pub(super) type Answer = FailoverAnswer<Topic>;
+pub(super) type Answer = Coded<FailoverAnswer<Topic>>;
 
 impl Topic {
-    pub(super) fn ok(self, text: impl Into<String>) -> Answer {
-        let (topic, text) = (self, text.into());
-        Answer { topic, verdict: Verdict::Ok, text, affected: None, remedy: None }
+    pub(super) fn ok(self, text: impl Into<Message>) -> Answer {
+        self.answer(Verdict::Ok, text.into(), None)
     }
 
-    pub(super) fn limited(self, text: impl Into<String>) -> Answer {
-        Answer { verdict: Verdict::Limited, ..self.ok(text) }
+    fn answer(self, verdict: Verdict, text: Message, remedy: Option<Message>) -> Answer {
+        let Coded { value: text, mut codes } = text;
+        let remedy = remedy.map(|remedy| remedy.into_part(&mut codes));
+        Coded {
+            value: FailoverAnswer { topic: self, verdict, text, affected: None, remedy },
+            codes,
+        }
     }
 
-    pub(super) fn unknown(self, text: impl Into<String>, remedy: impl Into<String>) -> Answer {
-        Answer { verdict: Verdict::Unknown, ..self.fails(text, remedy) }
+    pub(super) fn limited(self, text: impl Into<Message>) -> Answer {
+        self.answer(Verdict::Limited, text.into(), None)
+    }
+
+    pub(super) fn unknown(self, text: impl Into<Message>, remedy: impl Into<Message>) -> Answer {
+        self.answer(Verdict::Unknown, text.into(), Some(remedy.into()))
     }
 
     pub(super) fn unreported(self, switch: &str) -> Answer {
         let remedy = "Check its load, and ask again on a full member.";
-        self.unknown(format!("Switch {switch} has not reported its gateways."), remedy)
+        self.unknown(message!("Switch {0} has not reported its gateways.", switch), remedy)
     }
 
     pub(super) fn unchecked(self) -> Answer {
@@ -51,8 +61,8 @@ impl Topic {
         self.unknown("Some accounts have not been checked.", remedy)
     }
 
-    pub(super) fn fails(self, text: impl Into<String>, remedy: impl Into<String>) -> Answer {
-        Answer { verdict: Verdict::Fails, remedy: Some(remedy.into()), ..self.ok(text) }
+    pub(super) fn fails(self, text: impl Into<Message>, remedy: impl Into<Message>) -> Answer {
+        self.answer(Verdict::Fails, text.into(), Some(remedy.into()))
     }
 }
 
@@ -76,10 +86,11 @@ impl Answers {
         }
     }
 
-    pub(super) fn into_list(self) -> Vec<Answer> {
-        let named = |(answer, names): (Answer, Named)| Answer {
-            affected: (names.count > 0).then(|| names.to_string()),
-            ..answer
+    pub(super) fn into_list(self) -> Coded<Vec<FailoverAnswer<Topic>>> {
+        let named = |(mut answer, names): (Answer, Named)| {
+            answer.value.affected =
+                (names.count > 0).then(|| names.message().into_part(&mut answer.codes));
+            answer
         };
         self.0.into_iter().map(named).collect()
     }
@@ -148,9 +159,9 @@ pub(super) const ADD_MACHINE: &str =
     "Add a machine with a switch at this site: `fipple token create` prints the command.";
 
 /// The remedy when none of these switches is left.
-pub(super) fn restore_or_add(outage: &Outage<'_>, switches: &[String]) -> String {
+pub(super) fn restore_or_add(outage: &Outage<'_>, switches: &[String]) -> Message {
     match switches.iter().find(|it| !outage.works_now(it)) {
-        Some(down) => format!("Bring switch {down} back: `fipple notices` says what is wrong."),
-        None => ADD_MACHINE.to_owned(),
+        Some(down) => message!("Bring switch {0} back: `fipple notices` says what is wrong.", down),
+        None => ADD_MACHINE.into(),
     }
 }

@@ -1,5 +1,8 @@
 //! Where phones go, and whether they can make emergency calls there.
 
+use fipple_base::message;
+use fipple_base::message::Message;
+
 use super::facts::{Phones, Switch};
 use super::outage::Topic::{self, Emergency};
 use super::outage::{Answer, Answers, Outage, restore_or_add};
@@ -31,11 +34,11 @@ fn destination<'a>(outage: &Outage<'a>, phones: &Phones) -> Option<&'a Switch> {
     servers(phones).find_map(|switch| outage.running(switch))
 }
 
-fn remedy_without_backup(outage: &Outage<'_>, phones: &Phones) -> String {
+fn remedy_without_backup(outage: &Outage<'_>, phones: &Phones) -> Message {
     let zone = outage.facts.switches.get(&phones.switch).map(|switch| &switch.zone);
     let is_spare = |it: &Switch| Some(&it.zone) == zone && outage.leaves(&it.name);
     if outage.facts.switches.values().any(is_spare) {
-        "Choose a working backup with `fipple account switches`.".to_owned()
+        "Choose a working backup with `fipple account switches`.".into()
     } else {
         restore_or_add(outage, &phones.offered)
     }
@@ -45,7 +48,7 @@ fn remedy_without_backup(outage: &Outage<'_>, phones: &Phones) -> String {
 fn firewalled(outage: &Outage<'_>, phones: &Phones, backup: &str, topic: Topic) -> Option<Answer> {
     outage.facts.switches.get(&phones.switch)?.silent_backups.contains(backup).then(|| {
         topic.unknown(
-            format!("Switch {backup} does not answer other machines on its SIP port."),
+            message!("Switch {0} does not answer other machines on its SIP port.", backup),
             "Open its SIP and RTP ports in the firewall.",
         )
     })
@@ -59,16 +62,16 @@ fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
     };
     if outage.hits(name) {
         topic.fails(
-            format!("Phones are left on switch {name}, which has no node."),
+            message!("Phones are left on switch {0}, which has no node.", name),
             "Connect a second node to that switch.",
         )
     } else if let Some(answer) = firewalled(outage, phones, name, topic) {
         answer
     } else if phones.is_given {
-        topic.ok(format!("Phones move to switch {name}, which they have been given."))
+        topic.ok(message!("Phones move to switch {0}, which they have been given.", name))
     } else {
         topic.unknown(
-            format!("Phones move to switch {name} only if they or their proxy know it."),
+            message!("Phones move to switch {0} only if they or their proxy know it.", name),
             "Provisioned phones fetch it within an hour. For the others, `fipple account switches \
              ACCOUNT` shows what to enter.",
         )
@@ -89,8 +92,8 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
     let Some((gateway, state)) = working else {
         let verb = if switch.is_managed { "set" } else { "install" };
         return Emergency.fails(
-            format!("Switch {name} has no working emergency gateway."),
-            format!("Run `fipple switch {verb} --emergency-gateway NAME` on its machine."),
+            message!("Switch {0} has no working emergency gateway.", name),
+            message!("Run `fipple switch {0} --emergency-gateway NAME` on its machine.", verb),
         );
     };
     let is_own_site = match &phones.gateway {
@@ -101,15 +104,17 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
         answer
     } else if state.is_silent {
         Emergency.unknown(
-            format!("The emergency gateway of switch {name} answers no OPTIONS requests."),
+            message!("The emergency gateway of switch {0} answers no OPTIONS requests.", name),
             "Call the carrier's test number through that switch.",
         )
     } else if is_own_site {
-        Emergency.ok(format!("Phones that reach switch {name} have a working emergency gateway."))
+        Emergency
+            .ok(message!("Phones that reach switch {0} have a working emergency gateway.", name))
     } else {
         Emergency.unknown(
-            format!(
-                "Emergency calls use the gateway of switch {name}, which may serve another site."
+            message!(
+                "Emergency calls use the gateway of switch {0}, which may serve another site.",
+                name
             ),
             "Set `pvt_emergency_gateway` of these phones to a trunk that this switch has too.",
         )

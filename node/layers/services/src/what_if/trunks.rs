@@ -1,5 +1,7 @@
 //! Trunks, and the prepaid credit that pays for calls through them.
 
+use fipple_base::message;
+
 use super::facts::{Prepaid, Trunk};
 use super::outage::Topic::{Credit, Trunks};
 use super::outage::{Answer, Answers, Outage, restore_or_add};
@@ -34,14 +36,14 @@ fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
     let backup = trunk.for_phones.iter().find(|switch| outage.leaves(switch));
     if let Some(name) = backup.filter(|backup| !trunk.placed.switches.contains(backup)) {
         return Trunks.fails(
-            format!("Trunks are pinned to other switches, so switch {name} cannot use them."),
+            message!("Trunks are pinned to other switches, so switch {0} cannot use them.", name),
             "Remove `switches` from the carrier, or add the backup switch to it.",
         );
     }
     let holder = trunk.placed.holder_without(|switch| outage.running(switch).is_none());
     let Some(switch) = holder.and_then(|holder| outage.running(holder)) else {
         let remedy = match trunk.is_in_xml {
-            true => "Replace the gateway's XML file with `fipple carrier add`.".to_owned(),
+            true => "Replace the gateway's XML file with `fipple carrier add`.".into(),
             false => restore_or_add(outage, &trunk.placed.succession),
         };
         return Trunks.fails("Trunks have no other switch.", remedy);
@@ -52,21 +54,21 @@ fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
     };
     if outage.hits(name) {
         Trunks.fails(
-            format!("Trunks are left on switch {name}, which has no node."),
+            message!("Trunks are left on switch {0}, which has no node.", name),
             "Connect a second node to that switch.",
         )
     } else if !gateways.states.get(&trunk.placed.gateway).is_some_and(|state| state.is_up) {
         Trunks.fails(
-            format!("Trunks are down or missing on switch {name}."),
+            message!("Trunks are down or missing on switch {0}.", name),
             "`fipple carriers` says why.",
         )
     } else if !trunk.registers {
         Trunks.unknown(
-            format!("IP-authenticated trunks work only if the carrier knows switch {name}."),
+            message!("IP-authenticated trunks work only if the carrier knows switch {0}.", name),
             "Have the carrier accept that switch's address, and fail over to it for inbound calls.",
         )
     } else {
-        Trunks.ok(format!("Trunks register from switch {name}."))
+        Trunks.ok(message!("Trunks register from switch {0}.", name))
     }
 }
 
@@ -84,8 +86,10 @@ fn share(outage: &Outage<'_>, prepaid: &Prepaid) -> Option<Answer> {
         _ => {
             // In steps of ten, so that many accounts share an answer.
             let percent = (10.0 * left as f64 / (left + frozen) as f64).round() * 10.0;
-            Credit
-                .limited(format!("Prepaid accounts can spend about {percent} % of their balance."))
+            Credit.limited(message!(
+                "Prepaid accounts can spend about {0} % of their balance.",
+                percent
+            ))
         }
     })
 }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_base::{Error, passwords};
+use fipple_base::message::Message;
+use fipple_base::{Error, message, passwords};
 use fipple_model::{Document, Fields, Mailbox, Role, User, full_name};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -89,8 +90,8 @@ struct Numbers {
     outside: Vec<String>,
 }
 
-pub(super) fn invalid(field: &str, rule: &str, why: impl Into<String>) -> Error {
-    Rejection::Invalid(Problems::one(field, rule, why)).into()
+pub(super) fn invalid(field: &str, rule: &str, why: impl Into<Message>) -> Error {
+    Rejection::Invalid(Problems::coded(field, rule, why.into())).into()
 }
 
 fn is_digits(text: &str, lengths: std::ops::RangeInclusive<usize>) -> bool {
@@ -110,7 +111,7 @@ impl PersonChange {
     pub fn check_zone(&self, has_switch: impl Fn(&str) -> bool) -> Result<(), Error> {
         match self.zone.as_deref().map(str::trim) {
             Some(zone) if !zone.is_empty() && !has_switch(zone) => {
-                Err(invalid("zone", "enum", format!("the account has no switch in {zone}")))
+                Err(invalid("zone", "enum", message!("the account has no switch in {0}", zone)))
             }
             _ => Ok(()),
         }
@@ -188,7 +189,9 @@ impl Accounts {
     ) -> Result<Numbers, Error> {
         let country = self.country(account).await?;
         let check_free = |field: &str, number: &str| match office.holder(number, person) {
-            Some(holder) => Err(invalid(field, "unique", format!("{number} belongs to {holder}"))),
+            Some(holder) => {
+                Err(invalid(field, "unique", message!("{0} belongs to {1}", number, holder)))
+            }
             None => Ok(()),
         };
         let present = person.and_then(Person::extension);
@@ -222,7 +225,7 @@ impl Accounts {
         for typed in typed {
             let number = self.number_meant(account, typed.trim()).await?;
             if !is_number(&number) {
-                let why = format!("{typed} is not a phone number: write it like +14155550100");
+                let why = message!("{0} is not a phone number: write it like +14155550100", typed);
                 return Err(invalid("numbers", "pattern", why));
             }
             check_free("numbers", &number)?;
