@@ -53,7 +53,7 @@ impl RequestData for Summary {
 type Node = State<Arc<ApiState>>;
 
 async fn status(state: Node) -> Result<Success, Failure> {
-    Success::ok(&state.server.backups.status().await?)
+    Success::coded(state.server.backups.status().await?)
 }
 
 async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {

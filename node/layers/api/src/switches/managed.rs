@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
+use fipple_base::message::{Coded, Codes};
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_rest::operator::ManagedSwitch;
@@ -62,7 +63,7 @@ async fn settings(state: &ApiState, place: Place<'_>) -> Result<Settings, Error>
     Ok(Settings::salvage(document::effective(&state.documents, place).await?.unwrap_or_default()))
 }
 
-async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
+async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Failure> {
     let (all, local) = (state.catalog.now(), local(state, name));
     let settings = settings(state, place(state, &all, name)?).await?;
     let seen = match (local, all.get(name).and_then(Listed::home)) {
@@ -76,16 +77,19 @@ async fn read(state: &ApiState, name: &str) -> Result<ManagedSwitch, Failure> {
         (None, None) => None,
     };
     let (status, is_applying) = seen.unzip();
+    let mut codes = Codes::default();
+    status.iter().flat_map(|it| &it.problems).for_each(|problem| codes.include(&problem.codes));
     let (is_local, is_applying) = (local.is_some(), is_applying.unwrap_or_default());
     let (settings, status) = (json!(settings), status.map(Into::into));
-    Ok(ManagedSwitch { name: name.into(), settings, is_local, status, is_applying })
+    let value = ManagedSwitch { name: name.into(), settings, is_local, status, is_applying };
+    Ok(Coded { value, codes })
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let switches = request.state.catalog.now();
     let managed = switches.iter().filter(|switch| switch.home().is_some());
     let all = try_join_all(managed.map(|switch| read(&request.state, &switch.name))).await?;
-    Ok(Success::ok(&all)?.into_response())
+    Ok(Success::coded(Coded::<Vec<_>>::from_iter(all))?.into_response())
 }
 
 fn name(request: &AccountRequest) -> &str {
@@ -112,7 +116,7 @@ async fn first_start<'a>(
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     first_start(&request.state, name(&request)).await?;
-    Ok(Success::ok(&read(&request.state, name(&request)).await?)?.into_response())
+    Ok(Success::coded(read(&request.state, name(&request)).await?)?.into_response())
 }
 
 async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {

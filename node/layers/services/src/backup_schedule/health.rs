@@ -2,6 +2,7 @@
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::message::Coded;
 use fipple_rest::operator::BackupHealth;
 
 use super::Scheduler;
@@ -10,7 +11,7 @@ use crate::health::{HealthCheck, Notice};
 #[async_trait]
 impl HealthCheck for Scheduler {
     async fn in_cluster(&self) -> Result<Vec<Notice>, Error> {
-        let Ok(status) = self.status().await else { return Ok(Vec::new()) };
+        let Ok(Coded { value: status, codes }) = self.status().await else { return Ok(Vec::new()) };
         let at_risk = "If the machines are lost, so is everything that no backup has.";
         let (key, effect, remedy) = match status.health {
             BackupHealth::Ok | BackupHealth::NotYet | BackupHealth::Other => return Ok(Vec::new()),
@@ -38,6 +39,6 @@ impl HealthCheck for Scheduler {
             ),
         };
         let notice = |title| Notice::new(format!("backup/{key}"), title, effect, remedy);
-        Ok(Vec::from_iter(status.problem.map(notice)))
+        Ok(Vec::from_iter(status.problem.map(|value| Coded { value, codes }).map(notice)))
     }
 }

@@ -40,7 +40,7 @@ impl Scheduler {
     pub(super) async fn measure(&self) {
         loop {
             if let Ok(status) = self.status().await {
-                let last_s = status.last.map_or(0, |last| last.at_ms / 1_000);
+                let last_s = status.last.as_ref().map_or(0, |last| last.at_ms / 1_000);
                 *self.metrics.0.locked() =
                     vec![status.problem.is_some().into(), last_s.cast_signed()];
             }

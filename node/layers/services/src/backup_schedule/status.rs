@@ -1,6 +1,7 @@
 //! The state of backups, as REST, notices and metrics show it.
 
-use fipple_base::Error;
+use fipple_base::message::{Coded, Codes, Message};
+use fipple_base::{Error, message};
 use fipple_rest::operator::{BackupHealth, BackupSchedule, BackupStatus, LastBackup};
 
 use super::plan::{Plan, is_plausible};
@@ -16,10 +17,10 @@ const LATE_MS: u64 = 6 * HOUR_MS;
 /// How old the last backup may be without a schedule: enough for a weekly cron job.
 const MANUAL_MAX_MS: u64 = 8 * DAY_MS;
 
-type Problem = (BackupHealth, String);
+type Problem = (BackupHealth, Message);
 
 impl Scheduler {
-    pub async fn status(&self) -> Result<BackupStatus, Error> {
+    pub async fn status(&self) -> Result<Coded<BackupStatus>, Error> {
         let (plan, now_ms) = (self.plan().await?, self.cluster.agreed_ms());
         let (last, (cluster_id, founded_ms)) = (self.last(now_ms).await?, self.origin());
         let max_age_ms =
@@ -30,22 +31,24 @@ impl Scheduler {
             .or_else(|| match &last {
                 Some(last) => shortcoming(last, now_ms, max_age_ms),
                 None => (now_ms > founded_ms + GRACE_MS)
-                    .then(|| (BackupHealth::Missing, "This cluster has no backup".to_owned())),
+                    .then(|| (BackupHealth::Missing, "This cluster has no backup".into())),
             })
             .or_else(|| {
                 let problem = plan.as_ref()?.saved()?.pruning_problem.as_ref()?;
                 Some((
                     BackupHealth::Unpruned,
-                    format!("Old snapshots cannot be deleted: {problem}"),
+                    message!("Old snapshots cannot be deleted: {0}", Message::uncoded(problem)),
                 ))
             });
         let (health, problem) = problem.unzip();
+        let mut codes = Codes::default();
+        let problem = problem.map(|problem: Message| problem.into_part(&mut codes));
         let health =
             health.unwrap_or(if last.is_some() { BackupHealth::Ok } else { BackupHealth::NotYet });
         let status = BackupStatus { cluster_id, health, problem, last, ..BackupStatus::default() };
-        let Some(plan) = plan else { return Ok(status) };
+        let Some(plan) = plan else { return Ok(Coded { value: status, codes }) };
         let timing = plan.schedule.timing.clone();
-        Ok(BackupStatus {
+        let value = BackupStatus {
             job: current_job(&plan).map(|job| job.word().to_owned()),
             running_on: plan.running().map(|(node, _)| self.name_of(node)),
             verified_at_ms: plan.verified().filter(|it| it.problem.is_none()).map(|it| it.at_ms),
@@ -60,7 +63,8 @@ impl Scheduler {
                 recovery_key_id: plan.schedule.recovery_key_id,
             }),
             ..status
-        })
+        };
+        Ok(Coded { value, codes })
     }
 
     async fn last(&self, now_ms: u64) -> Result<Option<LastBackup>, Error> {
@@ -82,8 +86,8 @@ impl Scheduler {
     /// That of the best node: the others may just lack the folder.
     fn failure(&self, plan: &Plan) -> Option<Problem> {
         let (node, failed) = plan.nodes.iter().find_map(|it| Some((it, plan.failure_of(it)?)))?;
-        let (node, problem) = (self.name_of(node), &failed.problem);
-        Some((BackupHealth::Failing, format!("Backups fail on node {node}: {problem}")))
+        let (node, problem) = (self.name_of(node), Message::uncoded(&failed.problem));
+        Some((BackupHealth::Failing, message!("Backups fail on node {0}: {1}", node, problem)))
     }
 
     fn name_of(&self, node: &str) -> String {
@@ -95,20 +99,26 @@ impl Scheduler {
 
 fn damage(plan: &Plan) -> Option<Problem> {
     let problem = plan.verified()?.problem.as_ref()?;
-    Some((BackupHealth::Damaged, format!("The backup failed verification: {problem}")))
+    Some((
+        BackupHealth::Damaged,
+        message!("The backup failed verification: {0}", Message::uncoded(problem)),
+    ))
 }
 
 fn shortcoming(last: &LastBackup, now_ms: u64, max_age_ms: u64) -> Option<Problem> {
     let age_ms = now_ms.saturating_sub(last.at_ms);
     if age_ms > max_age_ms {
         let title = match age_ms / DAY_MS {
-            0 | 1 => format!("The last backup is {} hours old", age_ms / HOUR_MS),
-            days => format!("The last backup is {days} days old"),
+            0 | 1 => message!("The last backup is {0} hours old", age_ms / HOUR_MS),
+            days => message!("The last backup is {0} days old", days),
         };
         return Some((BackupHealth::Overdue, title));
     }
     let omission = last.summary.omissions.iter().chain(&last.summary.damage).next()?;
-    Some((BackupHealth::Incomplete, format!("The last backup is incomplete: {omission}")))
+    Some((
+        BackupHealth::Incomplete,
+        message!("The last backup is incomplete: {0}", Message::uncoded(omission)),
+    ))
 }
 
 /// None once each node has failed, or has let its turn pass.
