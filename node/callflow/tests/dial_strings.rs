@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 /// Where a dial string is put together, and why.
 const WRITERS: [(&str, &str); 2] = [
     ("callflow/src/dial.rs", "all calls of callflows"),
-    ("src/api/crossbar/channels.rs", "one phone without a caller, as for `fipple originate`"),
+    ("api/src/crossbar/channels.rs", "one phone without a caller, as for `fipple originate`"),
 ];
 
 fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
