@@ -76,15 +76,15 @@ def add_callflows(cluster, steps=CALLFLOW_STEPS):
 @contextlib.contextmanager
 def numbers(switch):
     """Gives a switch the numbers and the carrier. The flow has the extension fipple installs."""
+    switch.trust_carrier(CARRIER)
     dialplans = Path(switch.ask("global_getvar conf_dir"), "dialplan")
     deployed = (dialplans / "default/00_fipple.xml").read_text()
     fipple = re.search(r'<extension name="fipple">.*?</extension>', deployed, re.DOTALL)[0]
     fipple = fipple.replace("^5050$", f"^{FLOW}$").replace("flow=welcome", "flow=eight")
     dialplan = dialplans / "public/00_fipple_eight.xml"
-    carrier = f'<X-PRE-PROCESS cmd="set" data="fipple_carriers={CARRIER}/32"/>'
     plain = extension(PLAIN_FLOW, STEPS) + extension(PLAIN_CALLFLOW, CALLFLOW_STEPS)
     plain += extension(PLAIN_MENUS, MENU_STEPS)
-    dialplan.write_text(f"<include>\n{carrier}\n{plain}{fipple}\n</include>\n")
+    dialplan.write_text(f"<include>\n{plain}{fipple}\n</include>\n")
     try:
         switch.ask("reloadxml")
         yield
