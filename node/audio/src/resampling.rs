@@ -62,7 +62,8 @@ impl Resampling {
     }
 
     fn resample(&mut self) -> Result<(), String> {
-        let as_integer = |sample: f32| (sample * f32::from(i16::MAX)) as i16;
+        // Decoders divide by this, so 16-bit samples come through unchanged. The cast saturates.
+        let as_integer = |sample: f32| (sample * 32_768.0) as i16;
         let Some(resampler) = &mut self.resampler else {
             self.samples.extend(self.pending.drain(..).map(as_integer));
             return Ok(());

@@ -198,12 +198,13 @@ async fn upload(api: Api, number: u64, sample_bytes: u32) -> Vec<Written> {
     written
 }
 
-/// A WAV file (16-bit mono PCM, 8 kHz) whose samples begin with this text.
+/// A WAV file whose samples begin with this text. It has the format that nodes convert uploads to
+/// (16-bit mono PCM, 16 kHz), so it must come back byte for byte.
 fn wav(text: &str, sample_bytes: u32) -> Bytes {
-    let format = [16, 0x0001_0001, 8_000, 16_000, 0x0010_0002].map(u32::to_le_bytes).concat();
-    let (riff, data) = ((36 + sample_bytes).to_le_bytes(), sample_bytes.to_le_bytes());
-    let parts: [&[u8]; 7] = [b"RIFF", &riff, b"WAVEfmt ", &format, b"data", &data, text.as_bytes()];
-    let mut file = parts.concat();
-    file.resize(44 + sample_bytes as usize, 0);
+    let format = [18, 0x0001_0001, 16_000, 32_000, 0x0010_0002].map(u32::to_le_bytes).concat();
+    let (riff, data) = ((38 + sample_bytes).to_le_bytes(), sample_bytes.to_le_bytes());
+    let parts: [&[u8]; 6] = [b"RIFF", &riff, b"WAVEfmt ", &format, b"\0\0data", &data];
+    let mut file = [&parts.concat(), text.as_bytes()].concat();
+    file.resize(46 + sample_bytes as usize, 0);
     file.into()
 }
