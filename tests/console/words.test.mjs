@@ -23,6 +23,7 @@ const WITHOUT_LITERAL = `
   rows_with_only_remark_are server_does_not_answer_check_name the_account the_device the_user
   write_first_and_last_name`;
 
+const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text);
 const uncoded = (texts) => texts.filter((text) => !TEMPLATES.has(text));
 
 test("every message of the node has one code", () => {
@@ -34,9 +35,18 @@ test("every message of the node has one code", () => {
 
 test("a file with notices, or with codes for most sentences, has codes for all", () => {
   for (const { file, hasNotices, texts } of SOURCES) {
-    const sentences = texts.filter((text) => /[a-z]{2}/.test(text) && /\S \S/.test(text));
+    const sentences = texts.filter(isSentence);
     const missing = uncoded(sentences);
     if (hasNotices || missing.length < sentences.length / 3) assert.deepEqual(missing, [], file);
+  }
+});
+
+// These files also have sentences outside of `message!` and notices.
+test("the files in translated-files.txt have codes for all sentences", () => {
+  const files = readFileSync(new URL("translated-files.txt", import.meta.url), "utf8");
+  for (const file of files.trim().split("\n")) {
+    const { texts } = SOURCES.find((source) => source.file === file) ?? assert.fail(file);
+    assert.deepEqual(uncoded(texts.filter(isSentence)), [], file);
   }
 });
 
