@@ -20,6 +20,9 @@ local CLAIM_SECONDS = 3
 -- Longer than the switch takes to hand a transferred caller back when the phones stop ringing.
 local HANDOVER_MS = 3000
 
+-- `show channels` lags by up to 400 ms, and by more on a busy switch.
+local LOOKS_MAX, LOOK_MS = 5, 200
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local get = Common.variable_of
@@ -47,6 +50,27 @@ local function find(lamps)
     end
   end
   return nil, nil, is_offered
+end
+
+-- `find`, but waits for a phone that has only just begun to ring, unless one rings elsewhere.
+local function await(lamps)
+  for _ = 2, LOOKS_MAX do
+    local caller, leg, is_offered = find(lamps)
+    if caller or is_offered then
+      return caller, leg, is_offered
+    end
+    local Presence = Common.script("fipple_presence.lua")
+    for lamp in pairs(lamps) do
+      if Presence.elsewhere(lamp) == "early" then
+        return nil
+      end
+    end
+    freeswitch.msleep(LOOK_MS)
+    if not session:ready() then
+      return nil
+    end
+  end
+  return find(lamps)
 end
 
 -- The phones ring for a leg that has hung up if it has transferred a caller to them. That caller
@@ -99,7 +123,7 @@ else
   for index = 1, #argv do
     lamps[argv[index]] = true
   end
-  local caller, leg, is_offered = find(lamps)
+  local caller, leg, is_offered = await(lamps)
   if caller then
     Common.follow_party(session:get_uuid())
     -- The phone that rang would have recorded the call.
