@@ -1,4 +1,4 @@
-//! The switch's disk, as far as scripts and call records need one: text files, in memory.
+//! The switch's disk, as far as scripts and call records need one, in memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ pub const DISK_MAX_BYTES: usize = 64 << 20;
 /// Files and folders, by their paths.
 #[derive(Debug, Default)]
 pub(crate) struct Disk {
-    files: BTreeMap<String, String>,
+    files: BTreeMap<String, Vec<u8>>,
     folders: BTreeSet<String>,
     size_bytes: usize,
 }
@@ -24,21 +24,22 @@ impl Disk {
     }
 
     /// Replaces a file; `false` if there is no room for it.
-    pub(crate) fn write(&mut self, path: &str, text: String) -> bool {
+    pub(crate) fn write(&mut self, path: &str, content: impl Into<Vec<u8>>) -> bool {
+        let content = content.into();
         self.remove(path);
-        let size_bytes = self.size_bytes + path.len() + text.len();
+        let size_bytes = self.size_bytes + path.len() + content.len();
         if size_bytes > DISK_MAX_BYTES {
             return false;
         }
         self.size_bytes = size_bytes;
-        self.files.insert(path.to_owned(), text);
+        self.files.insert(path.to_owned(), content);
         true
     }
 
-    fn remove(&mut self, path: &str) -> Option<String> {
-        let text = self.files.remove(path)?;
-        self.size_bytes -= path.len() + text.len();
-        Some(text)
+    fn remove(&mut self, path: &str) -> Option<Vec<u8>> {
+        let content = self.files.remove(path)?;
+        self.size_bytes -= path.len() + content.len();
+        Some(content)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> bool {
@@ -47,10 +48,10 @@ impl Disk {
             let has_files = self.files(from, "").next().is_some();
             return self.files.contains_key(from) || self.folders.contains(from) || has_files;
         }
-        self.remove(from).is_some_and(|text| self.write(to, text))
+        self.remove(from).is_some_and(|content| self.write(to, content))
     }
 
-    /// The files of a folder that begin with `prefix`: their names, and what they say.
+    /// The files of a folder that begin with `prefix`: their names, and their text if any.
     pub(crate) fn files<'a>(
         &'a self,
         folder: &str,
@@ -60,18 +61,18 @@ impl Disk {
         let skipped = folder.len() + 1;
         let here = self.files.range(start.clone()..);
         let here = here.take_while(move |(path, _)| path.starts_with(&start));
-        here.filter_map(move |(path, text)| Some((path.get(skipped..)?, text.as_str())))
-            .filter(|(name, _)| !name.contains('/'))
+        here.filter_map(move |(path, text)| {
+            Some((path.get(skipped..)?, str::from_utf8(text).unwrap_or_default()))
+        })
+        .filter(|(name, _)| !name.contains('/'))
     }
 
     /// Does what a script wants of its `io` and `os`.
-    pub(crate) fn serve(&mut self, act: &str, path: &str, text: String) -> Answer {
+    pub(crate) fn serve(&mut self, act: &str, path: &str, data: Vec<u8>) -> Answer {
         match act {
-            "load" => {
-                self.files.get(path).map_or(Answer::Nothing, |text| Answer::Text(text.clone()))
-            }
-            "save" => Answer::Truth(self.write(path, text)),
-            "rename" => Answer::Truth(self.rename(path, &text)),
+            "load" => self.files.get(path).cloned().map_or(Answer::Nothing, Answer::Bytes),
+            "save" => Answer::Truth(self.write(path, data)),
+            "rename" => Answer::Truth(self.rename(path, &String::from_utf8_lossy(&data))),
             "remove" => Answer::Truth(self.remove(path).is_some()),
             "list" => {
                 Answer::Text(self.files(path, "").map(|(name, _)| format!("{name}\n")).collect())
@@ -88,7 +89,7 @@ impl Switch {
 
     /// A file in the switch's storage folder.
     pub fn stored_file(&self, name: &str) -> Option<&str> {
-        self.disk.files.get(&self.storage_path(name)).map(String::as_str)
+        str::from_utf8(self.disk.files.get(&self.storage_path(name))?).ok()
     }
 
     /// Replaces such a file, or removes it.
@@ -108,12 +109,12 @@ mod tests {
     #[test]
     fn files_are_written_listed_renamed_and_removed() {
         let mut disk = Disk::default();
-        assert!(disk.write("/log/b", "2".into()) && disk.write("/log/a", "1".into()));
-        assert!(disk.write("/log/deeper/c", "3".into()) && disk.write("/logs", "4".into()));
+        assert!(disk.write("/log/b", "2") && disk.write("/log/a", "1"));
+        assert!(disk.write("/log/deeper/c", "3") && disk.write("/logs", "4"));
         assert_eq!(disk.files("/log", "").collect::<Vec<_>>(), [("a", "1"), ("b", "2")]);
         assert_eq!(disk.files("/log", "b").count(), 1);
         assert!(disk.rename("/log/a", "/log/b") && !disk.rename("/log/a", "/log/a"));
-        assert_eq!(disk.serve("load", "/log/b", String::new()), Answer::Text("1".into()));
+        assert_eq!(disk.serve("load", "/log/b", Vec::new()), Answer::Bytes("1".into()));
         disk.make_folder("/empty");
         assert!(disk.rename("/empty", "/empty"), "a folder exists too");
         assert!(!disk.write("/full", "x".repeat(DISK_MAX_BYTES)));

@@ -43,6 +43,16 @@ fn every_script_that_is_deployed_compiles_and_is_on_the_default_switch() {
 }
 
 #[test]
+fn a_file_keeps_bytes_that_are_not_utf_8() {
+    let mut bench = Bench::logged_in();
+    for command in ["write fipple/a 0 /wCA", "write fipple/a 3 /g==", "finish fipple/a"] {
+        let reply = bench.ask(&format!("api lua fipple_sounds.lua {command}"));
+        assert!(reply.starts_with("+OK"), "{command}: {reply}");
+    }
+    assert_eq!(bench.ask("api lua fipple_sounds.lua read a 0 hex").trim(), "+OK 4 hex ff0080fe");
+}
+
+#[test]
 fn every_deployed_script_tells_its_version() {
     let mut bench = Bench::logged_in();
     let mut scripts = Config::default().lua_scripts;

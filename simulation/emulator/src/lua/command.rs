@@ -200,7 +200,7 @@ impl Switch {
                 self.log(&level, text.trim_end_matches('\n'), "");
                 Answer::Nothing
             }
-            Question::File { act, path, text } => self.disk.serve(&act, &path, text),
+            Question::File { act, path, data } => self.disk.serve(&act, &path, data),
             Question::Leg { uuid } => {
                 match self.channels.get(&*uuid).filter(|it| it.hangup.is_none()) {
                     Some(leg) => Answer::Truth(leg.stack.len() > 1 || !leg.queue.is_empty()),

@@ -37,7 +37,7 @@ pub(crate) enum Question {
     /// About a parked `freeswitch.Session`: its hangup cause, or whether it runs an application.
     Leg { uuid: String },
     /// `io` and `os`: see [`Disk::serve`](crate::disk::Disk::serve).
-    File { act: String, path: String, text: String },
+    File { act: String, path: String, data: Vec<u8> },
 }
 
 impl Question {
@@ -50,6 +50,12 @@ impl Question {
     pub(super) fn read(values: MultiValue) -> Option<Self> {
         let mut values = values.into_iter();
         let kind = text_of(&values.next()?)?;
+        if matches!(&*kind, "load" | "save" | "rename" | "remove" | "list") {
+            let path = values.next().as_ref().and_then(text_of).unwrap_or_default();
+            // Audio is not UTF-8.
+            let data = values.next().and_then(|it| Some(it.as_string()?.as_bytes().to_vec()));
+            return Some(Self::File { act: kind, path, data: data.unwrap_or_default() });
+        }
         let mut rest = values.map(|value| text_of(&value).unwrap_or_default());
         let mut next = || rest.next().unwrap_or_default();
         Some(match kind.as_str() {
@@ -68,9 +74,6 @@ impl Question {
             "write" => Self::Write { text: next() },
             "script" | "dofile" => Self::Script { name: next(), runs: kind == "dofile" },
             "leg" => Self::Leg { uuid: next() },
-            "load" | "save" | "rename" | "remove" | "list" => {
-                Self::File { act: kind, path: next(), text: next() }
-            }
             "fire" => {
                 let (name, subclass, body) = (next(), next(), next());
                 let mut headers = Vec::new();
@@ -91,6 +94,7 @@ pub(crate) enum Answer {
     Nothing,
     Truth(bool),
     Text(String),
+    Bytes(Vec<u8>),
 }
 
 impl IntoLuaMulti for Answer {
@@ -99,6 +103,7 @@ impl IntoLuaMulti for Answer {
             Self::Nothing => Value::Nil,
             Self::Truth(truth) => Value::Boolean(truth),
             Self::Text(text) => text.into_lua(lua)?,
+            Self::Bytes(bytes) => Value::String(lua.create_string(bytes)?),
         };
         Ok(MultiValue::from_vec(vec![value]))
     }
