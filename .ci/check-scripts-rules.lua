@@ -79,7 +79,13 @@ function rules.withheld(mode, name, number)
 end
 
 function rules.failover_causes(cause)
-  return dofile(path_of("dial")).FINAL[cause] and "final" or "next"
+  return dofile(path_of("dial")).is_final("[fipple_final=404]", cause) and "final" or "next"
+end
+
+function rules.failover_statuses(status, _, listed, cause, rang)
+  local leg = "[leg_timeout=9,fipple_final=410" .. (listed == "yes" and "+" .. status or "") .. "]"
+  local report = status .. " " .. cause .. (rang == "yes" and " rang" or "")
+  return dofile(path_of("dial")).is_final(leg, cause, report) and "final" or "next"
 end
 
 function rules.commands(application, result)

@@ -9,6 +9,7 @@ from select import select
 import pytest
 
 from phones.account import MOBILE, Account
+from phones.trunks import changed
 from rig.launcher import missing
 from rig.media import STUDIO
 from rig.peer import Peer, answers, refuses
@@ -170,6 +171,19 @@ def test_bad_carriers(lab):
     assert metrics.count(f'fipple_probe_up{{account="{lab.account.id}"') == 1, "one node reports"
     assert [lab.echo() and lab.state()["state"] for _ in range(2)] == ["down", "up"]
     wait_for("the notice is cleared", lambda: not lab.has_notice(lab.account.id), 120)
+
+
+def test_failover_codes(lab):
+    """The first trunk's own codes decide whether the second gets the call."""
+    lab.carrier.script = refuses(486)
+    try:
+        with changed(lab, "backup", next_codes=[404], final_codes=[502]):
+            for status, is_passed_on in [(404, True), (502, False), (503, True), (603, False)]:
+                lab.backup.script, lab.backup.treat = refuses(status), lambda _: None
+                result = lab.call(lambda _: None, to=MOBILE, through="")
+                assert bool(lab.carrier.received) == is_passed_on, (status, result)
+    finally:
+        lab.carrier.script = lab.backup.script = answers()
 
 
 def test_between_switches(lab, measured):

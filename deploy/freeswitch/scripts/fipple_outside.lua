@@ -104,17 +104,33 @@ local function load_credit()
   return Common.script("fipple_credit.lua")
 end
 
+-- Tells the script that waits for a leg how it has ended: "<SIP status or 0> <cause>[ rang]".
+local function report_to(watcher, key)
+  local function variable(name) return env:getHeader("variable_" .. name) end
+  local status = variable("sip_invite_failure_status")
+  local phrase, cause = variable("sip_invite_failure_phrase") or "", variable("hangup_cause")
+  -- The switch's own CANCEL says nothing about the carrier.
+  local report = (phrase ~= "CANCEL" and status or "0") .. " " .. (cause or "NO_ANSWER")
+    .. (variable("fipple_report_rang") and " rang" or "")
+  -- After an answer, the status is that of a challenge. Nobody is called twice for not confirming.
+  if (tonumber(env:getHeader("Caller-Channel-Answered-Time") or "") or 0) > 0 then
+    report = "0 NO_ANSWER"
+  end
+  if watcher ~= "hash" then
+    Common.set(watcher, key, report)
+  elseif hash("select/fipple_reports", key) == "dialing" then
+    local response = status and " | " .. status .. " " .. phrase:sub(1, 100) or ""
+    hash("insert/fipple_reports", key, report .. response)
+  end
+end
+
 local function free()
   for index = 2, #argv do
     hash("delete_ifmatch/" .. argv[index])
   end
   local report = env and env:getHeader("variable_fipple_report")
   if report then
-    -- After an answer, the status is that of a challenge.
-    local was_answered = (tonumber(env:getHeader("Caller-Channel-Answered-Time") or "") or 0) > 0
-    local status = not was_answered and env:getHeader("variable_sip_invite_failure_status") or "0"
-    local cause = env:getHeader("variable_hangup_cause") or "NO_ANSWER"
-    api:execute("uuid_setvar", report .. " " .. status .. " " .. cause)
+    report_to(report:match("^(%S+) (%S+)"))
   end
 end
 
@@ -263,7 +279,8 @@ function Outside:watch(uuid, gateway, seconds, variables)
 end
 
 -- Returns the variables of a leg, or nil and the cause for which there is none. `own` are those
--- that the node has sent. `watcher` is the channel on which fipple_standby.lua follows the leg.
+-- that the node has sent. `watcher` is the channel on which fipple_standby.lua follows the leg,
+-- or "hash" for fipple_dial.lua, which has none.
 function Outside:add(target, own, is_alone, watcher)
   local seconds = tonumber(self:variable("call_timeout")) or RINGS_SECONDS
   if is_alone then
@@ -302,6 +319,11 @@ function Outside:add(target, own, is_alone, watcher)
     end
   end
   if watcher then
+    variables[#variables + 1] = "api_on_ring_report=uuid_setvar " .. uuid .. " fipple_report_rang 1"
+  end
+  if watcher == "hash" then
+    variables[#variables + 1] = "fipple_report=hash " .. uuid
+  elseif watcher then
     local report = watcher .. " fipple_standby_" .. uuid
     variables[#variables + 1] =
       "fipple_report=" .. report .. ",api_on_originate_report=uuid_setvar " .. report .. " dialing"

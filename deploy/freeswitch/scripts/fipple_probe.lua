@@ -18,9 +18,6 @@ local RINGS_SECONDS = 30
 -- How long the far end has after its answer to begin the echo, in milliseconds.
 local SETTLES_MS = 1000
 
--- How long a leg that has ended may take to run its hangup hook.
-local HOOK_MS = 500
-
 -- How long the switch remembers an attempt. A node takes over within seconds.
 local KEPT_SECONDS = 600
 
@@ -90,31 +87,18 @@ local function call(attempt, account, places, ...)
   return result
 end
 
-local function ring(attempt, account, places, ...)
-  local key = attempt .. ".response"
-  local variables = ("originate_timeout=%d,api_hangup_hook=lua fipple_probe.lua ended %s")
-    :format(RINGS_SECONDS, attempt)
-  local leg, cause, has_dialled =
+local function ring(_, account, places, ...)
+  local variables = "originate_timeout=" .. RINGS_SECONDS
+  local leg, cause, _, response =
     script("fipple_dial.lua").outside(variables, account, places, { ... })
-  local result = { cause = cause }
+  local result = { cause = cause, response = response }
   if leg then
     result.response, result.codec = "200 OK", leg:getVariable("read_codec")
     result.srtp = leg:getVariable("rtp_has_crypto")
     leg:execute("playback", "tone_stream://%(400,200,660);loops=3")
     leg:hangup("NORMAL_CLEARING")
   end
-  freeswitch.msleep(HOOK_MS)
-  result.response = result.response or has_dialled and hash("select", key):match("^%d.*") or nil
-  hash("delete", key)
   return result
-end
-
-local function note_response(attempt)
-  local status = env:getHeader("variable_sip_invite_failure_status")
-  if status then
-    local phrase = env:getHeader("variable_sip_invite_failure_phrase") or ""
-    hash("insert", attempt .. ".response", status .. " " .. phrase:sub(1, 100))
-  end
 end
 
 local KINDS = { call = call, ring = ring }
@@ -145,8 +129,6 @@ elseif command == "run" and attempt then
   run(attempt)
 elseif command == "rang" and attempt then
   hash("insert_ifempty", attempt .. ".rang", ("%.0f"):format(now_ms()))
-elseif command == "ended" and attempt then
-  note_response(attempt)
 elseif KINDS[command] and attempt and argv[5] then
   stream:write("+OK " .. state_of(attempt) .. "\n")
 else

@@ -10,7 +10,7 @@
 --   luarun fipple_standby.lua cancel <placeholder> <leg>
 --
 -- The caller's variables fipple_standby_<uuid> have what a placeholder is to dial, and for each leg
--- `dialing`, and then "<SIP status or 0> <cause>".
+-- `dialing`, and then its report: see fipple_outside.lua.
 
 -- The longest delay of a failover, and of the CANCEL after somebody else has answered.
 local POLL_MS = 100
@@ -39,9 +39,9 @@ local function outcome(caller, placeholder, leg)
   while get(caller, name) == "dialing" and exists(placeholder) do
     freeswitch.msleep(POLL_MS)
   end
-  local status, cause = get(caller, name):match("^(%d+) (%S+)$")
-  local final = "+0+" .. (setting(leg, "fipple_final") or "") .. "+"
-  return cause, status and not final:find("+" .. status .. "+", 1, true)
+  local report = get(caller, name)
+  local cause = report:match("^%d+ (%S+)")
+  return cause, cause and not script("fipple_dial.lua").is_final(leg, cause, report)
 end
 
 -- Returns whether somebody has taken the call.
@@ -88,7 +88,7 @@ local function dial(caller, placeholder)
     own, cause = outside:add(target, own, false, caller)
     local leg = own and script("fipple_gateway.lua").leg(own, target)
     if not leg then
-      tries_next = not Dial.FINAL[cause]
+      tries_next = not Dial.is_final(spare, cause)
     elseif exists(placeholder) and originate(caller, placeholder, leg, rings) then
       return
     else

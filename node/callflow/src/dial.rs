@@ -211,8 +211,7 @@ fn add_spares(
     dial_string: impl Fn(&Leg) -> Option<String>,
 ) -> Vec<(String, String)> {
     let marked = |leg: &Leg, mark: Option<String>| {
-        let mut leg = leg.clone();
-        leg.variables.push(format!("fipple_final={}", leg.codes.final_statuses()));
+        let mut leg = leg.clone().with_final_statuses();
         leg.variables.extend(mark);
         dial_string(&leg)
     };
@@ -270,6 +269,12 @@ impl Leg {
             codes: Codes::default(),
             spares: Vec::new(),
         }
+    }
+
+    /// For a leg that the switch fails over without a node.
+    pub(crate) fn with_final_statuses(mut self) -> Self {
+        self.variables.push(format!("fipple_final={}", self.codes.final_statuses()));
+        self
     }
 
     /// Whether it goes to the public network.

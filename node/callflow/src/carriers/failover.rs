@@ -7,16 +7,18 @@ use crate::engine::Outcome;
 /// The cause with which `fipple_outside.lua` refuses a prepaid account that has no money.
 pub const NO_CREDIT: &str = "FACILITY_NOT_SUBSCRIBED";
 
-/// How a call without a SIP status ends if the called party has decided, or the account has no free
-/// place or no money.
-const FINAL_CAUSES: [&str; 9] = [
+/// How a call without a SIP status ends if the called party has decided, somebody else has taken
+/// the call, or the account has no free slot or no money.
+const FINAL_CAUSES: [&str; 11] = [
     NO_CREDIT,
     "INVALID_NUMBER_FORMAT",
+    "LOSE_RACE",
     "NO_ANSWER",
     "NO_USER_RESPONSE",
     "NUMBER_CHANGED",
     "ORIGINATOR_CANCEL",
     "OUTGOING_CALL_BARRED",
+    "PICKED_OFF",
     "UNALLOCATED_NUMBER",
     "USER_BUSY",
 ];
@@ -47,7 +49,8 @@ pub(crate) fn is_refused_by_carrier(outcome: &Outcome) -> bool {
     matches!(outcome.status, Some(403 | 500..=599))
 }
 
-/// Whether it is of no use to try another gateway after this result.
+/// Whether it is of no use to try another gateway after this result. Same in Lua:
+/// tests/fixtures/rules.
 pub(crate) fn is_final(outcome: &Outcome, codes: &Codes) -> bool {
     let cause = outcome.disposition.as_str();
     match outcome.status {
@@ -96,10 +99,15 @@ mod tests {
     }
 
     #[test]
-    fn a_carrier_has_codes_of_its_own_but_nobody_is_rung_twice() {
-        let codes = Codes { next: vec![404, 603], last: vec![503] };
-        assert!(!is_over("p=404", &codes) && !is_over("p=603", &codes));
-        assert!(is_over("p=503", &codes) && is_over("p=603,g=1", &codes));
+    fn statuses_match_the_shared_vectors() {
+        for case in crate::vectors::cases("failover_statuses") {
+            let [status, own, listed, cause, rang, decision] = &case;
+            let list = |name: &str| Vec::from_iter(status.parse().ok().filter(|_| own == name));
+            let codes = Codes { next: list("next_codes"), last: list("final_codes") };
+            assert_eq!(codes.final_statuses().contains(status), listed == "yes", "{case:?}");
+            let result = format!("c={cause},p={status}{}", if rang == "yes" { ",g=1" } else { "" });
+            assert_eq!(is_over(&result, &codes), decision == "final", "{case:?}");
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Calls that the switch makes without a caller: faxes and probes.
 
 use super::{Actor, Call, Denial, Permit, Purpose, ask};
+use crate::dial::Leg;
 use crate::engine::{Account, Facts, Wanted, without_call};
 
 /// A call without a caller.
@@ -41,6 +42,7 @@ pub fn originate(
     let verdict = without_call(account, facts, |turn| ask(turn, Call { trunk, ..call }))?;
     Ok(verdict.map(|permit| {
         let legs = (0..).map_while(|index| permit.leg(index, Permit::TIMEOUT_S));
+        let legs = legs.map(Leg::with_final_statuses);
         let dial_strings = legs.filter_map(|leg| leg.dial_string(&account.realm, false)).collect();
         let places = permit.tightest_limit().map(|calls| calls.to_string()).unwrap_or_default();
         Originated { permit, dial_strings, places }
