@@ -144,8 +144,8 @@ const NATIVE_REPLIES: &[&str] = &[
     "pbx/src/routing/lookups.rs",
 ];
 
-#[test]
-fn only_the_client_spells_the_commands_and_replies_of_scripts() {
+/// The code of each file outside the scripts' client, without tests and comments.
+fn users_of_scripts() -> Vec<(PathBuf, String)> {
     let (mut left, mut found) = (vec![PathBuf::from("layers"), PathBuf::from("src")], Vec::new());
     while let Some(path) = left.pop() {
         let name = path.file_stem().unwrap().to_string_lossy();
@@ -157,16 +157,58 @@ fn only_the_client_spells_the_commands_and_replies_of_scripts() {
         } else if path.extension().is_some_and(|extension| extension == "rs") {
             let text = fs::read_to_string(&path).unwrap();
             let lines = text.lines().take_while(|line| *line != "mod tests {");
-            let code: String = lines.filter(|line| !line.trim_start().starts_with("//")).collect();
-            let spells = |start: &str| code.contains(&format!("\"{start}"));
-            let is_native = NATIVE_REPLIES.iter().any(|native| path.ends_with(native));
-            let reads_replies = ["+OK", "-ERR", "-USAGE"].into_iter().any(spells);
-            if spells("lua ") || spells("luarun ") || reads_replies != is_native {
-                found.push(path);
-            }
+            let code = lines.map(str::trim_start).filter(|line| !line.starts_with("//")).collect();
+            found.push((path, code));
+        }
+    }
+    found
+}
+
+#[test]
+fn only_the_client_spells_the_commands_and_replies_of_scripts() {
+    let mut found = Vec::new();
+    for (path, code) in users_of_scripts() {
+        let spells = |start: &str| code.contains(&format!("\"{start}"));
+        let is_native = NATIVE_REPLIES.iter().any(|native| path.ends_with(native));
+        let reads_replies = ["+OK", "-ERR", "-USAGE"].into_iter().any(spells);
+        if spells("lua ") || spells("luarun ") || reads_replies != is_native {
+            found.push(path);
         }
     }
     assert!(found.is_empty(), "use `switch::scripts`, or correct NATIVE_REPLIES: {found:#?}");
+}
+
+/// Whether a script's header offers a verb, and its code has that word.
+fn has_verb(script: &str, verb: &str) -> bool {
+    let file = format!("fipple_{}.lua", script.to_lowercase());
+    let text = fs::read_to_string(format!("../deploy/freeswitch/scripts/{file}")).unwrap();
+    let (header, code) = text.split_once("\n\n").unwrap();
+    let usages = header.lines().filter(|line| line.contains("API:"));
+    let mut verbs = usages.filter_map(|line| line.split_once(&file)?.1.split_whitespace().next());
+    verbs.any(|choice| choice.split('|').any(|it| it == verb))
+        && code.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == verb)
+}
+
+/// The client's own tests run its verbs on the scripts.
+#[test]
+fn each_verb_is_one_of_its_script() {
+    assert!(!has_verb("PHONES", "put") && !has_verb("FAX", "sen"));
+    let mut count = 0;
+    for (path, code) in users_of_scripts() {
+        for (at, call) in code.match_indices(".verb(") {
+            let argument = code[at + call.len()..].split(')').next().unwrap();
+            let script = code[..at].rsplit(|c: char| !c.is_alphabetic() && c != '_').next();
+            let (script, verb) = (script.unwrap(), argument.trim_matches('"'));
+            // A webhook's HTTP verb, and the loop over the scripts that calls depend on.
+            if verb.is_empty() || (script, verb) == ("script", "version") {
+                continue;
+            }
+            assert_ne!(verb, argument, "{}: pass a `Command`, not a verb", path.display());
+            assert!(has_verb(script, verb), "{}: {script} has no {argument}", path.display());
+            count += 1;
+        }
+    }
+    assert!(count > 50, "this test sees only {count} verbs");
 }
 
 /// The public paths of earlier releases.

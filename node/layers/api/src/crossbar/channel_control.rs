@@ -79,8 +79,8 @@ pub(crate) async fn control_channel(
     let command = match action {
         "hangup" => ChannelCommand::Hangup { cause: None },
         "break" => ChannelCommand::Break,
-        "pause_recording" => return control_recording(state, account, uuid, "pause").await,
-        "resume_recording" => return control_recording(state, account, uuid, "resume").await,
+        "pause_recording" => return control_recording(state, account, uuid, true).await,
+        "resume_recording" => return control_recording(state, account, uuid, false).await,
         "transfer" => ChannelCommand::Transfer {
             extension: settings.target().to_owned(),
             dialplan: None,
@@ -137,13 +137,17 @@ async fn control_recording(
     state: &ApiState,
     account: &str,
     uuid: &str,
-    verb: &str,
+    pauses: bool,
 ) -> Result<(), Failure> {
+    let (verb, command) = match pauses {
+        true => ("pause", Script::RECORD.verb("pause")),
+        false => ("resume", Script::RECORD.verb("resume")),
+    };
     let mut leg = uuid.to_owned();
     for _ in 0..RECORDING_HOPS_MAX {
         let ChannelInfo { uuid, switch, .. } = channel(state, account, &leg).await?;
         word("uuid", &uuid)?;
-        let command = Script::RECORD.verb(verb).arg(uuid).line();
+        let command = command.clone().arg(uuid).line();
         let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
         // The answer names a leg on another switch if that one records the call.
         match Reply(&state.ask_calls(run).await?).text() {

@@ -3,7 +3,7 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{lamp, user_of};
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_model::{Account, view};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use serde_json::{Map, Value, json};
@@ -52,9 +52,8 @@ async fn realm(request: &AccountRequest) -> Result<String, Failure> {
 }
 
 /// Runs the script for lamps on all switches.
-async fn run(request: &AccountRequest, arguments: &str) -> Result<Vec<String>, Failure> {
-    let answers =
-        ask_attached(&request.state, &Script::LAMPS.command().arg(arguments).line()).await?;
+async fn run(request: &AccountRequest, command: Command) -> Result<Vec<String>, Failure> {
+    let answers = ask_attached(&request.state, &command.line()).await?;
     let wrong = answers.iter().find(|(_, answer)| !Reply(answer).is_ok());
     if let Some((switch, answer)) = wrong {
         let answer = answer.trim();
@@ -73,7 +72,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     if realm.is_empty() {
         return Ok(Success::ok(&json!({ "subscriptions": {} }))?.into_response());
     }
-    let answers = run(&request, &format!("watched {realm}")).await?;
+    let answers = run(&request, Script::LAMPS.verb("watched").arg(&realm)).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000;
     let lines = answers.iter().flat_map(|answer| answer.lines().skip(1));
     let subscriptions = subscriptions(lines, &realm, now_s);
@@ -123,7 +122,7 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
 async fn show(request: AccountRequest) -> Result<Response, Failure> {
     let state = state(&request.fields()?)?;
     for address in watched(&request).await? {
-        run(&request, &format!("show {state} {address}")).await?;
+        run(&request, Script::LAMPS.verb("show").arg(state).arg(address)).await?;
     }
     Ok(Success::ok(&json!({}))?.into_response())
 }

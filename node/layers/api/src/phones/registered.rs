@@ -53,8 +53,11 @@ pub(crate) async fn registered(request: &AccountRequest) -> Result<Vec<(String, 
 /// Asks all switches for the registrations of an account, or for the addresses of all phones. A
 /// switch with older scripts answers with all registrations.
 pub(crate) async fn ask_about(state: &ApiState, account: Option<&str>) -> Answers {
-    let words = account.map_or("addresses".to_owned(), |account| format!("registered {account}"));
-    let answers = ask_all(state, &Script::PHONES.command().arg(words).line()).await;
+    let command = match account {
+        Some(account) => Script::PHONES.verb("registered").arg(account),
+        None => Script::PHONES.verb("addresses"),
+    };
+    let answers = ask_all(state, &command.line()).await;
     if answers.values().flatten().flatten().all(|answer| answer.starts_with('{')) {
         return answers;
     }

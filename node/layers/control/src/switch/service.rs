@@ -7,7 +7,7 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{ChannelInfo, Refusal};
 
 use super::attachment::Attachment;
-use super::scripts::Features;
+use super::scripts::{Features, Link};
 
 /// Work on every switch that this node is attached to.
 #[async_trait]
@@ -61,6 +61,13 @@ impl SwitchApi {
     /// What its scripts can do.
     pub async fn features(&self) -> Result<Features, Refusal> {
         self.run(Features::QUESTION).await.map(Features)
+    }
+}
+
+#[async_trait]
+impl Link for SwitchApi {
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        self.run(&line).await
     }
 }
 

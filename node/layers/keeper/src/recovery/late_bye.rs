@@ -32,7 +32,7 @@ pub(super) async fn serve(keeper: &Keeper<'_>, control: &Control, stand_in: Stan
 }
 
 async fn pass_on(keeper: &Keeper<'_>, control: &Control, ended: &Mutex<Vec<(Leg, Instant)>>) {
-    let (mut owed, mut tables, mut routes) = (Vec::new(), List::new("tables"), Routes::default());
+    let (mut owed, mut tables, mut routes) = (Vec::new(), List::tables(), Routes::default());
     loop {
         owed.append(&mut ended.locked());
         owed.retain(|(_, since)| since.elapsed() < OWED_MAX);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_control::switch::connection::EventSink;
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_protocol::esl::Event;
 use tokio::time::{Instant, sleep};
@@ -103,14 +103,22 @@ impl News {
 
 /// A list of `fipple_state.lua`, and when to read it again.
 pub(super) struct List {
-    name: &'static str,
+    command: Command,
     not_before: Instant,
     due: Instant,
 }
 
 impl List {
-    pub(super) fn new(name: &'static str) -> Self {
-        Self { name, not_before: Instant::now(), due: Instant::now() }
+    fn keys() -> Self {
+        Self::new(Script::STATE.verb("keys"))
+    }
+
+    pub(super) fn tables() -> Self {
+        Self::new(Script::STATE.verb("tables"))
+    }
+
+    fn new(command: Command) -> Self {
+        Self { command, not_before: Instant::now(), due: Instant::now() }
     }
 
     /// None unless it was read.
@@ -121,15 +129,15 @@ impl List {
         if began < self.due.max(self.not_before) {
             return None;
         }
-        let lines = read_lines(control, self.name).await;
+        let lines = read_lines(control, self.command.clone()).await;
         self.not_before = Instant::now() + LINES_PAUSE.max(began.elapsed() * LINES_PAUSE_FACTOR);
         self.due = began + REFRESH;
         lines
     }
 }
 
-pub(super) async fn read_lines(control: &Control, list: &str) -> Option<Lines> {
-    let answer = control.api(&Script::STATE.verb(list).line()).await?;
+pub(super) async fn read_lines(control: &Control, list: Command) -> Option<Lines> {
+    let answer = control.api(&list.line()).await?;
     Some(Arc::new(Reply(&answer).lines()?.map(str::to_owned).collect()))
 }
 
@@ -145,8 +153,8 @@ struct Reader<'a> {
 /// Returns when the switch does not answer, or the setting `call_recovery` has changed.
 pub(super) async fn follow(keeper: &Keeper<'_>, control: &Control, news: &News) -> Option<()> {
     let (copy, is_on, began) = (&keeper.recovery.copy, keeper.recovers_calls(), Instant::now());
-    let tables = keeper.machine.pair.map(|_| List::new("tables"));
-    let mut reader = Reader { keeper, control, news, keys: List::new("keys"), tables };
+    let tables = keeper.machine.pair.map(|_| List::tables());
+    let mut reader = Reader { keeper, control, news, keys: List::keys(), tables };
     if is_on {
         reader.begin().await?;
     }
@@ -253,7 +261,7 @@ impl Reader<'_> {
         for uuid in legs {
             self.read_leg(uuid).await?;
         }
-        (self.keys, self.tables) = (List::new("keys"), Some(List::new("tables")));
+        (self.keys, self.tables) = (List::keys(), Some(List::tables()));
         self.round().await?;
         let mut copy = copy.locked();
         (copy.moves_since, copy.failures) = (Some(Instant::now()), 0);

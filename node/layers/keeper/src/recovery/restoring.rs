@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use fipple_cluster::net::{Disk, Locked};
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_services::managed::report::Profile;
 use tokio::time::{Instant, sleep};
 
@@ -152,13 +152,13 @@ impl<'k> Restoring<'k> {
     }
 
     /// Runs a script on some lines. They pass through the databases' folder, which is in memory.
-    async fn run(&self, script: Script, verb: &str, lines: String, option: &str) -> Option<()> {
+    async fn run(&self, command: Command, lines: String, option: &str) -> Option<()> {
         const FILE: &str = "recovery.txt";
         let folder = databases::folder(self.keeper.folder, &self.keeper.machine);
         let answer = match folder.put(FILE, &lines) {
             Ok(()) => {
                 let path = folder.path().join(FILE);
-                let command = script.verb(verb).arg(path.display()).arg(option).line();
+                let command = command.clone().arg(path.display()).arg(option).line();
                 self.control.run(&command).await.ok()
             }
             Err(error) => Some(error.to_string()),
@@ -166,7 +166,7 @@ impl<'k> Restoring<'k> {
         let _gone = folder.create("").map(|disk| disk.remove(FILE));
         let answer = answer?;
         if !Reply(&answer).is_ok() {
-            tracing::error!(answer = answer.trim(), "`{}.lua {verb}` has failed", script.name());
+            tracing::error!(answer = answer.trim(), "`{}` has failed", command.line());
         }
         Some(())
     }
@@ -176,7 +176,7 @@ impl<'k> Restoring<'k> {
         let keys = pair::books::with_marks(self.keeper, copy);
         let lines: String = keys.iter().chain(tables).map(|it| format!("{it}\n")).collect();
         let option = if copy.is_foreign { "tables" } else { "" };
-        self.run(Script::STATE, "load", lines, option).await?;
+        self.run(Script::STATE.verb("load"), lines, option).await?;
         self.keeper.recovery.awaits_phones.store(true, Relaxed);
         Some(())
     }
@@ -192,7 +192,9 @@ impl<'k> Restoring<'k> {
         let mut waiting = self.recover(calls, direct).await?;
         while !waiting.is_empty() {
             sleep(RECONNECT_POLL).await;
-            routes.update(&read_lines(self.control, "tables").await.unwrap_or_default());
+            routes.update(
+                &read_lines(self.control, Script::STATE.verb("tables")).await.unwrap_or_default(),
+            );
             let route = |leg: &Leg| routes.of(leg);
             let mut instead = None;
             if began.elapsed() > RECONNECT_TIMEOUT {
@@ -223,7 +225,7 @@ impl<'k> Restoring<'k> {
             let line = |(leg, fate): &(&Leg, Fate<'_>)| {
                 Some(row(leg, *fate, route(leg)?, &self.occasion)? + "\n")
             };
-            self.run(Script::RECOVERY, "restore", legs.clone().filter_map(line).collect(), "")
+            self.run(Script::RECOVERY.verb("restore"), legs.clone().filter_map(line).collect(), "")
                 .await?;
             let uuids: Vec<_> = legs.map(|(leg, _)| leg.uuid()).collect();
             let attend = Script::RECOVERY.verb("attend").arg(uuids.join(" ")).detached();

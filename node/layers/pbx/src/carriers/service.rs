@@ -308,8 +308,8 @@ where
             self.done = Some(changes);
             return Ok(());
         };
-        let texts: Vec<_> = wanted.files.iter().map(|(name, text)| (&**name, &**text)).collect();
-        let mut is_stale = files.put(&self.api, &texts, |_, written| written).await?;
+        wanted.files.iter().for_each(|(name, text)| files.want(name, text));
+        let mut is_stale = files.flush(&self.api).await?.is_some();
         let extra: Vec<_> =
             files.names().filter(|name| !wanted.files.contains_key(*name)).cloned().collect();
         for name in extra {

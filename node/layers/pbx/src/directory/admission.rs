@@ -188,9 +188,7 @@ pub(super) async fn keep_open(routes: &Routes, switch: &str, api: &SwitchApi) {
 }
 
 async fn put(api: &SwitchApi, dialplan: &str) -> Result<(), Error> {
-    let run = |command| api.send(command);
-    let mut files = FileSet::CARRIERS.read(run).await?;
-    if files.put(run, &[("addresses.switches", dialplan)], |_, written| written).await? {
+    if FileSet::CARRIERS.read(api).await?.put(api, "addresses.switches", dialplan).await? {
         // What a node of an earlier release has told it about phones lacks their tickets.
         api.run(FLUSH_ALL).await?;
         api.run("reloadxml").await?;

@@ -1,16 +1,16 @@
 //! Keeps the switch's own copies of its phones up to date (`offline` says what they are for).
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::future::pending;
 use std::mem::take;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_control::switch::scripts::{FileSet, Reply, SwitchFiles};
+use fipple_control::switch::scripts::{FileSet, PutError, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
 use tokio::time::{Instant, sleep_until};
 
-use super::{Directory, offline, shared_logins};
+use super::{Directory, shared_logins};
 
 /// How often changed accounts are copied while changes keep coming. The switch then reads its whole
 /// configuration, which takes it some 50 ms.
@@ -46,8 +46,6 @@ pub(super) struct Copies {
     outdated: BTreeSet<String>,
     /// Of these, those whose key this node lacks. They must not hold up the others.
     locked: BTreeSet<String>,
-    /// The account that is being copied, the digest of its file, and the commands that are left.
-    sending: Option<(String, String, VecDeque<String>)>,
     files: SwitchFiles,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
@@ -67,7 +65,6 @@ impl Copies {
             accounts: BTreeSet::new(),
             outdated: BTreeSet::new(),
             locked: BTreeSet::new(),
-            sending: None,
             files: SwitchFiles::new(FileSet::PHONES),
             is_unread: false,
             round: None,
@@ -149,7 +146,7 @@ impl Directory {
         copies: &mut Copies,
     ) -> Result<(), Error> {
         *copies = Copies::new();
-        copies.files = FileSet::PHONES.read(|command| api.send(command)).await?;
+        copies.files = FileSet::PHONES.read(api).await?;
         // An account may have changed or been deleted while no node was attached.
         let stored = copies.files.names().filter(|name| *name != shared_logins::COPY);
         self.seen().entry(switch.to_owned()).or_default().extend(stored.cloned());
@@ -192,13 +189,7 @@ impl Directory {
             return Ok(());
         }
         let text = self.shared_logins(switch).await?;
-        if !copies.files.has(shared_logins::COPY, &text) {
-            let commands = offline::commands(shared_logins::COPY, &text);
-            if Reply(&store(switch, api, shared_logins::COPY, commands).await?).is_ok() {
-                copies.files.note(shared_logins::COPY, SwitchFiles::digest(&text));
-            }
-        }
-        Ok(())
+        tolerate_refusal(switch, copies.files.put(api, shared_logins::COPY, &text).await).map(drop)
     }
 
     /// False if the switch has a copy of all accounts.
@@ -208,14 +199,9 @@ impl Directory {
         api: &SwitchApi,
         copies: &mut Copies,
     ) -> Result<bool, Error> {
-        if let Some((account, digest, mut commands)) = copies.sending.take() {
-            let answer = store(switch, api, &account, Vec::from_iter(commands.pop_front())).await?;
-            if Reply(&answer).is_ok() && commands.is_empty() {
-                copies.is_unread |= !Reply(&answer).is_unchanged();
-                copies.files.note(&account, digest);
-            } else if Reply(&answer).is_ok() {
-                copies.sending = Some((account, digest, commands));
-            }
+        if copies.files.is_sending() {
+            let has_changed = copies.files.step(api).await.map(|reply| reply.is_some());
+            copies.is_unread |= tolerate_refusal(switch, has_changed)?;
             return Ok(true);
         }
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {
@@ -228,8 +214,9 @@ impl Directory {
             copies.locked.insert(account);
             return Ok(true);
         }
-        let copy = copy?;
-        if copy.is_none() {
+        if let Some(text) = copy? {
+            copies.files.want(&account, &text);
+        } else {
             tracing::warn!(
                 switch,
                 account,
@@ -238,37 +225,22 @@ impl Directory {
                  911 while no node answers"
             );
         }
-        copies.accounts.insert(account.clone());
-        let new = copy.filter(|text| !copies.files.has(&account, text));
-        copies.sending = new.map(|text| {
-            (account.clone(), SwitchFiles::digest(&text), offline::commands(&account, &text).into())
-        });
+        copies.accounts.insert(account);
         Ok(true)
     }
 }
 
-/// Runs the commands until one fails, and returns the last answer.
-async fn store(
-    switch: &str,
-    api: &SwitchApi,
-    account: &str,
-    commands: Vec<String>,
-) -> Result<String, Error> {
-    let mut answer = String::new();
-    for command in commands {
-        answer = api.run(&command).await?;
-        if !Reply(&answer).is_ok() {
-            tracing::warn!(
-                switch,
-                account,
-                answer = answer.trim(),
-                "the switch has no copy of the account's phones: they cannot register or call \
-                 911 while no node answers"
-            );
-            break;
-        }
-    }
-    Ok(answer)
+/// A copy that the switch refuses counts as unchanged, and does not hold up the others.
+fn tolerate_refusal(switch: &str, has_changed: Result<bool, PutError>) -> Result<bool, Error> {
+    let Err(PutError::Refused { name, problem }) = has_changed else { return Ok(has_changed?) };
+    tracing::warn!(
+        switch,
+        account = name,
+        answer = problem,
+        "the switch has no copy of the account's phones: they cannot register or call 911 while \
+         no node answers"
+    );
+    Ok(false)
 }
 
 #[cfg(test)]

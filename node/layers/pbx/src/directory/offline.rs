@@ -2,15 +2,10 @@
 //! node answers, even if the switch has restarted since.
 
 use fipple_base::Error;
-use fipple_control::switch::scripts::Script;
 use fipple_store::documents::database_of;
 
 use super::Directory;
 use super::answer::domain;
-
-/// How much of a file one command carries, in bytes. The command is twice as long, the switch reads
-/// it byte by byte, and the commands of calls wait behind it.
-const PART_BYTES: usize = 4 * 1024;
 
 impl Directory {
     /// The file with an account's phones. FreeSWITCH reads it when it starts, and with `reloadxml`.
@@ -61,14 +56,4 @@ impl Directory {
         Ok(self.documents.check_kept(&database).is_ok()
             && self.documents.has_heard_of(&database, account).await?)
     }
-}
-
-/// The API commands that store such a file. Run them in order, and stop if one does not answer
-/// `+OK`: another node may be doing the same.
-pub(super) fn commands(account: &str, text: &str) -> Vec<String> {
-    let parts = text.as_bytes().chunks(PART_BYTES).enumerate().map(|(number, part)| {
-        Script::PHONES.verb("add").arg(account).arg(number * PART_BYTES).hex(part).line()
-    });
-    let end = Script::PHONES.verb("end").arg(account).arg(text.len()).line();
-    parts.chain([end]).collect()
 }

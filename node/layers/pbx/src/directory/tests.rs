@@ -208,20 +208,13 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
 async fn the_switchs_own_copy_has_every_phone_that_may_register() {
     let lab = Lab::new("directory-offline", &["acme.example"]).await;
     lab.patch("a0", "phone102", json!({ "enabled": false })).await;
-    let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
-    let commands = super::offline::commands("a0", &copy);
-    let [part, end] = &commands[..] else { panic!("{commands:?}") };
-    let hex = part.strip_prefix("lua fipple_phones.lua add a0 0 ").unwrap();
-    let bytes = hex.as_bytes().chunks(2);
-    let bytes = bytes.map(|pair| u8::from_str_radix(str::from_utf8(pair).unwrap(), 16).unwrap());
-    let text = String::from_utf8(bytes.collect()).unwrap();
+    let text = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
     assert!(
         text.starts_with("<include>\n<domain name=\"acme.example\">\n<user id=\"101\">"),
         "{text}"
     );
     assert!(!text.contains("102") && !text.contains("$${"), "{text}");
     assert_eq!(value(&text, "a1-hash"), hash("101", "acme.example", "secret-101"));
-    assert_eq!(*end, format!("lua fipple_phones.lua end a0 {}", text.len()));
 }
 
 #[tokio::test]
@@ -229,10 +222,7 @@ async fn only_a_deleted_account_loses_its_copy() {
     let lab = Lab::new("directory-deleted", &["acme.example"]).await;
     assert_eq!(lab.offline_copy("fs1", "unknown").await.unwrap(), None);
     lab.edit("a0", "a0", Edit::Delete).await;
-    assert_eq!(
-        super::offline::commands("a0", &lab.offline_copy("fs1", "a0").await.unwrap().unwrap()),
-        ["lua fipple_phones.lua end a0 0"]
-    );
+    assert_eq!(lab.offline_copy("fs1", "a0").await.unwrap().unwrap(), "");
     let logouts = lab.logouts("fs1", ["phone101*a0"].into_iter()).await.unwrap();
     assert_eq!(logouts.len(), 2);
 }

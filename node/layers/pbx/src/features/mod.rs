@@ -99,11 +99,10 @@ impl Features {
     ) -> Result<Option<Duration>, Error> {
         let file =
             if is_served { self.file(switch, account).await? } else { file::File::default() };
-        let run = |command| switch.api.send(command);
         if file.text.is_empty() {
-            switch.files.delete(run, &[account]).await?;
+            switch.files.delete(&switch.api, &[account]).await?;
         } else {
-            switch.files.put(run, &[(account, &file.text)], |_, written| written).await?;
+            switch.files.put(&switch.api, account, &file.text).await?;
         }
         Ok(file.needs_review.then_some(REVIEW_INTERVAL))
     }
@@ -117,7 +116,7 @@ impl<'a> Attached<'a> {
         }
         let sounds = format!("{}/fipple", api.run("global_getvar recordings_dir").await?.trim());
         let set = FileSet::FEATURES;
-        let mut files = set.read(|command| api.send(command)).await?;
+        let mut files = set.read(api).await?;
         files.note_listed(&set.names(&api.send(set.list()).await?)?);
         Ok(Some(Self { name, api: api.clone(), sounds, files }))
     }

@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_base::peer_requests::ANSWER_TIMEOUT;
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::Script;
+use fipple_control::switch::scripts::{FileSet, Link, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
 use fipple_protocol::NodeId;
+use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -41,14 +44,22 @@ pub(super) enum Pace {
     Background,
 }
 
-impl Pace {
-    /// A call's commands queue behind a piece, and a switch that is short of CPU time takes half a
-    /// second to read a large one.
-    fn piece_bytes(self) -> usize {
-        match self {
-            Self::Urgent => script::WRITTEN_BYTES,
-            Self::Background => script::WRITTEN_BYTES / 4,
+/// A switch, and the pace that applies at the moment.
+struct Paced<'a>(&'a SwitchApi, &'a (dyn Fn() -> Pace + Sync));
+
+#[async_trait]
+impl Link for Paced<'_> {
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        let begun = Instant::now();
+        let answer = self.0.run(&line).await?;
+        if !self.is_urgent() {
+            sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
         }
+        Ok(answer)
+    }
+
+    fn is_urgent(&self) -> bool {
+        self.1() == Pace::Urgent
     }
 }
 
@@ -95,7 +106,8 @@ impl Sounds {
         pace: Pace,
     ) -> Option<String> {
         let api = self.inner.attached.locked().get(switch).cloned()?;
-        if let Ok(path) = run(&api, script::find(&script::copy_of(&sound.hash)), pace).await {
+        let name = script::copy_of(&sound.hash);
+        if let Some(path) = FileSet::find_sound(&Paced(&api, &|| pace), &name).await {
             return Some(path);
         }
         if !self.inner.catalog.may_serve(switch, sound.account()) || !self.reaches_full_member() {
@@ -124,8 +136,8 @@ impl Sounds {
             fipple_cluster::spawn(async move {
                 // The table has one receiver, and whoever started the transfer has another.
                 let pace = || if done.receiver_count() > 2 { Pace::Urgent } else { pace };
-                match sounds.transfer(&api, &sound, pace).await {
-                    Ok(path) => drop(done.send_replace(Some(path))),
+                match sounds.transfer(&Paced(&api, &pace), &sound).await {
+                    Ok(path) => drop(done.send_replace(path)),
                     Err(problem) => {
                         tracing::warn!(switch, problem, "cannot copy a recording to the switch");
                     }
@@ -135,31 +147,11 @@ impl Sounds {
         all.get(&key).cloned()
     }
 
-    async fn transfer(
-        &self,
-        api: &SwitchApi,
-        sound: &SoundId,
-        pace: impl Fn() -> Pace,
-    ) -> Result<String, String> {
-        let name = script::copy_of(&sound.hash);
+    async fn transfer(&self, link: &dyn Link, sound: &SoundId) -> Result<Option<String>, String> {
         let bytes = self.read(sound).await.map_err(|error| error.to_string())?;
         let bytes = wav::compressed(bytes.ok_or("no node has the recording")?);
-        let mut offset = 0;
-        while offset < bytes.len() {
-            let end = bytes.len().min(offset + pace().piece_bytes());
-            run(api, script::write(&name, offset, &bytes[offset..end]), pace()).await?;
-            offset = end;
-        }
-        run(api, script::finish(&name), pace()).await
+        let mut files = SwitchFiles::new(FileSet::SOUNDS);
+        files.want_missing(&script::copy_of(&sound.hash), bytes);
+        files.flush(link).await.map_err(|error| Error::from(error).to_string())
     }
-}
-
-/// Runs a command of the script, and returns what follows `+OK`.
-async fn run(api: &SwitchApi, command: String, pace: Pace) -> Result<String, String> {
-    let begun = Instant::now();
-    let answer = api.run(&command).await.map_err(|refusal| refusal.to_string())?;
-    if pace == Pace::Background {
-        sleep((begun.elapsed() * PAUSE_FACTOR).min(PAUSE_MAX)).await;
-    }
-    Script::SOUNDS.result(&answer).map(str::to_owned)
 }

@@ -5,30 +5,11 @@ use base64::engine::general_purpose::STANDARD;
 use fipple_base::hex::from_hex;
 use fipple_control::switch::scripts::{Reply, Script};
 
-/// The bytes of a recording that one command takes to the switch. It reads commands byte by byte,
-/// which takes some ten milliseconds for this many.
-pub(super) const WRITTEN_BYTES: usize = 24 * 1024;
-
 /// The command that reads a file below the folder of fipple's recordings. A script of the previous
 /// release only reads slowly, and answers with its usage otherwise.
 pub(super) fn read(name: &str, offset: usize, is_slow: bool) -> String {
     let read = Script::SOUNDS.verb("read").arg(name).arg(offset);
     if is_slow { read.line() } else { read.arg("hex").line() }
-}
-
-/// The command that adds a piece to a file.
-pub(super) fn write(name: &str, offset: usize, bytes: &[u8]) -> String {
-    Script::SOUNDS.verb("write").arg(name).arg(offset).arg(STANDARD.encode(bytes)).line()
-}
-
-/// The command that ends a file.
-pub(super) fn finish(name: &str) -> String {
-    Script::SOUNDS.verb("finish").arg(name).line()
-}
-
-/// The command that looks for a file.
-pub(super) fn find(name: &str) -> String {
-    Script::SOUNDS.verb("find").arg(name).line()
 }
 
 /// The command that makes a recording of the switch the copy with this name.

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use fipple_base::Error;
+use async_trait::async_trait;
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::{Reply, Script, Spool, SpoolError};
+use fipple_control::switch::scripts::{Consumer, Fate, Link, Reply, Script, Spool, SpoolError};
 use fipple_model::SwitchCdr;
 use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::facts::{Event, EventKind};
 use super::messages::{self, Recorded};
 use super::record::Record;
-use super::script::{self, Content, FILES_PER_COMMAND};
+use super::script::{self, Content};
 use super::{Records, cdr, faxes, steps};
 use crate::media::Length;
 
@@ -32,41 +32,6 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long the switch may take to write a file. After that, the file is damaged.
 const WRITING_MAX: Duration = Duration::from_secs(60);
-
-/// Why nothing was collected.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum CollectionProblem {
-    /// Another node is attached to the switch, or none.
-    NotAttached,
-    /// The switch writes no records, because it is not prepared for phones.
-    NoFolder,
-    /// This node cannot store the files, or the switch cannot read some of them.
-    Storage(String),
-    /// Something else that the operator may have to fix.
-    Other(String),
-}
-
-impl From<String> for CollectionProblem {
-    fn from(problem: String) -> Self {
-        Self::Other(problem)
-    }
-}
-
-impl From<SpoolError<Self>> for CollectionProblem {
-    fn from(error: SpoolError<Self>) -> Self {
-        match error {
-            SpoolError::Unanswered(problem) => problem,
-            SpoolError::NoFolder => Self::NoFolder,
-            SpoolError::Refused(problem) => Self::Other(problem),
-        }
-    }
-}
-
-impl From<Error> for CollectionProblem {
-    fn from(error: Error) -> Self {
-        Self::Storage(error.to_string())
-    }
-}
 
 /// The collection from one switch.
 pub(super) struct Collector<'a, A> {
@@ -128,14 +93,18 @@ impl Records {
                     trouble.clear();
                     if has_more { COLLECT_PAUSE } else { COLLECT_INTERVAL }
                 }
-                Err(CollectionProblem::NotAttached) => COLLECT_INTERVAL,
-                Err(CollectionProblem::NoFolder) => RETRY_INTERVAL,
+                Err(SpoolError::Unanswered(Refusal::SwitchUnavailable { .. })) => COLLECT_INTERVAL,
+                Err(SpoolError::Unanswered(refusal)) => {
+                    trouble.note(&refusal.to_string());
+                    RETRY_INTERVAL
+                }
+                Err(SpoolError::NoFolder) => RETRY_INTERVAL,
                 // Voicemail waits too, so it should arrive as soon as the disk has room again.
-                Err(CollectionProblem::Storage(problem)) => {
+                Err(SpoolError::Storage(problem)) => {
                     trouble.note(&problem);
                     COLLECT_INTERVAL
                 }
-                Err(CollectionProblem::Other(problem)) => {
+                Err(SpoolError::Other(problem)) => {
                     trouble.note(&problem);
                     RETRY_INTERVAL
                 }
@@ -150,33 +119,14 @@ impl Records {
     }
 }
 
-impl<A, R> Collector<'_, A>
-where
-    A: Fn(String) -> R + Send + Sync,
-    R: Future<Output = Result<String, Refusal>> + Send,
-{
+impl<A: Link + Send> Collector<'_, A> {
     /// Collects the files that are there, up to a limit. Returns whether there are more.
-    pub(super) async fn collect_once(&mut self) -> Result<bool, CollectionProblem> {
+    pub(super) async fn collect_once(&mut self) -> Result<bool, SpoolError> {
         // Before the files, so that a leg which ends in between is in either list.
         let ended = self.ended_for_good().await?;
-        let mut names = Spool::RECORDS.list(|line| self.command(line)).await?;
-        names.retain(|name| script::is_name(name));
-        let has_more = names.len() >= Spool::LISTED_RECORDS;
-        let present: BTreeSet<&String> = names.iter().collect();
-        self.unfinished.retain(|name, _| present.contains(name));
-        let (mut left, mut unreadable) = (names.as_slice(), None);
-        while !left.is_empty() {
-            let asked = &left[..left.len().min(FILES_PER_COMMAND)];
-            let begun = Instant::now();
-            let answered = self.collect_files(asked, &mut unreadable).await?;
-            left = &left[answered.min(left.len())..];
-            // Leaves half of the time to calls. A long wait for a slow disk has taken none of
-            // theirs.
-            sleep(begun.elapsed().min(COLLECT_INTERVAL)).await;
-        }
-        if let Some(problem) = unreadable {
-            return Err(CollectionProblem::Storage(problem));
-        }
+        let round = Spool::RECORDS.drain(self).await?;
+        round.problem.map_or(Ok(()), Err)?;
+        let has_more = round.listed >= Spool::LISTED_RECORDS;
         if !has_more && self.unfinished.is_empty() {
             self.records.settle_lost(Some(&ended)).await?;
         }
@@ -184,82 +134,17 @@ where
     }
 
     /// The legs that died with the switch, and that `sofia recover` does not continue.
-    async fn ended_for_good(&self) -> Result<BTreeSet<String>, CollectionProblem> {
+    async fn ended_for_good(&self) -> Result<BTreeSet<String>, SpoolError> {
         let mut lost = self.records.lost_with(self.switch);
         if lost.is_empty() || self.records.is_pair(self.switch) {
             return Ok(BTreeSet::new());
         }
-        let answer = self.command(script::pending()).await?;
+        let answer = self.api(script::pending()).await?;
         // Older scripts cannot tell.
         if !Reply(&answer).is_usage() {
             Script::RECORDS.lines(&answer)?.for_each(|leg| _ = lost.remove(leg));
         }
         Ok(lost)
-    }
-
-    /// Collects some files. Returns how many of them the switch has answered for. One that is
-    /// `unreadable` does not hold up the others.
-    async fn collect_files(
-        &mut self,
-        names: &[String],
-        unreadable: &mut Option<String>,
-    ) -> Result<usize, CollectionProblem> {
-        let answer = self.command(script::read(names)).await?;
-        let now_ms = self.records.inner.log.now_ms();
-        let (mut answered, mut records, mut stored) = (0, Vec::new(), Vec::new());
-        let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
-        let mut recovered = BTreeSet::new();
-        for (name, content) in Script::RECORDS.lines(&answer)?.filter_map(script::file) {
-            answered += 1;
-            let content = match content {
-                Content::Whole(content) => content,
-                Content::Part(content) if self.is_damaged(name) => content,
-                Content::Part(_) | Content::Gone => continue,
-                Content::Failed(problem) => {
-                    *unreadable = Some(problem.to_owned());
-                    continue;
-                }
-            };
-            let parsed = cdr::parse(content);
-            let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
-            self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
-            stories.extend(steps::entry(&parsed.0, &record));
-            for recorded in messages::read(content, &record) {
-                if self.is_kept(&recorded).await? {
-                    documents.push(recorded.write);
-                }
-            }
-            documents.extend(faxes::read(&parsed.0, &record));
-            let variables = SwitchCdr::of(&parsed.0).variables();
-            recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));
-            if !variables.is_for_another_switch() {
-                let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
-                ended.push((record.clone(), call));
-            }
-            records.push(record);
-            stored.push(name.to_owned());
-        }
-        if answered == 0 {
-            return Err("the switch returned none of the files".to_owned().into());
-        }
-        self.records.deliver(documents).await?;
-        self.records.replace_guesses(&records, &recovered).await?;
-        // The files stay on the switch until programs have been told, so nothing is lost if this
-        // node dies. A webhook must not delay the records.
-        // The switch can die with them too, which cancels this collector, but not the task.
-        let store = self.records.clone();
-        let storing = fipple_cluster::spawn(async move {
-            store.keep(records).await?;
-            store.inner.log.append(&stories).await?;
-            let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
-            store.announce(&ended, calls).await
-        });
-        storing.await.map_err(|error| error.to_string())??;
-        if !stored.is_empty() {
-            Spool::RECORDS.delete(|line| self.command(line), &stored.join(" ")).await?;
-            self.unfinished.retain(|name, _| !stored.contains(name));
-        }
-        Ok(answered)
     }
 
     /// Finds the account of a caller who hung up before a node had looked for it, and the user of a
@@ -291,10 +176,10 @@ where
     }
 
     /// Whether something was recorded: a caller who hangs up at the beep leaves an empty file.
-    async fn is_kept(&self, recorded: &Recorded) -> Result<bool, CollectionProblem> {
+    async fn is_kept(&self, recorded: &Recorded) -> Result<bool, SpoolError> {
         let Some(path) = &recorded.file else { return Ok(true) };
         let length = match Length::question(path) {
-            Some(question) => Length::read(&self.command(question).await?),
+            Some(question) => Length::read(&self.api(question).await?),
             None => Length::Unknown,
         };
         let is_kept = recorded.is_kept(length);
@@ -302,7 +187,7 @@ where
             && matches!(length, Length::Ms(_))
             && let Some(removal) = Length::removal(path)
         {
-            self.command(removal).await?;
+            self.api(removal).await?;
         }
         Ok(is_kept)
     }
@@ -312,13 +197,81 @@ where
         let since = self.unfinished.entry(name.to_owned()).or_insert_with(Instant::now);
         since.elapsed() >= WRITING_MAX
     }
+}
 
-    async fn command(&self, command: String) -> Result<String, CollectionProblem> {
-        match timeout(COMMAND_TIMEOUT, (self.api)(command)).await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(Refusal::SwitchUnavailable { .. })) => Err(CollectionProblem::NotAttached),
-            Ok(Err(refusal)) => Err(refusal.to_string().into()),
-            Err(_elapsed) => Err("the switch did not answer in time".to_owned().into()),
+#[async_trait]
+impl<A: Link> Link for Collector<'_, A> {
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        let late = |_| Refusal::TimedOut { detail: "the switch did not answer in time".to_owned() };
+        timeout(COMMAND_TIMEOUT, self.api.api(line)).await.map_err(late)?
+    }
+}
+
+#[async_trait]
+impl<A: Link + Send> Consumer for Collector<'_, A> {
+    fn select(&mut self, names: &mut Vec<String>) {
+        names.retain(|name| script::is_name(name));
+        self.unfinished.retain(|name, _| names.contains(name));
+    }
+
+    async fn store(&mut self, names: &[String]) -> Result<Vec<Fate>, SpoolError> {
+        let answer = self.api(script::read(names)).await?;
+        let now_ms = self.records.inner.log.now_ms();
+        let (mut fates, mut records) = (Vec::new(), Vec::new());
+        let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+        let mut recovered = BTreeSet::new();
+        for (name, content) in Script::RECORDS.lines(&answer)?.filter_map(script::file) {
+            // A fate in the wrong place would delete a file that is not stored.
+            if names.get(fates.len()).is_none_or(|asked| asked != name) {
+                break;
+            }
+            let content = match content {
+                Content::Whole(content) => content,
+                Content::Part(content) if self.is_damaged(name) => content,
+                Content::Part(_) | Content::Gone => {
+                    fates.push(Fate::Keep);
+                    continue;
+                }
+                Content::Failed(problem) => {
+                    fates.push(Fate::Unreadable(problem.to_owned()));
+                    continue;
+                }
+            };
+            let parsed = cdr::parse(content);
+            let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
+            self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
+            stories.extend(steps::entry(&parsed.0, &record));
+            for recorded in messages::read(content, &record) {
+                if self.is_kept(&recorded).await? {
+                    documents.push(recorded.write);
+                }
+            }
+            documents.extend(faxes::read(&parsed.0, &record));
+            let variables = SwitchCdr::of(&parsed.0).variables();
+            recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));
+            if !variables.is_for_another_switch() {
+                let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
+                ended.push((record.clone(), call));
+            }
+            records.push(record);
+            fates.push(Fate::Delete);
         }
+        self.records.deliver(documents).await?;
+        self.records.replace_guesses(&records, &recovered).await?;
+        // The files stay on the switch until programs have been told, so nothing is lost if this
+        // node dies. A webhook must not delay the records.
+        // The switch can die with them too, which cancels this collector, but not the task.
+        let store = self.records.clone();
+        let storing = fipple_cluster::spawn(async move {
+            store.keep(records).await?;
+            store.inner.log.append(&stories).await?;
+            let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
+            store.announce(&ended, calls).await
+        });
+        storing.await.map_err(|error| error.to_string())??;
+        for (name, _) in names.iter().zip(&fates).filter(|(_, fate)| matches!(fate, Fate::Delete)) {
+            self.unfinished.remove(name);
+        }
+        Ok(fates)
     }
 }

@@ -3,10 +3,6 @@
 use fipple_base::percent;
 use fipple_control::switch::scripts::Script;
 
-/// How many files one command names. The script takes 100, but events on the same connection would
-/// wait for a megabyte of records.
-pub(super) const FILES_PER_COMMAND: usize = 10;
-
 /// The end of each file's name. The leg's UUID comes before it.
 const SUFFIXES: [&str; 2] = [".cdr.json", ".cdr.xml"];
 

@@ -17,7 +17,7 @@ pub use certificate::PORT_OFFSET;
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Random;
-use fipple_control::switch::scripts::{Command, Feature, FileSet, Reply, Script};
+use fipple_control::switch::scripts::{Command, Feature, FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
 pub use peers::are_tied;
 pub(crate) use peers::direct_address;
@@ -58,14 +58,14 @@ pub(crate) struct Ties {
 impl Ties {
     /// Keeps an attached switch's lines up to date and reports on them, until it is canceled.
     pub(crate) async fn keep(&self, switch: &str, api: &SwitchApi, report: impl Fn(Faults)) {
-        let (mut catalog, mut sent, mut last_problem) = (self.catalog.watch(), String::new(), None);
+        let (mut catalog, mut files, mut last_problem) = (self.catalog.watch(), None, None);
         loop {
             let all = catalog.borrow_and_update().clone();
             let Some(own) = all.get(switch).filter(|own| is_automatic(own, &all)) else {
                 let _never_closed = catalog.changed().await;
                 continue;
             };
-            let done = self.round(own, &all, api, &mut sent).await.map(&report);
+            let done = self.round(own, &all, api, &mut files).await.map(&report);
             let problem = done.err().map(|error| error.to_string());
             if problem.is_some() && problem != last_problem {
                 tracing::warn!(switch, problem, "cannot update the tie lines to other switches");
@@ -76,13 +76,13 @@ impl Ties {
         }
     }
 
-    /// `sent` is the list of peers that the switch has got from this node.
+    /// `files` is none until the switch has been asked: another node may have set up its lines.
     async fn round(
         &self,
         own: &Listed,
         all: &Switches,
         api: &SwitchApi,
-        sent: &mut String,
+        files: &mut Option<SwitchFiles>,
     ) -> Result<Faults, Error> {
         let known = all.observed.get(&own.name).cloned().unwrap_or_default();
         let sip = match own.origin {
@@ -100,16 +100,18 @@ impl Ties {
             let has_tls = own.home().is_some() && features.has(Feature::TIE_TLS);
             let tls = has_tls.then(|| secret.certificate()).transpose();
             let tls = tls.map_err(|it| Error::Usage(format!("cannot make a certificate: {it}")))?;
-            if sent.is_empty() && has_list(api, &list, has_tls).await? {
-                *sent = list;
-            } else if *sent != list {
+            let set = if has_tls { FileSet::TLS_TIES } else { FileSet::PLAIN_TIES };
+            let files = match files {
+                Some(files) => files,
+                None => files.insert(set.read(api).await?),
+            };
+            if !files.has("peers", &list) {
                 if let Some((key, certificate)) = &tls {
                     let own = to_hex(format!("{key}{certificate}").as_bytes());
                     let trusted: String = peers.iter().filter_map(Peer::trust).collect();
                     run(api, Script::TIE_TLS.command().arg(own + &trusted)).await?;
                 }
-                run(api, Script::TIES.verb("put").arg(&list)).await?;
-                *sent = list;
+                files.put(api, "peers", &list).await?;
             }
             found.tie_certificate = tls.map(|(_, certificate)| certificate);
             let up;
@@ -135,12 +137,6 @@ fn is_automatic(own: &Listed, all: &Switches) -> bool {
     own.origin == Origin::Added
         || all.observed.contains_key(&own.name)
         || all.iter().count() > 1 && all.iter().any(|it| it.origin != Origin::Configured)
-}
-
-/// Whether another node has set up these lines. With certificates, each takes a kilobyte to send.
-async fn has_list(api: &SwitchApi, list: &str, has_tls: bool) -> Result<bool, Error> {
-    let set = if has_tls { FileSet::TLS_TIES } else { FileSet::PLAIN_TIES };
-    Ok(set.read(|command| api.send(command)).await?.has("peers", list))
 }
 
 async fn run(api: &SwitchApi, command: Command) -> Result<String, Error> {

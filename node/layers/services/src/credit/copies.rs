@@ -2,6 +2,7 @@
 
 use fipple_base::Error;
 use fipple_cluster::{MemberState, Role};
+use fipple_control::switch::scripts::Script;
 use fipple_model::CreditEntry;
 use fipple_rates::Money;
 use fipple_store::journal::{Entry, Kind, Search, Term};
@@ -73,7 +74,7 @@ impl Credit {
             new.map(|it| Entry { revision: pot.term_of(it), ..entry_of(account, it, now_ms) });
         self.log.append(&bookings.chain([copy]).collect::<Vec<_>>()).await?;
         // Otherwise the switch asks again.
-        self.ask(place, "stored", &format!("{life} {serial}")).await;
+        self.ask(place, Script::CREDIT.verb("stored"), &format!("{life} {serial}")).await;
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use fipple_base::Error;
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_control::switch::scripts::Script;
 use fipple_pbx::records::closed::Booked;
 use fipple_protocol::NodeId;
 use fipple_rates::Money;
@@ -158,13 +159,14 @@ impl Credit {
             let state = "written_off".to_owned();
             return Ok((lost.pot(), SwitchBalance { switch, state, free, reserved, as_of_ms }));
         }
-        let (mut pot, state, as_of_ms) = match self.change((account, &switch), "read", "").await {
-            Some(pot) => (pot, "open", self.log.now_ms()),
-            None => {
-                let copy = self.copy((account, &switch), books).await?;
-                (copy.pot, "out_of_reach", copy.at_ms)
-            }
-        };
+        let (mut pot, state, as_of_ms) =
+            match self.change((account, &switch), Script::CREDIT.verb("read"), "").await {
+                Some(pot) => (pot, "open", self.log.now_ms()),
+                None => {
+                    let copy = self.copy((account, &switch), books).await?;
+                    (copy.pot, "out_of_reach", copy.at_ms)
+                }
+            };
         pot.paid = books.paid_to(&switch);
         let (state, free, reserved) = (state.to_owned(), Money(pot.free()), Money(pot.held));
         Ok((pot, SwitchBalance { switch, state, free, reserved, as_of_ms }))

@@ -3,6 +3,7 @@
 use fipple_base::Error;
 use fipple_cluster::Role;
 use fipple_cluster::planted::Planted;
+use fipple_control::switch::scripts::Script;
 use fipple_crdt::{Edit, Write};
 use fipple_model::CreditEntry;
 use fipple_rates::Money;
@@ -127,7 +128,8 @@ impl Credit {
         let taken = pot.booking(id).map(|booking| Money(booking.amount));
         if self.bugs.has(Planted::ForgetsDebits) {
             let (life, serial) = pot.version;
-            self.ask((account, seat), "stored", &format!("{life} {serial}")).await;
+            self.ask((account, seat), Script::CREDIT.verb("stored"), &format!("{life} {serial}"))
+                .await;
             return taken.ok_or(Refused::NoCredit);
         }
         self.store((account, seat), &pot).await?;
@@ -176,7 +178,7 @@ impl Credit {
             let found = self.gather(place, (id, kind), amount).await?;
             let least = if attempts < GATHER_ATTEMPTS { found } else { 0 };
             let arguments = format!("{id} {kind} {number} {amount} {least}");
-            let charged = self.change(place, "charge", &arguments).await;
+            let charged = self.change(place, Script::CREDIT.verb("charge"), &arguments).await;
             let pot = charged.ok_or_else(|| out_of_reach(place.1))?;
             if least == 0 || pot.booking(id).is_some() {
                 return Ok(pot);
@@ -193,7 +195,7 @@ impl Credit {
     ) -> Result<u64, Refused> {
         let (account, switch) = place;
         let is_enough = |pot: Pot| pot.free() >= amount || pot.booking(id).is_some();
-        if self.change(place, "read", "").await.is_some_and(is_enough) {
+        if self.change(place, Script::CREDIT.verb("read"), "").await.is_some_and(is_enough) {
             return Ok(amount);
         }
         let mut round = self.reconcile(account, Some(switch)).await?;

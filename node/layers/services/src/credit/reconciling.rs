@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use fipple_base::Error;
 use fipple_cluster::planted::Planted;
+use fipple_control::switch::scripts::{Command, Script};
 use futures_util::future::join_all;
 
 use super::Credit;
@@ -113,9 +114,12 @@ impl Round<'_> {
         let asked = switches.into_iter().map(async |switch| {
             let may_open = known.contains(&switch) || credit.stewards.may_serve(&switch, account);
             if may_open && !books.is_written_off(&switch) {
-                return Some((credit.ask((account, &switch), "read", "").await?, switch));
+                return Some((
+                    credit.ask((account, &switch), Script::CREDIT.verb("read"), "").await?,
+                    switch,
+                ));
             }
-            if credit.ask((account, &switch), "close", "").await.is_some() {
+            if credit.ask((account, &switch), Script::CREDIT.verb("close"), "").await.is_some() {
                 tracing::warn!(
                     switch,
                     account,
@@ -166,7 +170,7 @@ impl Round<'_> {
     }
 
     /// Changes an open pot. One that does not answer is left out from then on.
-    pub(super) async fn change(&mut self, switch: &str, command: &str, arguments: &str) {
+    pub(super) async fn change(&mut self, switch: &str, command: Command, arguments: &str) {
         match self.credit.change((self.account, switch), command, arguments).await {
             Some(pot) => self.pots.insert(switch.to_owned(), pot),
             None => self.pots.remove(switch),
@@ -181,7 +185,7 @@ impl Round<'_> {
                 self.books.paid_to(&switch)
             };
             if total > pot.paid {
-                self.change(&switch, "pay", &total.to_string()).await;
+                self.change(&switch, Script::CREDIT.verb("pay"), &total.to_string()).await;
             }
         }
     }
@@ -212,7 +216,7 @@ impl Round<'_> {
                     && self.pots.contains_key(from)
                     && !self.credit.stewards.is_of_edge(to)
                 {
-                    self.change(from, "owe", &format!("{to} {taken}")).await;
+                    self.change(from, Script::CREDIT.verb("owe"), &format!("{to} {taken}")).await;
                 }
             }
         }
@@ -231,7 +235,8 @@ impl Round<'_> {
                 pot.stored = pot.stored.max(giver.version.1);
             });
         }
-        self.change(to, "take", &format!("{from} {}", giver.given_to(to))).await;
+        self.change(to, Script::CREDIT.verb("take"), &format!("{from} {}", giver.given_to(to)))
+            .await;
         Ok(())
     }
 
@@ -276,7 +281,8 @@ impl Round<'_> {
     async fn carry(&mut self, moves: Vec<Move>) -> Result<(), Error> {
         for Move { from, to, amount } in moves {
             let Some(had) = self.pots.get(&from).map(|pot| pot.given_to(&to)) else { continue };
-            self.change(&from, "give", &format!("{to} {}", had + amount)).await;
+            self.change(&from, Script::CREDIT.verb("give"), &format!("{to} {}", had + amount))
+                .await;
             if let Some(giver) = self.pots.get(&from).cloned() {
                 self.believes_edges = None;
                 self.deliver(&from, &to, &giver).await?;

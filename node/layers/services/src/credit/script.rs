@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Command, Reply, Script};
 
 use super::Credit;
 use super::pot::Pot;
@@ -32,10 +32,10 @@ impl Credit {
     pub(super) async fn ask(
         &self,
         (account, switch): (&str, &str),
-        command: &str,
+        command: Command,
         arguments: &str,
     ) -> Option<State> {
-        let line = Script::CREDIT.verb(command).arg(account).arg(arguments).line();
+        let line = command.arg(account).arg(arguments).line();
         let answer = self.stewards.run(switch, line.trim_end().to_owned(), PATIENCE).await.ok()?;
         let (verdict, text) = answer.split_once('\n').unwrap_or((&answer, ""));
         match (verdict, Pot::read(text)) {
@@ -52,7 +52,7 @@ impl Credit {
     pub(super) async fn change(
         &self,
         place: (&str, &str),
-        command: &str,
+        command: Command,
         arguments: &str,
     ) -> Option<Pot> {
         match self.ask(place, command, arguments).await? {
@@ -63,7 +63,12 @@ impl Credit {
 
     /// Opens a pot with this copy, or with its file if that is later.
     pub(super) async fn confirm(&self, place: (&str, &str), copy: &Pot) -> Option<Pot> {
-        self.change(place, "confirm", &copy.text().replace(' ', ",").replace('\n', ";")).await
+        self.change(
+            place,
+            Script::CREDIT.verb("confirm"),
+            &copy.text().replace(' ', ",").replace('\n', ";"),
+        )
+        .await
     }
 
     /// The accounts whose pots on a switch need a node; none if the switch does not answer.

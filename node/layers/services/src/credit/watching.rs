@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_control::switch::scripts::Script;
 use fipple_store::documents::{ACCOUNT_DATABASE, PAYMENT_DOCUMENT, TYPE_INDEX};
 use futures_util::StreamExt;
 use futures_util::future::join3;
@@ -107,7 +108,8 @@ impl Credit {
         {
             return self.reconcile(account, Some(switch)).await.map(|_| ASK_INTERVAL);
         }
-        let Some(pot) = self.change((account, switch), "read", "copy").await else {
+        let Some(pot) = self.change((account, switch), Script::CREDIT.verb("read"), "copy").await
+        else {
             return Ok(ASK_INTERVAL);
         };
         self.store((account, switch), &pot).await?;

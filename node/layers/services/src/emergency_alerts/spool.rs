@@ -6,9 +6,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_cluster::is_dated;
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::{Feature, Spool, SpoolError};
+use fipple_control::switch::scripts::{Consumer, Fate, Feature, Link, Spool, SpoolError};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::esl::Event;
+use fipple_protocol::peer::Refusal;
 use tokio::time::timeout;
 
 use super::{Alert, Alerts};
@@ -56,11 +57,13 @@ impl SwitchService for Alerts {
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let (mut bell, mut pause) = (self.bell.subscribe(), RETRY_PAUSE);
-        let (mut raised, mut has_rung) = (BTreeSet::new(), false);
+        let mut collector = Collector { alerts: self, switch, api: &api, raised: BTreeSet::new() };
+        let mut has_rung = false;
         loop {
             // Asking for a missing script would fill the switch's log with errors.
             let has_script = has_rung || api.0.has_feature(Feature::ALERT);
-            let is_done = has_script && self.collect(switch, &api, &mut raised).await.is_some();
+            let is_done = has_script
+                && Spool::ALERTS.drain(&mut collector).await.is_ok_and(|round| round.listed == 0);
             let wait = if is_done { POLL_INTERVAL } else { pause };
             has_rung = timeout(wait, bell.changed()).await.is_ok();
             pause = if is_done || has_rung { RETRY_PAUSE } else { POLL_INTERVAL.min(pause * 2) };
@@ -68,39 +71,49 @@ impl SwitchService for Alerts {
     }
 }
 
-impl Alerts {
-    /// Returns none unless the switch had nothing left. `raised` keeps a call that the switch
-    /// cannot delete from being raised again.
-    async fn collect(
-        &self,
-        switch: &str,
-        api: &SwitchApi,
-        raised: &mut BTreeSet<String>,
-    ) -> Option<()> {
-        let run = |command| api.send(command);
-        let calls = waiting(&Spool::ALERTS.list(run).await.ok()?, switch);
+struct Collector<'a> {
+    alerts: &'a Alerts,
+    switch: &'a str,
+    api: &'a SwitchApi,
+    /// Keeps a call that the switch cannot delete from being raised again.
+    raised: BTreeSet<String>,
+}
+
+#[async_trait]
+impl Link for Collector<'_> {
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        self.api.run(&line).await
+    }
+}
+
+#[async_trait]
+impl Consumer for Collector<'_> {
+    fn select(&mut self, lines: &mut Vec<String>) {
+        lines.retain(|line| read(line, self.switch).is_some());
+        let calls = waiting(lines, self.switch);
         let is_waiting = |id: &String| calls.iter().any(|call| call.call_id == *id);
-        raised.retain(is_waiting);
-        self.unstored.locked().retain(|id, alert| alert.switch != switch || is_waiting(id));
-        for call in &calls {
-            if !raised.contains(&call.call_id) && !call.account_id.is_empty() {
-                let age_ms = self.documents.expiry_ms().saturating_sub(call.started_at_ms);
-                match self.raise(call.clone()).await {
-                    Ok(false) if age_ms < WAITING_MAX_MS || !is_dated(call.started_at_ms) => {
-                        continue;
-                    }
-                    Ok(_) => _ = raised.insert(call.call_id.clone()),
-                    Err(error) => {
-                        tracing::error!(switch, %error, "an emergency alert has to wait");
-                        continue;
-                    }
-                }
-            }
-            if let Err(SpoolError::Unanswered(_)) = Spool::ALERTS.delete(run, &call.call_id).await {
-                return None;
-            }
+        self.raised.retain(is_waiting);
+        self.alerts.unstored.locked().retain(|id, it| it.switch != self.switch || is_waiting(id));
+    }
+
+    async fn store(&mut self, lines: &[String]) -> Result<Vec<Fate>, SpoolError> {
+        let Some(call) = read(&lines[0], self.switch) else { return Ok(vec![Fate::Keep]) };
+        if self.raised.contains(&call.call_id) || call.account_id.is_empty() {
+            return Ok(vec![Fate::Delete]);
         }
-        calls.is_empty().then_some(())
+        let age_ms = self.alerts.documents.expiry_ms().saturating_sub(call.started_at_ms);
+        let fate = match self.alerts.raise(call.clone()).await {
+            Ok(false) if age_ms < WAITING_MAX_MS || !is_dated(call.started_at_ms) => Fate::Keep,
+            Ok(_) => {
+                self.raised.insert(call.call_id);
+                Fate::Delete
+            }
+            Err(error) => {
+                tracing::error!(switch = self.switch, %error, "an emergency alert has to wait");
+                Fate::Keep
+            }
+        };
+        Ok(vec![fate])
     }
 }
 

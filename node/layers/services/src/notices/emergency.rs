@@ -12,6 +12,7 @@ use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::emergency::{Route, Site};
 use fipple_pbx::emergency_numbers::country;
 use fipple_pbx::webhook_events::EMERGENCY_CALL;
+use fipple_protocol::peer::Refusal;
 use fipple_rest::operator;
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use fipple_store::journal::{MAIL, receiver_of};
@@ -81,16 +82,17 @@ impl Notices {
 
     /// A switch that is only slow counts as having no calls.
     async fn waiting(&self, switch: &str) -> Option<Vec<Alert>> {
-        let run = |command| async move { self.health.run(switch, command).await.ok_or(()) };
+        let late = || Refusal::TimedOut { detail: String::new() };
+        let run = |command| async move { self.health.run(switch, command).await.ok_or_else(late) };
         if run(Features::QUESTION.to_owned())
             .await
             .is_ok_and(|it| !Features(it).has(Feature::ALERT))
         {
             return None;
         }
-        match Spool::ALERTS.list(run).await {
+        match Spool::ALERTS.list(&run).await {
             Ok(lines) => Some(spool::waiting(&lines, switch)),
-            Err(SpoolError::Unanswered(())) => Some(Vec::new()),
+            Err(SpoolError::Unanswered(_)) => Some(Vec::new()),
             Err(_) => None,
         }
     }

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use async_trait::async_trait;
 use fipple_base::hex::from_hex;
-use fipple_control::switch::scripts::{Spool, SpoolError};
+use fipple_control::switch::scripts::{Consumer, Fate, Link, Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
+use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;
 use tokio::time::sleep;
 
@@ -37,45 +39,54 @@ fn draft_of(line: &str, switch: &str) -> Option<Draft> {
     })
 }
 
+/// One round at a switch.
+struct Collector<'a> {
+    sms: &'a Sms,
+    switch: &'a str,
+    /// By account and device. A phone's messages stay in order, and other phones do not wait.
+    stuck: Vec<(String, String)>,
+}
+
+#[async_trait]
+impl Link for Collector<'_> {
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        let answer = self.sms.stewards.run(self.switch, line, PATIENCE).await;
+        answer.map_err(|detail| Refusal::TimedOut { detail })
+    }
+}
+
+#[async_trait]
+impl Consumer for Collector<'_> {
+    async fn store(&mut self, lines: &[String]) -> Result<Vec<Fate>, SpoolError> {
+        let (switch, draft) = (self.switch, draft_of(&lines[0], self.switch));
+        let Some(draft) = draft.filter(|it| self.sms.stewards.may_serve(switch, &it.account))
+        else {
+            return Ok(vec![Fate::Delete]);
+        };
+        let phone = (draft.account.clone(), draft.device.clone());
+        if !self.stuck.contains(&phone) {
+            let Err(error) = self.sms.take(&draft).await else { return Ok(vec![Fate::Delete]) };
+            tracing::warn!(switch, account = phone.0, %error, "a message has to wait");
+            self.stuck.push(phone);
+        }
+        Ok(vec![Fate::Keep])
+    }
+}
+
 impl Sms {
     pub(super) async fn collect(&self, switch: String) {
         let mut bell = self.stewards.bells.spool.subscribe();
         loop {
-            match self.collect_once(&switch).await {
-                Ok(0) => self.stewards.wait_for_work(&switch, &mut bell, POLL_INTERVAL).await,
-                Ok(_) => {}
-                Err(pause) => sleep(pause).await,
+            let mut collector = Collector { sms: self, switch: &switch, stuck: Vec::new() };
+            match Spool::MESSAGES.drain(&mut collector).await {
+                Ok(round) if round.listed == 0 => {
+                    self.stewards.wait_for_work(&switch, &mut bell, POLL_INTERVAL).await;
+                }
+                Ok(round) if round.deleted == round.listed => {}
+                Ok(_) | Err(SpoolError::Unanswered(_)) => sleep(RETRY_PAUSE).await,
+                Err(_) => sleep(NO_SCRIPT_PAUSE).await,
             }
         }
-    }
-
-    /// Returns how many messages have left the switch, or how long to wait.
-    async fn collect_once(&self, switch: &str) -> Result<usize, Duration> {
-        let run = |command| self.stewards.run(switch, command, PATIENCE);
-        let lines = Spool::MESSAGES.list(run).await.map_err(|error| match error {
-            SpoolError::Unanswered(_) => RETRY_PAUSE,
-            _ => NO_SCRIPT_PAUSE,
-        })?;
-        let (mut count, mut stuck) = (0, Vec::new());
-        for line in &lines {
-            let draft = draft_of(line, switch);
-            if let Some(draft) = draft.filter(|it| self.stewards.may_serve(switch, &it.account)) {
-                // The messages of a phone stay in order, and other phones do not wait for them.
-                let phone = (draft.account.clone(), draft.device.clone());
-                if stuck.contains(&phone) {
-                    continue;
-                }
-                if let Err(error) = self.take(&draft).await {
-                    tracing::warn!(switch, account = phone.0, %error, "a message has to wait");
-                    stuck.push(phone);
-                    continue;
-                }
-            }
-            let name = line.split(' ').next().filter(|name| is_id(name)).ok_or(RETRY_PAUSE)?;
-            Spool::MESSAGES.delete(run, name).await.map_err(|_| RETRY_PAUSE)?;
-            count += 1;
-        }
-        if stuck.is_empty() { Ok(count) } else { Err(RETRY_PAUSE) }
     }
 
     /// Stores a message, unless a node has done so and died before it could delete the file.

@@ -7,15 +7,41 @@ mod features;
 mod files;
 mod reply;
 mod spool;
+#[cfg(test)]
+mod tests;
 
 use std::fmt::{Display, Write};
 
+use async_trait::async_trait;
 pub(super) use features::LatestFeatures;
 pub use features::{Feature, Features};
-pub use files::{FileSet, SwitchFiles};
+pub use files::{FileSet, PutError, SwitchFiles};
 use fipple_base::hex::to_hex;
+use fipple_protocol::peer::Refusal;
 pub use reply::Reply;
-pub use spool::{Spool, SpoolError};
+pub use spool::{Consumer, Fate, Round, Spool, SpoolError};
+
+/// Takes API commands to one switch.
+#[async_trait]
+pub trait Link: Sync {
+    async fn api(&self, line: String) -> Result<String, Refusal>;
+
+    /// Whether a caller is waiting for the file that is being sent.
+    fn is_urgent(&self) -> bool {
+        false
+    }
+}
+
+#[async_trait]
+impl<A, R> Link for A
+where
+    A: Fn(String) -> R + Sync,
+    R: Future<Output = Result<String, Refusal>> + Send,
+{
+    async fn api(&self, line: String) -> Result<String, Refusal> {
+        self(line).await
+    }
+}
 
 /// A script that takes API commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +86,9 @@ impl Script {
         Command(format!("{}.lua", self.0))
     }
 
-    pub fn verb(self, verb: &str) -> Command {
+    /// Write the script and the verb side by side: `node/tests/layers.rs` looks up each pair in
+    /// the Lua source.
+    pub fn verb(self, verb: &'static str) -> Command {
         self.command().arg(verb)
     }
 
@@ -84,6 +112,7 @@ impl Script {
 
 /// A script with its arguments.
 #[must_use]
+#[derive(Clone)]
 pub struct Command(String);
 
 impl Command {
@@ -116,26 +145,5 @@ impl Command {
     /// The API command that starts the script in a thread of its own.
     pub fn detached(self) -> String {
         format!("luarun {}", self.0)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_text_cannot_change_the_command() {
-        let line = Script::FAX.verb("send").arg(7).hex("a b\n").line();
-        assert_eq!(line, "lua fipple_fax.lua send 7 6120620a");
-    }
-
-    #[test]
-    fn a_list_has_lines_or_a_problem() {
-        let all = |answer| Script::RECORDS.lines(answer).map(Vec::from_iter);
-        assert_eq!(all("+OK\na\n\nb \n"), Ok(vec!["a", "b "]));
-        assert_eq!(all("+OK\n"), Ok(Vec::new()));
-        assert_eq!(all("-ERR no folder\nx"), Err("-ERR no folder".into()));
-        assert_eq!(all(""), Err(String::new()));
-        assert!(all("-ERR Cannot execute script\n").unwrap_err().contains("fipple_records.lua"));
     }
 }

@@ -1,19 +1,82 @@
-//! Reads what waits on a switch for a node. An entry stays until it is deleted, so a caller that
-//! stores it first gets it at least once.
+//! The reader for all that waits on a switch for a node. It deletes an entry only after its
+//! consumer has stored it, so each arrives at least once.
 
-use super::{Reply, Script};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_base::Error;
+use fipple_protocol::peer::Refusal;
+use tokio::time::{Instant, sleep};
+
+use super::{Link, Reply, Script};
+
+/// How many CDRs are read and deleted at once. The script takes 100, but events on the same
+/// connection would wait for a megabyte of records.
+const RECORDS_PER_BATCH: usize = 10;
+
+/// The longest pause after such a batch. A long wait for a slow disk has taken no time from calls.
+const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spool(Script);
 
-#[derive(Debug)]
-pub enum SpoolError<E> {
+#[derive(Debug, PartialEq, Eq)]
+pub enum SpoolError {
     /// No reply came. The command may have run.
-    Unanswered(E),
+    Unanswered(Refusal),
     /// The switch is not set up to write such entries.
     NoFolder,
-    /// The script is missing, or reports this problem.
-    Refused(String),
+    /// This node cannot store an entry, or the switch cannot read it.
+    Storage(String),
+    /// The script is missing, or something else needs the operator.
+    Other(String),
+}
+
+impl From<Refusal> for SpoolError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Unanswered(refusal)
+    }
+}
+
+impl From<Error> for SpoolError {
+    fn from(error: Error) -> Self {
+        Self::Storage(error.to_string())
+    }
+}
+
+impl From<String> for SpoolError {
+    fn from(problem: String) -> Self {
+        Self::Other(problem)
+    }
+}
+
+/// What becomes of an entry. One that stays does not hold up the others.
+pub enum Fate {
+    /// It is safely stored, or of no use to anybody.
+    Delete,
+    Keep,
+    /// It stays, and this is the round's problem.
+    Unreadable(String),
+}
+
+/// Stores the entries of one switch's spool.
+#[async_trait]
+pub trait Consumer: Link + Send {
+    /// Sees a round's entries first, and removes those that it cannot read.
+    fn select(&mut self, _entries: &mut Vec<String>) {}
+
+    /// Returns the fates of the first entries, at least one. The rest is offered again. An error
+    /// ends the round.
+    async fn store(&mut self, entries: &[String]) -> Result<Vec<Fate>, SpoolError>;
+}
+
+/// What [`Spool::drain`] has done.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Round {
+    pub listed: usize,
+    pub deleted: usize,
+    /// Why the switch could not read or delete an entry.
+    pub problem: Option<SpoolError>,
 }
 
 impl Spool {
@@ -25,35 +88,67 @@ impl Spool {
     pub const LISTED_RECORDS: usize = 1_000;
 
     /// A line for each entry, up to the script's limit.
-    pub async fn list<R, E>(
-        self,
-        run: impl FnOnce(String) -> R,
-    ) -> Result<Vec<String>, SpoolError<E>>
-    where
-        R: Future<Output = Result<String, E>>,
-    {
+    pub async fn list(self, link: &dyn Link) -> Result<Vec<String>, SpoolError> {
         let list = self.0.verb("list");
         let list = if self == Self::RECORDS { list.arg(Self::LISTED_RECORDS) } else { list };
-        let answer = run(list.line()).await.map_err(SpoolError::Unanswered)?;
+        let answer = link.api(list.line()).await?;
         if Reply(&answer).error().is_some_and(|it| it.starts_with("there is no folder")) {
             return Err(SpoolError::NoFolder);
         }
-        Ok(self.0.lines(&answer).map_err(SpoolError::Refused)?.map(str::to_owned).collect())
+        let named = self.0.lines(&answer)?.filter(|entry| self.name_in(entry).is_some());
+        Ok(named.map(str::to_owned).collect())
     }
 
-    /// Deletes an entry, or several CDRs whose names are separated by spaces.
-    pub async fn delete<R, E>(
-        self,
-        run: impl FnOnce(String) -> R,
-        names: &str,
-    ) -> Result<(), SpoolError<E>>
-    where
-        R: Future<Output = Result<String, E>>,
-    {
-        let answer =
-            run(self.0.verb("delete").arg(names).line()).await.map_err(SpoolError::Unanswered)?;
-        match self.0.lines(&answer).map_err(SpoolError::Refused)?.next() {
-            Some(left) => Err(SpoolError::Refused(format!("the switch cannot delete {left}"))),
+    /// None if the name could change a command.
+    fn name_in(self, entry: &str) -> Option<&str> {
+        // An alert begins with its time.
+        let name = entry.split(' ').nth(usize::from(self == Self::ALERTS))?;
+        let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"%._-".contains(&byte);
+        (!name.is_empty() && name.bytes().all(fits)).then_some(name)
+    }
+
+    /// Hands over the entries of one listing, in order.
+    pub async fn drain(self, consumer: &mut dyn Consumer) -> Result<Round, SpoolError> {
+        let mut entries = self.list(&*consumer).await?;
+        consumer.select(&mut entries);
+        let mut round = Round { listed: entries.len(), deleted: 0, problem: None };
+        let (mut left, is_bulk) = (entries.as_slice(), self == Self::RECORDS);
+        while !left.is_empty() {
+            let batch = &left[..if is_bulk { left.len().min(RECORDS_PER_BATCH) } else { 1 }];
+            let (begun, mut names) = (Instant::now(), Vec::new());
+            let fates = consumer.store(batch).await?;
+            if fates.is_empty() {
+                return Err("the switch returned none of the files".to_owned().into());
+            }
+            for (entry, fate) in batch.iter().zip(fates) {
+                left = &left[1..];
+                match fate {
+                    Fate::Delete => names.extend(self.name_in(entry)),
+                    Fate::Keep => {}
+                    Fate::Unreadable(problem) => round.problem = Some(SpoolError::Storage(problem)),
+                }
+            }
+            match self.delete(&*consumer, &names).await {
+                Ok(()) => round.deleted += names.len(),
+                // With CDRs, a read-only disk would have every round announce a thousand again.
+                Err(problem @ SpoolError::Other(_)) if !is_bulk => round.problem = Some(problem),
+                Err(error) => return Err(error),
+            }
+            if is_bulk {
+                // Leaves half of the time to calls.
+                sleep(begun.elapsed().min(PAUSE_MAX)).await;
+            }
+        }
+        Ok(round)
+    }
+
+    async fn delete(self, link: &dyn Link, names: &[&str]) -> Result<(), SpoolError> {
+        if names.is_empty() {
+            return Ok(());
+        }
+        let answer = link.api(self.0.verb("delete").arg(names.join(" ")).line()).await?;
+        match self.0.lines(&answer)?.next() {
+            Some(left) => Err(format!("the switch cannot delete {left}").into()),
             None => Ok(()),
         }
     }

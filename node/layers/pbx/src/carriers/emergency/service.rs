@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_control::switch::scripts::{FileSet, Script, SwitchFiles};
+use fipple_control::switch::scripts::{FileSet, PutError, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_store::documents::database_of;
 use tokio::time::{Instant, sleep};
@@ -103,14 +103,14 @@ impl EmergencyService {
         }
         let may_serve = |account: &str| self.catalog.may_serve(switch, account);
         let wanted = self.carriers.book.lock().await.files(may_serve);
-        let (set, run) = (FileSet::EMERGENCY_ROUTES, |command| api.send(command));
-        let listed = run(set.list()).await?;
+        let set = FileSet::EMERGENCY_ROUTES;
+        let listed = api.send(set.list()).await?;
         let mut present = set.names(&listed)?;
         // Routes go before the trunks that they use.
         present.sort();
         let files = known.files.get_or_insert(SwitchFiles::new(set));
         if known.own.is_empty() && !wanted.is_empty() {
-            *files = set.read(run).await?;
+            *files = set.read(api).await?;
         }
         files.note_listed(&present);
         // Files that this node has never heard of stay: it may lack their documents.
@@ -129,25 +129,24 @@ impl EmergencyService {
             if is_obsolete {
                 // A gateway's addresses go with its settings.
                 let addresses = name.replace("trunk.", "resolved.");
-                files.delete(run, &[name, &addresses]).await?;
+                files.delete(api, &[name, &addresses]).await?;
                 known.own.remove(*name);
             }
         }
-        // In reverse, so that a trunk's settings arrive before the routes that use it.
-        let mut texts: Vec<_> =
-            wanted.iter().rev().map(|(name, text)| (&**name, &**text)).collect();
-        texts.retain(|(_, text)| !text.is_empty());
-        let (trunks, routes) =
-            texts.split_at(texts.partition_point(|it| it.0.starts_with("trunk.")));
         let mut problem = None;
-        for some in [trunks, routes] {
+        // A trunk's settings arrive before the routes that use it.
+        for is_trunk in [true, false] {
+            for (name, text) in wanted.iter().rev() {
+                if !text.is_empty() && name.starts_with("trunk.") == is_trunk {
+                    known.own.insert(name.clone());
+                    files.want(name, text);
+                }
+            }
             // One account's file must not hold up those of the others.
-            let settled = |name: &str, written: Result<(), Error>| {
-                known.own.insert(name.to_owned());
-                problem = problem.take().or(written.err());
-                Ok(())
-            };
-            files.put(run, some, settled).await?;
+            while let Err(error) = files.flush(api).await {
+                let PutError::Refused { .. } = error else { return Err(error.into()) };
+                problem.get_or_insert(Error::from(error));
+            }
         }
         api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
         problem.map_or(Ok(()), Err).map(|()| known.changes = changes)

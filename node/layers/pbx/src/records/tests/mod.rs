@@ -7,12 +7,13 @@ use std::task::Poll;
 
 use fipple_base::testing::TestDirectory;
 use fipple_cluster::net::Locked;
+use fipple_control::switch::scripts::SpoolError;
 use fipple_protocol::peer::Refusal;
 use fipple_store::journal::testing::host_at;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::collecting::{CollectionProblem, Collector};
+use super::collecting::Collector;
 use super::record::source;
 use super::script::{Content, uuid_of};
 use super::*;
@@ -120,7 +121,7 @@ impl Switch {
     }
 }
 
-async fn collect(records: &Records, switch: &Switch) -> Result<bool, CollectionProblem> {
+async fn collect(records: &Records, switch: &Switch) -> Result<bool, SpoolError> {
     let api = |command: String| async move { switch.api(&command).await };
     Collector { records, switch: "fs1", api, unfinished: BTreeMap::new() }.collect_once().await
 }

@@ -18,7 +18,7 @@ async fn a_real_switch_gives_one_record_for_each_leg() {
         let (host, switch) = (host.clone(), switch.clone());
         async move { api(&host, &switch, &command).await }
     };
-    Spool::RECORDS.list(run).await.expect("the switch keeps call records");
+    Spool::RECORDS.list(&run).await.expect("the switch keeps call records");
     // No node is there while these calls begin and end.
     let mut callers = BTreeSet::new();
     for _ in 0..CALLS {
