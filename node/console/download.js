@@ -9,7 +9,7 @@ export async function download(path, name) {
   if (!response.ok) {
     const answer = await response.json();
     const message = answer.data?.message ?? answer.message;
-    const isIncomplete = message.includes("partial=true");
+    const isIncomplete = [answer.error, answer.message].includes("incomplete");
     throw new Error(isIncomplete ? t`Calls may be missing: a node does not answer.` : message);
   }
   const href = URL.createObjectURL(await response.blob());

@@ -19,9 +19,6 @@ import { t, told } from "../words.js";
 const EXAMPLE = `Name,Extension,Email,Number,MAC address
 Ada Lindqvist,101,ada@example.com,+44 20 7946 0101,80:5e:c0:12:34:56`;
 
-/** What precedes the sentence in an error. */
-const FIELD = /^invalid data: \w+: (?=[^a-z])/;
-
 /** @param {File} file @param {Doc} choices @param {boolean} isPreview */
 function send(file, choices, isPreview) {
   const query = new URLSearchParams({ ...queryOf(choices), preview: `${isPreview}` });
@@ -83,7 +80,7 @@ function Progress({ path }) {
     fetch(`${path}/output`).then(async (response) => {
       // The rows without an ID have failed.
       const rows = [...(await response.text()).matchAll(/^"?((?:.*!)?\d+)"?,,"?(.*?)"?$/gm)];
-      setFailures(rows.map(([, row, why]) => [row, why.replaceAll('""', '"').replace(FIELD, "")]));
+      setFailures(rows.map(([, row, why]) => [row, why.replaceAll('""', '"')]));
     });
   }, [hasEnded]);
   const [added, all] = [task?.success_count ?? 0, task?.total_count ?? 0];
