@@ -12,16 +12,17 @@ const CODES = read("../../layers/base/src/messages.json");
 const TEMPLATES = new Set(Object.values(CODES));
 const SOURCES = ofNode();
 
-/** The codes of sentences that are put together from pieces, or that earlier releases send. */
-const WITHOUT_LITERAL = `
-  a_parent_account an_email_address cannot_use_access_key_or cannot_use_there_is_no
-  carrier_does_not_know_username_2 carrier_refuses_registration_2
-  carrier_refuses_username_or_password_2 columns_all_have_prices_choose columns_all_mean_remove_or
-  does_not_answer earlier_prefixes_begin_with_country is_workbook_save_it_as
-  must_be_email_address_mailbox must_be_mac_address_such must_be_time_zone_such
-  no_row_has_headings_such_as_prefix row_can_be_read_in row_has_day_and_month
-  rows_with_only_remark_are server_does_not_answer_check_name the_account the_device the_user
-  write_first_and_last_name`;
+/** The codes of fixed sentences that are put together from pieces. */
+const FROM_PIECES = `
+  a_parent_account must_be_email_address_mailbox must_be_mac_address_such must_be_time_zone_such
+  the_account the_device the_user`;
+
+/** The codes that this release never sends, and keeps for older nodes. */
+const OF_OLDER_NODES = `
+  an_email_address by_the_document carrier_does_not_know_username carrier_refuses_registration
+  carrier_refuses_username_or_password columns_all_mean_remove_or does_not_answer
+  earlier_prefixes_begin_with_country is_workbook_save_it_as no_row_has_headings_such_as_prefix on
+  rows_with_only_remark server_does_not_answer_check write_first_and_last_name`;
 
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text);
 const uncoded = (texts) => texts.filter((text) => !TEMPLATES.has(text));
@@ -50,10 +51,15 @@ test("the files in translated-files.txt have codes for all sentences", () => {
   }
 });
 
-test("the node words every sentence as its template does", () => {
-  const texts = new Set(SOURCES.flatMap((source) => source.texts));
-  const unused = Object.keys(CODES).filter((code) => !texts.has(CODES[code]));
-  assert.deepEqual(unused, WITHOUT_LITERAL.trim().split(/\s+/));
+test("the node builds every template, and those with holes only count in message!", () => {
+  const built = new Set(
+    SOURCES.flatMap(({ texts, templates }) => [
+      ...templates,
+      ...texts.filter((text) => holes(text).length === 0),
+    ]),
+  );
+  const unused = Object.keys(CODES).filter((code) => !built.has(CODES[code]));
+  assert.deepEqual(unused, `${FROM_PIECES}${OF_OLDER_NODES}`.trim().split(/\s+/).sort());
 });
 
 test("the holes that can hold sentences exist, and so do their codes", () => {

@@ -84,3 +84,18 @@ def test_import_reports(office):
         ((problem,),) = (rules.values() for rules in data.values())
         shown = german(problem["message"])
         assert name in shown and "Zeile 2" in shown and "price" not in shown
+
+
+def test_import_previews(office):
+    path = "ratedecks/raw?name=retail&currency=EUR&steps=1/1&preview=true"
+    data, german = ask(office, "POST", path, b"Prefix,Rate\n4930,Good Friday\n")
+    assert "Good Friday" in german(data["layout"]["problem"])
+    data, german = ask(office, "POST", path, b"Prefix,Rate in cents\n4930,2\n")
+    assert "Rate in cents" in german(data["notes"][0])
+    data, german = ask(office, "POST", "people/raw?preview=true", b"Name\nAda\nTotal\n")
+    assert "left out" not in german(data["notes"][0])
+
+
+def test_rejections(office):
+    data, german = ask(office, "GET", "faxes/inbox/lost")
+    assert '"lost"' in german(data["message"])

@@ -54,11 +54,16 @@ impl Resampling {
     pub fn add(&mut self, samples: &[f32], channels: usize) -> Result<(), String> {
         let frames = samples.chunks_exact(channels.max(1));
         self.added += frames.len();
-        if self.added > self.longest_s.saturating_mul(self.from as usize) {
+        if self.is_too_long() {
             return Err(format!("it is longer than {} seconds", self.longest_s));
         }
         self.pending.extend(frames.map(|frame| frame.iter().sum::<f32>() / frame.len() as f32));
         self.resample()
+    }
+
+    /// Whether more was added than it converts.
+    pub fn is_too_long(&self) -> bool {
+        self.added > self.longest_s.saturating_mul(self.from as usize)
     }
 
     fn resample(&mut self) -> Result<(), String> {

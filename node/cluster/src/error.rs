@@ -1,5 +1,6 @@
 //! Why a node cannot start, join its cluster or carry out an operator's decision.
 
+use std::fmt::Display;
 use std::io;
 
 use fipple_protocol::peer::Refusal;
@@ -82,5 +83,30 @@ impl Error {
     pub fn io(action: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         let action = action.into();
         move |source| Self::Io { action, source }
+    }
+
+    /// The same for a file. The error keeps its path: see [`FileError`].
+    pub fn file(verb: &'static str, path: &dyn Display) -> impl FnOnce(io::Error) -> Self + use<> {
+        let path = path.to_string();
+        move |source| FileError { verb, path, source }.into()
+    }
+}
+
+/// What the `source` of an [`Error::Io`] contains if the error is about a file.
+#[derive(Debug, thiserror::Error)]
+#[error("{source}")]
+pub struct FileError {
+    /// What was tried, such as `read`.
+    pub verb: &'static str,
+    /// A file of the data directory may have only its name.
+    pub path: String,
+    /// The system's reason.
+    pub source: io::Error,
+}
+
+impl From<FileError> for Error {
+    fn from(error: FileError) -> Self {
+        let action = format!("{} {}", error.verb, error.path);
+        Self::Io { action, source: io::Error::new(error.source.kind(), error) }
     }
 }

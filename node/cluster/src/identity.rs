@@ -32,8 +32,7 @@ impl Identity {
     /// # Errors
     /// If the file cannot be read or is damaged.
     pub fn load(host: &Host) -> Result<Option<Self>, Error> {
-        let pem =
-            host.disk.read(NODE_KEY_FILE).map_err(Error::io(format!("read {NODE_KEY_FILE}")))?;
+        let pem = host.disk.read(NODE_KEY_FILE).map_err(Error::file("read", &NODE_KEY_FILE))?;
         pem.map(|pem| Ok(Self::of(key_from_pem(&pem, NODE_KEY_FILE)?))).transpose()
     }
 
@@ -43,7 +42,7 @@ impl Identity {
             return Err(Error::Exists { file: NODE_KEY_FILE.to_owned() });
         }
         let written = host.disk.replace(NODE_KEY_FILE, self.key.serialize_pem().as_bytes());
-        written.map_err(Error::io(format!("write {NODE_KEY_FILE}")))
+        written.map_err(Error::file("write", &NODE_KEY_FILE))
     }
 
     fn of(key: KeyPair) -> Self {

@@ -90,7 +90,7 @@ use trust::Trust;
 
 pub use clocks::is_off;
 pub use confirmed::{Doubt, is_dated, is_late};
-pub use error::Error;
+pub use error::{Error, FileError};
 pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_token};
 pub use identity::Identity;
 pub use identity::node_id;

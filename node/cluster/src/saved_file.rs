@@ -72,7 +72,7 @@ impl SavedFile {
     fn write(&self, disk: &dyn Disk) -> Result<(), Error> {
         let mut written = self.written.locked();
         if *written < self.newest {
-            let failed = Error::io(format!("write {}", self.name));
+            let failed = Error::file("write", &self.name);
             disk.replace(self.name, &self.unsaved).map_err(failed)?;
             *written = self.newest;
         }

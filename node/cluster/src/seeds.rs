@@ -20,15 +20,20 @@ pub(super) const ADDRESSES_FILE: &str = "members";
 
 /// Where members were when this node last ran.
 pub(super) fn recall(host: &Host) -> Result<Vec<String>, Error> {
-    let text =
-        host.disk.read(ADDRESSES_FILE).map_err(Error::io("read members"))?.unwrap_or_default();
+    let text = host
+        .disk
+        .read(ADDRESSES_FILE)
+        .map_err(Error::file("read", &ADDRESSES_FILE))?
+        .unwrap_or_default();
     let text = String::from_utf8_lossy(&text);
     Ok(text.lines().take(MEMBERS).map(str::to_owned).collect())
 }
 
 /// Keeps where members are for the next start.
 pub(super) fn remember(host: &Host, addresses: &[String]) -> Result<(), Error> {
-    host.disk.replace(ADDRESSES_FILE, &lines(addresses)).map_err(Error::io("write members"))
+    host.disk
+        .replace(ADDRESSES_FILE, &lines(addresses))
+        .map_err(Error::file("write", &ADDRESSES_FILE))
 }
 
 /// The content of the file with these addresses.

@@ -115,7 +115,7 @@ impl Time {
 
 /// When a node of this data directory was last started; 0 if never.
 pub(super) fn last_start_ms(host: &Host) -> Result<u64, Error> {
-    let bytes = host.disk.read(STARTED_FILE).map_err(Error::io(format!("read {STARTED_FILE}")))?;
+    let bytes = host.disk.read(STARTED_FILE).map_err(Error::file("read", &STARTED_FILE))?;
     // A damaged file only costs what it protects from; refusing to start would cost the node.
     let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
     Ok(text.and_then(|text| text.trim().parse().ok()).unwrap_or_default())

@@ -187,7 +187,7 @@ impl<'a> Tokens<'a> {
     /// Those that are still worth something.
     pub(super) fn load(host: &'a Host) -> Result<Self, Error> {
         let turn = TURN.locked();
-        let bytes = host.disk.read(TOKENS_FILE).map_err(Error::io("read tokens"))?;
+        let bytes = host.disk.read(TOKENS_FILE).map_err(Error::file("read", &TOKENS_FILE))?;
         let damaged = |error: minicbor::decode::Error| Error::Damaged {
             file: TOKENS_FILE.into(),
             detail: format!("{error}. Delete it, and create new tokens"),
@@ -271,7 +271,10 @@ impl<'a> Tokens<'a> {
     }
 
     fn save(&self) -> Result<(), Error> {
-        self.host.disk.replace(TOKENS_FILE, &encode(&self.all)).map_err(Error::io("write tokens"))
+        self.host
+            .disk
+            .replace(TOKENS_FILE, &encode(&self.all))
+            .map_err(Error::file("write", &TOKENS_FILE))
     }
 }
 

@@ -148,7 +148,7 @@ impl Trust {
             detail: "it is missing: restore it, or join again with an empty data directory".into(),
         };
         let book = Book::load(host)?.ok_or_else(missing)?;
-        let read = |file: &str| host.disk.read(file).map_err(Error::io(format!("read {file}")));
+        let read = |file: &str| host.disk.read(file).map_err(Error::file("read", &file));
         let authorities = match read(AUTHORITY_FILE)? {
             Some(pem) => Authority::all_from_pem(&pem, AUTHORITY_FILE)?,
             None => Vec::new(),
@@ -611,7 +611,7 @@ fn no_authority() -> Error {
 }
 
 fn write(host: &Host, file: &str, bytes: &[u8]) -> Result<(), Error> {
-    host.disk.replace(file, bytes).map_err(Error::io(format!("write {file}")))
+    host.disk.replace(file, bytes).map_err(Error::file("write", &file))
 }
 
 /// The key with which an operator signs; it follows from the admin key, so that there is one secret

@@ -6,7 +6,7 @@ mod received;
 mod rendering;
 
 pub use received::to_pdf;
-pub use rendering::{PAGES_MAX, to_tiff};
+pub use rendering::{PAGES_MAX, to_tiff, to_tiff_coded};
 
 /// The unit of lengths in a PDF.
 const POINTS_PER_INCH: f32 = 72.0;

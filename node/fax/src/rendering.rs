@@ -4,6 +4,7 @@ use std::io::Cursor;
 
 use fax::encoder::Encoder;
 use fax::{Color, VecWriter};
+use fipple_message::{Message, message};
 use hayro::hayro_interpret::InterpreterSettings;
 use hayro::hayro_syntax::Pdf;
 use hayro::hayro_syntax::page::Page;
@@ -108,24 +109,44 @@ fn write(pages: &[(Vec<u8>, u32)]) -> TiffResult<Vec<u8>> {
 /// # Errors
 /// Why the file cannot be sent.
 pub fn to_tiff(pdf: Vec<u8>) -> Result<(Vec<u8>, usize), String> {
+    to_tiff_coded(pdf).map_err(|why| why.value)
+}
+
+/// The same, with errors that can be translated.
+///
+/// # Errors
+/// As for [`to_tiff`].
+pub fn to_tiff_coded(pdf: Vec<u8>) -> Result<(Vec<u8>, usize), Message> {
     let unreadable = "the file is not a PDF, is damaged, or needs a password";
     let remedy = "Print it to a new PDF, and send that";
     let is_cut_off = is_cut_off(&pdf);
     let pdf = Pdf::new(pdf).map_err(|_| unreadable)?;
     if is_cut_off {
-        return Err("the PDF is cut off: save or download it again".to_owned());
+        return Err("the PDF is cut off: save or download it again".into());
     } else if is_dynamic_form(&pdf) {
-        return Err(format!("the PDF is a form that only Adobe Reader can draw. {remedy}"));
+        return Err(message!(
+            "the PDF is a form that only Adobe Reader can draw. {0}",
+            Message::from(remedy)
+        ));
     }
     let count = pdf.pages().len();
     if !(1..=PAGES_MAX).contains(&count) {
-        return Err(format!("the PDF has {count} pages, and a fax may have 1 to {PAGES_MAX}"));
+        return Err(message!(
+            "the PDF has {0} pages, and a fax may have 1 to {1}",
+            count,
+            PAGES_MAX
+        ));
     }
     let (cache, mut omissions, mut pages) = (RenderCache::new(), Omissions::default(), Vec::new());
     for (page, number) in pdf.pages().iter().zip(1..) {
         pages.push(draw(page, &cache, &omissions.settings()));
         if let Some(what) = omissions.of(&pdf, page) {
-            return Err(format!("page {number} would be incomplete: {what}. {remedy}"));
+            return Err(message!(
+                "page {0} would be incomplete: {1}. {2}",
+                number,
+                Message::from(what),
+                Message::from(remedy)
+            ));
         }
     }
     Ok((write(&pages).map_err(|error| error.to_string())?, count))

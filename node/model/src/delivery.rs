@@ -49,6 +49,8 @@ view! {
         event_id: &'a str = "event_id";
         /// What went wrong.
         reason: &'a str = "reason";
+        /// The HTTP status, or 0 if there was no response. Older nodes store none.
+        status: Option<u64> = "status";
         /// Whether this was the last attempt.
         is_given_up: bool = "given_up";
     }

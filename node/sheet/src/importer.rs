@@ -1,6 +1,9 @@
 //! Finds the tables in a file, and applies what the user has chosen about sheets and columns.
 
 use std::collections::BTreeSet;
+use std::marker::PhantomData;
+
+use fipple_message::{Message, message};
 
 use crate::{BORROWED_MAX_BYTES, Book, Row, Sheet};
 
@@ -82,13 +85,13 @@ pub struct ColumnUse {
     pub example: String,
 }
 
-/// Knows what the columns of one kind of list can mean, and takes its rows.
-pub trait Importer {
+/// Knows what the columns of one kind of list can mean, and takes its rows. `E` is its error.
+pub trait Importer<E = String> {
     /// What a user can choose for a column.
     const MEANINGS: &'static [&'static str];
 
     /// What a file without a table is refused with.
-    fn no_headings(&self) -> String;
+    fn no_headings(&self) -> E;
 
     /// Begins a sheet with these headings. `chosen` has the user's meaning for each column, if any.
     /// Returns whether they have all the columns that are needed.
@@ -100,7 +103,7 @@ pub trait Importer {
         sheet: &str,
         headings: &[String],
         chosen: &[Option<&'static str>],
-    ) -> Result<bool, String>;
+    ) -> Result<bool, E>;
 
     /// What each column of the last headings means.
     fn meanings(&self) -> Vec<&'static str>;
@@ -109,13 +112,13 @@ pub trait Importer {
     ///
     /// # Errors
     /// If it says something that cannot be followed.
-    fn remark(&mut self, row: &Row) -> Result<(), String>;
+    fn remark(&mut self, row: &Row) -> Result<(), E>;
 
     /// Takes a row below the headings.
     ///
     /// # Errors
     /// What is wrong with it.
-    fn take(&mut self, row: &Row) -> Result<(), String>;
+    fn take(&mut self, row: &Row) -> Result<(), E>;
 }
 
 /// A heading without capitals, spaces and signs.
@@ -134,16 +137,32 @@ pub fn import<I: Importer>(
     importer: &mut I,
     layout: &mut Layout,
 ) -> Result<(), String> {
+    import_coded(file, choices, importer, layout).map_err(|why| why.value)
+}
+
+/// The same, with errors that can be translated.
+///
+/// # Errors
+/// As for [`import`].
+pub fn import_coded<E: Into<Message>, I: Importer<E>>(
+    file: &[u8],
+    choices: &Choices,
+    importer: &mut I,
+    layout: &mut Layout,
+) -> Result<(), Message> {
     let mut book = Book::open(file, BORROWED_MAX_BYTES)?;
     let sheets = book.sheets();
     let shown = |sheet: &Sheet| SheetUse { name: sheet.name.clone(), ..SheetUse::default() };
     layout.sheets = sheets.iter().map(shown).collect();
     if let Some(name) = choices.sheets.iter().find(|it| !sheets.iter().any(|own| own.name == **it))
     {
-        return Err(format!("the file has no sheet {:?}", shortened(name, SHOWN_MAX)));
+        return Err(message!(
+            "the file has no sheet {0}",
+            format!("{:?}", shortened(name, SHOWN_MAX))
+        ));
     }
     let mut unused: BTreeSet<_> = choices.columns.iter().map(|(column, _)| &**column).collect();
-    let columns = meanings_chosen::<I>(choices)?;
+    let columns = meanings_chosen(choices, I::MEANINGS)?;
     for (sheet, shown) in sheets.iter().zip(&mut layout.sheets) {
         let is_chosen = choices.sheets.contains(&sheet.name);
         if !is_chosen && !choices.sheets.is_empty() {
@@ -152,29 +171,37 @@ pub fn import<I: Importer>(
         let mut table = Table::new(sheet, is_chosen, &columns, importer, shown);
         let read = book.read(sheet, &mut |row| table.take(&row));
         let found = table.finish(&mut unused, sheets.len() > 1);
-        read.and(found).map_err(|why| match sheets.len() {
-            1 => shortened(&why, ERROR_MAX),
-            _ => shortened(&format!("sheet {:?}: {why}", sheet.name), ERROR_MAX),
+        read.and(found).map_err(|mut why| {
+            if sheets.len() > 1 {
+                why = message!("sheet {0}: {1}", quoted(&sheet.name), why);
+            }
+            why.map(|text| shortened(&text, ERROR_MAX))
         })?;
     }
     match unused.first() {
-        Some(column) => Err(format!("the file has no column {:?}", shortened(column, SHOWN_MAX))),
+        Some(column) => Err(message!(
+            "the file has no column {0}",
+            format!("{:?}", shortened(column, SHOWN_MAX))
+        )),
         None if layout.sheets.iter().any(|sheet| sheet.state == SheetState::Read) => Ok(()),
-        None => Err(importer.no_headings()),
+        None => Err(importer.no_headings().into()),
     }
 }
 
-fn meanings_chosen<I: Importer>(choices: &Choices) -> Result<Vec<(&str, &'static str)>, String> {
-    let known = |meaning: &str| I::MEANINGS.iter().find(|it| plain(it) == plain(meaning));
+fn meanings_chosen<'a>(
+    choices: &'a Choices,
+    meanings: &[&'static str],
+) -> Result<Vec<(&'a str, &'static str)>, Message> {
+    let known = |meaning: &str| meanings.iter().find(|it| plain(it) == plain(meaning));
     let all = choices.columns.iter().map(|(column, meaning)| match known(meaning) {
         Some(meaning) => Ok((column.as_str(), *meaning)),
-        None => Err(format!("a column can be: {}", I::MEANINGS.join(", "))),
+        None => Err(message!("a column can be: {0}", meanings.join(", "))),
     });
     all.collect()
 }
 
 /// One sheet while it is read.
-struct Table<'a, 'c, I> {
+struct Table<'a, 'c, E, I> {
     sheet: &'a Sheet,
     is_chosen: bool,
     choices: &'a [(&'c str, &'static str)],
@@ -184,9 +211,10 @@ struct Table<'a, 'c, I> {
     headings: Row,
     /// Whether a row above the headings has several numbers, as one with a rate does.
     has_figures: bool,
+    error: PhantomData<E>,
 }
 
-impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
+impl<'a, 'c, E: Into<Message>, I: Importer<E>> Table<'a, 'c, E, I> {
     fn new(
         sheet: &'a Sheet,
         is_chosen: bool,
@@ -197,21 +225,30 @@ impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
         let is_skipped = sheet.is_hidden && !is_chosen;
         shown.state = if is_skipped { SheetState::Hidden } else { SheetState::NoHeadings };
         let headings = Row::default();
-        Self { sheet, is_chosen, choices, importer, shown, headings, has_figures: false }
+        Self {
+            sheet,
+            is_chosen,
+            choices,
+            importer,
+            shown,
+            headings,
+            has_figures: false,
+            error: PhantomData,
+        }
     }
 
-    fn take(&mut self, row: &Row) -> Result<bool, String> {
-        let in_row = |why: String| format!("row {}: {why}", row.number);
+    fn take(&mut self, row: &Row) -> Result<bool, Message> {
+        let in_row = |why: Message| message!("row {0}: {1}", row.number, why);
         if self.shown.state != SheetState::Read && !self.find_headings(row).map_err(in_row)? {
             return Ok(row.number < PREAMBLE_MAX_ROWS || self.shown.state == SheetState::Read);
         }
         self.note_examples(row);
         self.shown.rows += 1;
-        self.importer.take(row).map(|()| true).map_err(in_row)
+        self.importer.take(row).map(|()| true).map_err(|why| in_row(why.into()))
     }
 
     /// Returns whether the row is the first of a table without headings.
-    fn find_headings(&mut self, row: &Row) -> Result<bool, String> {
+    fn find_headings(&mut self, row: &Row) -> Result<bool, Message> {
         let figures = row.cells.iter().filter(|cell| is_figure(cell)).count();
         let filled = |row: &Row| row.cells.iter().filter(|cell| !cell.is_empty()).count();
         let chosen = self.chosen(&row.cells);
@@ -220,7 +257,7 @@ impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
             chosen.iter().zip(&row.cells).any(|(it, cell)| it.is_some() && is_figure(cell));
         let headings =
             if is_data { vec![String::new(); row.cells.len()] } else { row.cells.clone() };
-        let begun = self.importer.begin(&self.sheet.name, &headings, &chosen);
+        let begun = self.importer.begin(&self.sheet.name, &headings, &chosen).map_err(E::into);
         if begun == Ok(false) && filled(row) <= filled(&self.headings) {
             self.note_examples(row);
         } else {
@@ -230,12 +267,12 @@ impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
         if begun == Ok(false) {
             self.has_figures |= figures > 1;
             if self.shown.state == SheetState::NoHeadings {
-                self.importer.remark(row)?;
+                self.importer.remark(row).map_err(E::into)?;
             }
             return Ok(false);
         }
         if self.shown.state == SheetState::Hidden {
-            return Err("it is hidden, and has a table: choose the sheets with --sheet".to_owned());
+            return Err("it is hidden, and has a table: choose the sheets with --sheet".into());
         }
         self.shown.state = SheetState::Read;
         begun.map(|_| is_data)
@@ -279,7 +316,7 @@ impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
     }
 
     /// Notes the choices that were used, and refuses to pass over what looks like a table.
-    fn finish(self, unused: &mut BTreeSet<&'c str>, has_others: bool) -> Result<(), String> {
+    fn finish(self, unused: &mut BTreeSet<&'c str>, has_others: bool) -> Result<(), Message> {
         for at in 0..self.headings.cells.len() {
             self.choice(at, &self.headings.cells).map(|(name, _)| unused.remove(name));
         }
@@ -291,8 +328,8 @@ impl<'a, 'c, I: Importer> Table<'a, 'c, I> {
         self.shown.columns.retain(|it| !it.heading.is_empty() || !it.example.is_empty());
         let is_missed = self.is_chosen || self.has_figures && has_others;
         if self.shown.state == SheetState::NoHeadings && is_missed {
-            let why = self.importer.no_headings();
-            return Err(format!("{why}. To leave it out, choose the others with --sheet"));
+            let why: Message = self.importer.no_headings().into();
+            return Err(message!("{0}. To leave it out, choose the others with --sheet", why));
         }
         Ok(())
     }
@@ -307,6 +344,11 @@ fn is_figure(cell: &str) -> bool {
 fn letter(at: usize) -> String {
     let before = if at < 26 { String::new() } else { letter(at / 26 - 1) };
     format!("{before}{}", char::from(b'A' + (at % 26) as u8))
+}
+
+/// A cell or a heading, as an error shows it.
+pub fn quoted(text: &str) -> String {
+    format!("{:?}", shortened(text, ERROR_MAX / 2))
 }
 
 /// Leaves out the middle, because the advice of an error comes last.

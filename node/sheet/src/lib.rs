@@ -5,7 +5,11 @@ mod importer;
 mod text;
 mod workbook;
 
-pub use importer::{Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, plain};
+use fipple_message::Message;
+
+pub use importer::{
+    Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, import_coded, plain, quoted,
+};
 
 /// The largest file: some 500,000 rows of CSV. It is in memory as a whole.
 pub const FILE_MAX_BYTES: usize = 32 * 1024 * 1024;
@@ -54,6 +58,17 @@ pub fn flag(cell: &str) -> Option<bool> {
 /// # Errors
 /// What is wrong with the file and what to do, or the first error of `take`.
 pub fn read(file: &[u8], mut take: impl FnMut(Row) -> Result<(), String>) -> Result<(), String> {
+    read_coded(file, |row| Ok(take(row)?)).map_err(|why| why.value)
+}
+
+/// The same, with errors that can be translated.
+///
+/// # Errors
+/// As for [`read`].
+pub fn read_coded(
+    file: &[u8],
+    mut take: impl FnMut(Row) -> Result<(), Message>,
+) -> Result<(), Message> {
     let (mut book, mut has_rows) = (Book::open(file, OWNED_MAX_BYTES)?, false);
     for sheet in book.sheets().iter().filter(|sheet| !sheet.is_hidden) {
         let is_further = has_rows;
@@ -69,7 +84,7 @@ pub fn read(file: &[u8], mut take: impl FnMut(Row) -> Result<(), String>) -> Res
 }
 
 /// Takes a row, and says whether to go on.
-type Take<'a> = &'a mut dyn FnMut(Row) -> Result<bool, String>;
+type Take<'a> = &'a mut dyn FnMut(Row) -> Result<bool, Message>;
 
 #[derive(Default)]
 struct Sheet {
@@ -84,7 +99,7 @@ enum Book<'a> {
 }
 
 impl<'a> Book<'a> {
-    fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, String> {
+    fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, Message> {
         match file {
             [b'P', b'K', 3, 4, ..] => {
                 Ok(Self::Workbook(workbook::Workbook::open(file, budget_bytes)?.into()))
@@ -92,7 +107,7 @@ impl<'a> Book<'a> {
             [0xd0, 0xcf, 0x11, 0xe0, ..] => {
                 Err("this workbook is encrypted, or in the old format XLS: save it as CSV".into())
             }
-            [b'%', b'P', b'D', b'F', ..] => Err("this is a PDF: ask for CSV or XLSX".to_owned()),
+            [b'%', b'P', b'D', b'F', ..] => Err("this is a PDF: ask for CSV or XLSX".into()),
             _ => Ok(Self::Text(file)),
         }
     }
@@ -104,7 +119,7 @@ impl<'a> Book<'a> {
         }
     }
 
-    fn read(&mut self, sheet: &Sheet, take: Take<'_>) -> Result<(), String> {
+    fn read(&mut self, sheet: &Sheet, take: Take<'_>) -> Result<(), Message> {
         let mut take =
             |row: Row| if row.cells.iter().all(String::is_empty) { Ok(true) } else { take(row) };
         match self {
@@ -114,6 +129,6 @@ impl<'a> Book<'a> {
     }
 }
 
-fn too_wide(row: usize) -> String {
-    format!("row {row} has more than {COLUMNS_MAX} columns")
+fn too_wide(row: usize) -> Message {
+    format!("row {row} has more than {COLUMNS_MAX} columns").into()
 }

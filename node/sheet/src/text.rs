@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use csv::{ByteRecord, Reader, ReaderBuilder};
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
+use fipple_message::{Message, message};
 
 use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Take, too_wide};
 
@@ -14,7 +15,7 @@ const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
 /// How many rows decide which separator a file has.
 const SAMPLED_ROWS: usize = 200;
 
-pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), String> {
+pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), Message> {
     let (text, encoding) = ascii_compatible(file)?;
     let (separator, text) = separator_of(&text);
     let (mut records, mut record) = (reader(separator, text), ByteRecord::new());
@@ -28,10 +29,13 @@ pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), String> {
             return Ok(());
         }
         if record.iter().any(|cell| has_rows(cell, separator, width)) {
-            return Err(format!("row {number} has a quotation mark that is never closed"));
+            return Err(message!("row {0} has a quotation mark that is never closed", number));
         }
         if records.get_ref().limit() == 0 {
-            return Err(format!("row {number} is longer than 1 MB: are its line breaks missing?"));
+            return Err(message!(
+                "row {0} is longer than 1 MB: are its line breaks missing?",
+                number
+            ));
         }
         if record.iter().skip(COLUMNS_MAX).any(|cell| !cell.trim_ascii().is_empty()) {
             return Err(too_wide(number));
@@ -46,7 +50,7 @@ pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), String> {
 }
 
 /// The text in an encoding in which separators are single bytes. Only UTF-16 needs a copy.
-fn ascii_compatible(file: &[u8]) -> Result<(Cow<'_, [u8]>, &'static Encoding), String> {
+fn ascii_compatible(file: &[u8]) -> Result<(Cow<'_, [u8]>, &'static Encoding), Message> {
     let Some((encoding, mark)) = Encoding::for_bom(file) else {
         // Excel's plain "CSV" has the encoding of Windows.
         return Ok((file.into(), if str::from_utf8(file).is_ok() { UTF_8 } else { WINDOWS_1252 }));
@@ -54,7 +58,7 @@ fn ascii_compatible(file: &[u8]) -> Result<(Cow<'_, [u8]>, &'static Encoding), S
     match encoding.decode_without_bom_handling_and_without_replacement(&file[mark..]) {
         Some(Cow::Borrowed(text)) => Ok((text.as_bytes().into(), UTF_8)),
         Some(Cow::Owned(text)) => Ok((text.into_bytes().into(), UTF_8)),
-        None => Err(format!("this {} text is damaged: save it again", encoding.name())),
+        None => Err(message!("this {0} text is damaged: save it again", encoding.name())),
     }
 }
 
@@ -119,7 +123,7 @@ mod tests {
         }
     }
 
-    fn numbers(text: &str) -> Result<Vec<usize>, String> {
+    fn numbers(text: &str) -> Result<Vec<usize>, Message> {
         let mut all = Vec::new();
         read(text.as_bytes(), &mut |row| {
             all.push(row.number);

@@ -3,6 +3,7 @@
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use calamine::{DataRef, Reader, SheetType, SheetVisible, Xlsx};
+use fipple_message::{Message, message};
 use zip::ZipArchive;
 
 use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Sheet, Take, too_wide};
@@ -30,13 +31,13 @@ pub(crate) struct Workbook<'a> {
 }
 
 impl<'a> Workbook<'a> {
-    pub(crate) fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, String> {
+    pub(crate) fn open(file: &'a [u8], budget_bytes: usize) -> Result<Self, Message> {
         if !fits(file).map_err(unreadable)? {
             return Err(too_large());
         }
         let workbook = Xlsx::new(Cursor::new(file)).map_err(unreadable)?;
         if workbook.sheets_metadata().len() > SHEETS_MAX {
-            return Err(format!("a workbook can have {SHEETS_MAX} sheets"));
+            return Err(message!("a workbook can have {0} sheets", SHEETS_MAX));
         }
         Ok(Self { xlsx: workbook, budget_bytes })
     }
@@ -50,7 +51,7 @@ impl<'a> Workbook<'a> {
         tables.map(sheet).collect()
     }
 
-    pub(crate) fn read(&mut self, sheet: &str, take: Take<'_>) -> Result<(), String> {
+    pub(crate) fn read(&mut self, sheet: &str, take: Take<'_>) -> Result<(), Message> {
         let mut cells = self.xlsx.worksheet_cells_reader(sheet).map_err(unreadable)?;
         let (mut row, mut bytes) = (Row::default(), 0);
         while let Some(cell) = cells.next_cell().map_err(unreadable)? {
@@ -66,7 +67,7 @@ impl<'a> Workbook<'a> {
             // Any number of cells can share one text.
             bytes += text.len();
             if bytes > ROW_MAX_BYTES {
-                return Err(format!("row {number} is longer than 1 MB"));
+                return Err(message!("row {0} is longer than 1 MB", number));
             } else if text.is_empty() {
                 continue;
             } else if column >= COLUMNS_MAX {
@@ -82,12 +83,12 @@ impl<'a> Workbook<'a> {
     }
 }
 
-fn too_large() -> String {
-    "this workbook is too large: save it as CSV".to_owned()
+fn too_large() -> Message {
+    "this workbook is too large: save it as CSV".into()
 }
 
-fn unreadable(error: impl std::fmt::Display) -> String {
-    format!("this is no XLSX workbook, or a damaged one ({error}): save it as CSV")
+fn unreadable(error: impl std::fmt::Display) -> Message {
+    message!("this is no XLSX workbook, or a damaged one ({0}): save it as CSV", error)
 }
 
 /// Unpacks all parts to check the limits. The sizes that an archive states may be false.

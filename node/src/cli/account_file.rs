@@ -69,7 +69,7 @@ impl AccountFile {
     /// Reads and checks a whole file.
     pub(super) fn read(path: &Path) -> Result<Self, Error> {
         let name = path.display().to_string();
-        let unreadable = || Error::io(format!("read {name}"));
+        let unreadable = || Error::file("read", &name);
         let mut file = open(path).map_err(unreadable())?;
         let mut first = Vec::new();
         file.by_ref().take(HEAD_MAX_BYTES).read_until(b'\n', &mut first).map_err(unreadable())?;
@@ -121,7 +121,7 @@ impl AccountFile {
                 file.rewind().map_err(no_room)?;
                 Box::new(BufReader::new(file))
             }
-            None => open(&self.path).map_err(Error::io(format!("read {name}")))?,
+            None => open(&self.path).map_err(Error::file("read", &name))?,
         };
         let mut assembler = Assembler::default();
         let files = text.lines().filter_map(move |line| {

@@ -69,7 +69,7 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
     client
         .download(&format!("/v2/accounts/{}/export?{query}", segment(&account)), &mut out)
         .await?;
-    out.sync_all().map_err(Error::io(format!("write {}", saving.part().display())))?;
+    out.sync_all().map_err(Error::file("write", &saving.part().display()))?;
     let saved = AccountFile::read(saving.part())?;
     let is_output = saving.is_output();
     saving.finish()?;

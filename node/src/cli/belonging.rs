@@ -34,8 +34,8 @@ pub(super) async fn token(data_dir: &Path, token: Token, json: bool) -> Result<(
             let token = match ask(data_dir, wanted).await {
                 // The node finds the token in its data directory when it starts.
                 Err(Error::NotRunning { .. }) if account.is_empty() => {
-                    let host = Host::system(data_dir)
-                        .map_err(Error::io(format!("open {}", data_dir.display())))?;
+                    let host =
+                        Host::system(data_dir).map_err(Error::file("open", &data_dir.display()))?;
                     let expires_at_ms = host.clock.unix_ms().saturating_add(ttl.as_millis() as u64);
                     let terms = Terms { role, zone, uses, expires_at_ms };
                     let token = issue_token(&host, terms.clone())
@@ -177,7 +177,7 @@ pub(super) async fn rotate_authority(client: &Client, json: bool) -> Result<(), 
 
 /// Writes a file that only this user can read.
 pub(super) fn write_secret(path: &Path, bytes: &[u8]) -> Result<(), Error> {
-    let failed = || Error::io(format!("write {}", path.display()));
+    let failed = || Error::file("write", &path.display());
     let nameless =
         || failed()(io::Error::new(io::ErrorKind::InvalidInput, "the path does not name a file"));
     let name = path.file_name().and_then(|name| name.to_str()).ok_or_else(nameless)?;

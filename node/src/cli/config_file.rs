@@ -8,14 +8,14 @@ use crate::config::{CONFIG_FILE, Settings};
 
 /// Sets the keys whose value is not null. True if that has changed the file.
 pub(super) fn remember(host: &Host, settings: &[(&str, Value)]) -> Result<bool, Error> {
-    let old = host.disk.read(CONFIG_FILE).map_err(Error::io(format!("read {CONFIG_FILE}")))?;
+    let old = host.disk.read(CONFIG_FILE).map_err(Error::file("read", &CONFIG_FILE))?;
     let old = String::from_utf8_lossy(&old.unwrap_or_default()).into_owned();
     let given = settings.iter().filter(|(_, value)| !value.is_null());
     let new = given.fold(old.clone(), |text, (key, value)| with_setting(&text, key, value));
     if new != old {
         Settings::parse(&new, CONFIG_FILE)?;
         let written = host.disk.replace(CONFIG_FILE, new.as_bytes());
-        written.map_err(Error::io(format!("write {CONFIG_FILE}")))?;
+        written.map_err(Error::file("write", &CONFIG_FILE))?;
     }
     Ok(new != old)
 }

@@ -37,8 +37,8 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     if !data_dir.exists() && !can_join {
         return Err(Error::NotInitialised { directory });
     }
-    let host = Host::system(data_dir)
-        .map_err(Error::io(format!("open the data directory {directory}")))?;
+    let host =
+        Host::system(data_dir).map_err(Error::file("open the data directory", &directory))?;
     let identity = Identity::load(&host).map_err(|error| named(error.into(), data_dir))?;
     let id = match (identity, token, token_file) {
         (Some(identity), token, file) => {

@@ -93,5 +93,5 @@ fn run_editor(file: &Path) -> Result<(), Error> {
 }
 
 fn remove(file: &Path) -> Result<(), Error> {
-    std::fs::remove_file(file).map_err(Error::io(format!("remove {}", file.display())))
+    std::fs::remove_file(file).map_err(Error::file("remove", &file.display()))
 }

@@ -34,14 +34,14 @@ pub(super) fn open(path: &Path) -> io::Result<Box<dyn BufRead + Send>> {
 pub(super) fn read(path: &Path) -> Result<String, Error> {
     let mut text = String::new();
     let read = open(path).and_then(|mut file| file.read_to_string(&mut text));
-    read.map_err(Error::io(format!("read {}", path.display())))?;
+    read.map_err(Error::file("read", &path.display()))?;
     Ok(text)
 }
 
 /// Reads a whole file as it is.
 #[expect(clippy::disallowed_methods, reason = "the user's own file, not a node's")]
 pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
-    std::fs::read(path).map_err(Error::io(format!("read {}", path.display())))
+    std::fs::read(path).map_err(Error::file("read", &path.display()))
 }
 
 /// A file that a command writes for the user. It gets its name when it is complete.
@@ -64,7 +64,7 @@ impl Saving {
             std::env::temp_dir().join(format!("fipple-{}.part", std::process::id()))
         };
         write_secret(&part, b"")?;
-        let out = append(&part).map_err(Error::io(format!("write {}", part.display())))?;
+        let out = append(&part).map_err(Error::file("write", &part.display()))?;
         Ok((Self { file, part }, out))
     }
 
@@ -82,7 +82,7 @@ impl Saving {
 
     /// Gives the complete file its name, or writes its content to where the user wants it.
     pub(super) fn finish(self) -> Result<(), Error> {
-        let failed = Error::io(format!("write {}", self.file.display()));
+        let failed = Error::file("write", &self.file.display());
         if self.is_output() {
             return copy(&self.part, &mut io::stdout().lock()).map_err(failed);
         }

@@ -44,7 +44,7 @@ pub(super) fn manual(manual: &Manual) -> Result<(), Error> {
     root.build();
     std::fs::create_dir_all(&manual.out)
         .and_then(|()| write_pages(&root, &manual.out))
-        .map_err(Error::io(format!("write the man pages to {directory}")))?;
+        .map_err(Error::file("write the man pages to", &directory))?;
     print(&format!("wrote the man pages to {directory}. Read them with:  man {directory}/fipple.1"))
 }
 

@@ -212,15 +212,18 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Backup(wanted) => Box::pin(backup::run(&data_dir, wanted, json)).await,
         Command::Restore(wanted) => Box::pin(backup::restore::run(&data_dir, wanted, json)).await,
         Command::Account(wanted) => {
-            let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
+            let host = Host::system(&data_dir)
+                .map_err(Error::file("open the data directory", &data_dir.display()))?;
             phones::account(&client()?, &host, wanted, json).await
         }
         Command::Phone(wanted) => {
-            let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
+            let host = Host::system(&data_dir)
+                .map_err(Error::file("open the data directory", &data_dir.display()))?;
             phones::phone(&client()?, &host, wanted, json).await
         }
         Command::Carrier(wanted) => {
-            let host = Host::system(&data_dir).map_err(Error::io("open the data directory"))?;
+            let host = Host::system(&data_dir)
+                .map_err(Error::file("open the data directory", &data_dir.display()))?;
             carriers::carrier(&client()?, &host, wanted, json).await
         }
         Command::Carriers { account } => carriers::carriers(&client()?, account, json).await,

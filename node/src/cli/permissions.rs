@@ -3,6 +3,8 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
+use fipple_cluster::FileError;
+
 use crate::Error;
 
 /// What to do about this error if the system denied access to a file; nothing otherwise.
@@ -36,23 +38,12 @@ enum Denied {
 }
 
 fn denied(error: &Error, data_dir: &Path) -> Option<Denied> {
-    match error {
-        Error::Io { action, source } if source.kind() == ErrorKind::PermissionDenied => {
-            let verbs = ["read ", "write ", "open ", "create ", "rename ", "remove "];
-            if !verbs.iter().any(|verb| action.starts_with(verb)) {
-                return None;
-            }
-            let full = std::path::absolute(data_dir).ok()?;
-            let is_ours =
-                [data_dir, &full].iter().any(|path| action.contains(&*path.to_string_lossy()));
-            Some(if is_ours { Denied::InDataDirectory } else { Denied::Elsewhere })
-        }
-        // The store passes on only the system's words.
-        Error::Documents(error) if error.to_string().contains("Permission denied") => {
-            Some(Denied::InDataDirectory)
-        }
-        _ => None,
-    }
+    let Error::Io { source, .. } = error else { return None };
+    let file: &FileError = source.get_ref()?.downcast_ref()?;
+    let [path, data_dir] = [Path::new(&file.path), data_dir].map(std::path::absolute);
+    let is_ours = path.ok()?.starts_with(data_dir.ok()?);
+    let place = if is_ours { Denied::InDataDirectory } else { Denied::Elsewhere };
+    (source.kind() == ErrorKind::PermissionDenied).then_some(place)
 }
 
 #[cfg(unix)]
@@ -111,6 +102,19 @@ fn user_name(id: u32) -> String {
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_path_decides_where_access_was_denied() {
+        let data_dir = Path::new("/srv/a");
+        let of = |path: &str, kind: ErrorKind| {
+            denied(&Error::file("read", &path)(kind.into()).in_directory(data_dir), data_dir)
+        };
+        let kind = ErrorKind::PermissionDenied;
+        assert!(matches!(of("admin.key", kind), Some(Denied::InDataDirectory)));
+        assert!(matches!(of("/srv/ab/x", kind), Some(Denied::Elsewhere)));
+        assert!(of("admin.key", ErrorKind::NotFound).is_none());
+        assert!(denied(&Error::io("open a UDP socket")(kind.into()), data_dir).is_none());
+    }
 
     #[test]
     fn the_remedy_fits_the_owner_and_the_command() {

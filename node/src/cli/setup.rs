@@ -164,8 +164,7 @@ pub(super) fn read_token(path: &Path) -> Result<JoinToken, Error> {
 }
 
 pub(super) fn open(data_dir: &Path) -> Result<Host, Error> {
-    Host::system(data_dir)
-        .map_err(Error::io(format!("open the data directory {}", data_dir.display())))
+    Host::system(data_dir).map_err(Error::file("open the data directory", &data_dir.display()))
 }
 
 /// Saves the settings that the node was created with, so that it needs no flags from then on. An
@@ -176,13 +175,11 @@ fn write_first_config(
     zone: Option<&str>,
     seeds: &[String],
 ) -> Result<(), Error> {
-    if host.disk.read(CONFIG_FILE).map_err(Error::io(format!("read {CONFIG_FILE}")))?.is_some() {
+    if host.disk.read(CONFIG_FILE).map_err(Error::file("read", &CONFIG_FILE))?.is_some() {
         return Ok(());
     }
     let text = first_config(name, zone, seeds);
-    host.disk
-        .replace(CONFIG_FILE, text.as_bytes())
-        .map_err(Error::io(format!("write {CONFIG_FILE}")))
+    host.disk.replace(CONFIG_FILE, text.as_bytes()).map_err(Error::file("write", &CONFIG_FILE))
 }
 
 fn first_config(name: Option<&str>, zone: Option<&str>, seeds: &[String]) -> String {

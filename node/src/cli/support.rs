@@ -52,7 +52,7 @@ fn about() -> Value {
 
 /// The names and sizes of the files in the data directory.
 fn files(data_dir: &Path) -> Result<Value, Error> {
-    let failed = || Error::io(format!("read {}", data_dir.display()));
+    let failed = || Error::file("read", &data_dir.display());
     let mut sizes = Map::new();
     for entry in std::fs::read_dir(data_dir).map_err(failed())? {
         let entry = entry.map_err(failed())?;
@@ -81,7 +81,8 @@ async fn ask(client: &Client) -> Result<Map<String, Value>, Error> {
 /// What the data directory says about a node that does not answer.
 fn read(data_dir: &Path, error: &Error) -> Map<String, Value> {
     let failed = |error: Error| Value::from(error.to_string());
-    let known = Host::system(data_dir).map_err(Error::io("open the data directory"));
+    let known =
+        Host::system(data_dir).map_err(Error::file("open the data directory", &data_dir.display()));
     let known = known
         .and_then(|host| Ok(read_registry(&host)?))
         .map_or_else(failed, |known| registry(&known));

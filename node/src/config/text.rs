@@ -18,7 +18,7 @@ pub(super) fn read(path: &Path) -> Result<String, Error> {
         Ok(bytes) => decode(&bytes).map_err(wrong),
         // The command line says how to get access to the file.
         Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-            Err(Error::io(format!("read {}", path.display()))(error))
+            Err(Error::file("read", &path.display())(error))
         }
         Err(error) => Err(wrong(format!("cannot read this file: {error}"))),
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use fipple_message::{Message, message};
 use fipple_model::FraudAlarm;
 
 use crate::number::Class;
@@ -34,50 +35,85 @@ pub struct Holder {
 #[non_exhaustive]
 pub enum Reason {
     /// Nobody in the account has chosen the number.
-    #[error("outside callers cannot dial out")]
     NoActor,
     /// Nobody on the call has asked for help.
-    #[error("call forwarding, faxes and probes cannot call an emergency number")]
     AutomaticEmergency,
     /// The restrictions of a deleted device or user are unknown.
-    #[error("{0} has been deleted")]
     Deleted(Holder),
     /// So are those of an account that this node does not have.
-    #[error("the settings of {0} are unavailable")]
     Unreadable(Holder),
     /// It is suspended.
-    #[error("{0} is disabled")]
     Disabled(Holder),
     /// Its `call_restriction` denies the class with this name.
-    #[error("{1} calls are barred for {0}")]
     Restricted(Holder, &'static str),
     /// An expensive class.
-    #[error("the operator has not allowed {class} calls for {0}", class = .1.name())]
     NotAllowed(Holder, Class),
     /// Its fraud alarm stops such calls.
-    #[error("a fraud alarm blocks this call for {0}")]
     FraudAlarm(Holder),
     /// Nobody can tell where the call would end up.
-    #[error("the number is not valid, and no route is configured for it")]
     UnknownNumber,
     /// A local number has no rate, and the caller's own number does not tell the area.
-    #[error("the number must be dialed with its area code")]
     NoAreaCode,
     /// The call could not be charged.
-    #[error("the account's rate deck has no rate for this number")]
     NoPrice,
     /// Its cost on the trunk with this name is unknown.
-    #[error("no trunk has a rate for this number")]
     NoCost(String),
     /// The trunk with this name is too expensive.
-    #[error("no trunk takes this call at the account's rate")]
     NoMargin(String),
     /// No enabled trunk matches the number, the caller ID and the flags.
-    #[error("no trunk takes calls to this number")]
     NoTrunk,
 }
 
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message())
+    }
+}
+
 impl Reason {
+    /// Its text, with the codes for translating it.
+    pub fn message(&self) -> Message {
+        let holder = self.holder().map(|holder| Message::plain(holder)).unwrap_or_default();
+        match self {
+            Self::Deleted(_) => message!("{0} has been deleted", holder),
+            Self::Unreadable(_) => message!("the settings of {0} are unavailable", holder),
+            Self::Disabled(_) => message!("{0} is disabled", holder),
+            Self::Restricted(_, class) => message!("{0} calls are barred for {1}", class, holder),
+            Self::NotAllowed(_, class) => {
+                message!("the operator has not allowed {0} calls for {1}", class.name(), holder)
+            }
+            Self::FraudAlarm(_) => message!("a fraud alarm blocks this call for {0}", holder),
+            Self::NoActor => "outside callers cannot dial out".into(),
+            Self::AutomaticEmergency => {
+                "call forwarding, faxes and probes cannot call an emergency number".into()
+            }
+            Self::UnknownNumber => {
+                "the number is not valid, and no route is configured for it".into()
+            }
+            Self::NoAreaCode => "the number must be dialed with its area code".into(),
+            Self::NoPrice => "the account's rate deck has no rate for this number".into(),
+            Self::NoCost(_) => "no trunk has a rate for this number".into(),
+            Self::NoMargin(_) => "no trunk takes this call at the account's rate".into(),
+            Self::NoTrunk => "no trunk takes calls to this number".into(),
+        }
+    }
+
+    /// One reason for each text with arguments. These contain no names, so they are few, and CDRs,
+    /// faxes, SMS and probes store only the text.
+    pub fn with_arguments() -> impl Iterator<Item = Self> {
+        let own = ["device", "user", "account"].map(|kind| Holder::new(kind, ""));
+        own.into_iter().chain([Holder::of("account", "parent", "")]).flat_map(|holder| {
+            let plain = [Self::Deleted, Self::Unreadable, Self::Disabled, Self::FraudAlarm];
+            let mut all = Vec::from(plain.map(|reason| reason(holder.clone())));
+            for class in Class::ALL {
+                let names = [class.name(), class.name_in_kazoo()];
+                all.extend(names.map(|name| Self::Restricted(holder.clone(), name)));
+                all.push(Self::NotAllowed(holder.clone(), class));
+            }
+            all
+        })
+    }
+
     /// A stable name for applications.
     pub fn code(&self) -> &'static str {
         match self {

@@ -104,7 +104,7 @@ impl Book {
 
     /// The book of the data directory, or none where there is none.
     pub(crate) fn load(host: &Host) -> Result<Option<Self>, Error> {
-        let bytes = host.disk.read(REGISTRY_FILE).map_err(Error::io("read registry"))?;
+        let bytes = host.disk.read(REGISTRY_FILE).map_err(Error::file("read", &REGISTRY_FILE))?;
         let Some(bytes) = bytes else { return Ok(None) };
         let damaged = |detail: String| Error::Damaged { file: REGISTRY_FILE.into(), detail };
         let kept: Kept = minicbor::decode(&bytes).map_err(|error| damaged(error.to_string()))?;
@@ -119,7 +119,9 @@ impl Book {
 
     /// Writes all of it to the disk.
     pub(crate) fn save(&self, host: &Host) -> Result<(), Error> {
-        host.disk.replace(REGISTRY_FILE, &self.to_bytes()).map_err(Error::io("write registry"))
+        host.disk
+            .replace(REGISTRY_FILE, &self.to_bytes())
+            .map_err(Error::file("write", &REGISTRY_FILE))
     }
 
     /// What the file holds.

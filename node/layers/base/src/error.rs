@@ -1,10 +1,14 @@
 //! Everything that can go wrong, in one type. Messages are for operators: each says what happened,
 //! and how to fix it if there is a way.
 
+use std::fmt::Display;
 use std::io;
 use std::path::Path;
 
+use fipple_cluster::FileError;
 use fipple_protocol::peer::Refusal;
+
+use crate::message::Message;
 
 const HAS_KEEPER: bool = cfg!(all(unix, feature = "server"));
 
@@ -199,6 +203,15 @@ pub enum Error {
     Demo(String),
 }
 
+/// The source of an [`Error::Io`] that has a template, with the message of the whole error.
+#[cfg(feature = "server")]
+#[derive(Debug, thiserror::Error)]
+#[error("{cause}")]
+pub(crate) struct Worded {
+    pub(crate) cause: io::Error,
+    pub(crate) message: Message,
+}
+
 /// The command that starts the node in a data directory: the service's, if a package installed one.
 pub fn start_command(directory: &str) -> String {
     let path = Path::new(directory);
@@ -224,23 +237,48 @@ impl Error {
         move |source| Self::Io { action, source }
     }
 
+    /// The same for a file. The error keeps its path: see [`FileError`].
+    pub fn file(verb: &'static str, path: &dyn Display) -> impl FnOnce(io::Error) -> Self + use<> {
+        let path = path.to_string();
+        move |source| FileError { verb, path, source }.into()
+    }
+
+    /// Its text, with the codes for translating it.
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Rejected(rejection) => rejection.message(),
+            #[cfg(feature = "server")]
+            Self::Io { source, .. } => match source.get_ref().and_then(|it| it.downcast_ref()) {
+                Some(Worded { message, .. }) => message.clone(),
+                None => Message::plain(self),
+            },
+            _ => Message::plain(self),
+        }
+    }
+
     /// Names a file of the data directory by its full path: disk errors say only `admin.key`.
     pub fn in_directory(self, directory: &Path) -> Self {
-        let directory = std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned());
-        let full = |name: &str| match name.contains([' ', '/', '\\', ':']) {
+        let absolute = std::path::absolute(directory).unwrap_or_else(|_| directory.to_owned());
+        let full = |name: &str| match name.contains([' ', '/', '\\', ':'])
+            || directory == Path::new(name)
+        {
             true => name.to_owned(),
-            false => directory.join(name).display().to_string(),
+            false => absolute.join(name).display().to_string(),
         };
         match self {
-            Self::Io { action, source } => match action.split_once(' ') {
-                Some((verb @ ("read" | "write" | "rename"), name)) => {
-                    Self::Io { action: format!("{verb} {}", full(name)), source }
-                }
-                _ => Self::Io { action, source },
+            Self::Io { action, source } => match source.downcast::<FileError>() {
+                Ok(file) => FileError { path: full(&file.path), ..file }.into(),
+                Err(source) => Self::Io { action, source },
             },
             Self::Damaged { file, detail } => Self::Damaged { file: full(&file), detail },
             other => other,
         }
+    }
+}
+
+impl From<FileError> for Error {
+    fn from(error: FileError) -> Self {
+        fipple_cluster::Error::from(error).into()
     }
 }
 
@@ -284,13 +322,14 @@ mod tests {
     #[test]
     fn a_file_of_the_data_directory_is_named_by_its_full_path() {
         let denied = || io::Error::from(io::ErrorKind::PermissionDenied);
-        let said = |action: &str| {
-            let error = Error::io(action)(denied()).in_directory(Path::new("/var/lib/fipple"));
-            error.to_string()
-        };
-        assert!(said("read admin.key").starts_with("cannot read /var/lib/fipple/admin.key: "));
-        assert!(said("listen on [::]:7400/udp").starts_with("cannot listen on [::]:7400/udp: "));
-        assert!(said("write /srv/x").starts_with("cannot write /srv/x: "));
+        let said = |error: Error| error.in_directory(Path::new("/var/lib/fipple")).to_string();
+        let of_file = |verb, path: &str| said(Error::file(verb, &path)(denied()));
+        assert!(
+            of_file("read", "admin.key").starts_with("cannot read /var/lib/fipple/admin.key: ")
+        );
+        assert!(of_file("write", "/srv/x").starts_with("cannot write /srv/x: "));
+        let of_socket = said(Error::io("listen on [::]:7400/udp")(denied()));
+        assert!(of_socket.starts_with("cannot listen on [::]:7400/udp: "));
     }
 
     #[test]

@@ -33,9 +33,9 @@ pub enum Problem {
     /// The server is down, busy or wrongly configured.
     #[error("{0}")]
     Later(String),
-    /// The server says when to try again.
-    #[error("{0}")]
-    After(String, Duration),
+    /// An HTTP status other than 2xx, and when to try again if the server says so.
+    #[error("the server answers {0}")]
+    Answered(hyper::StatusCode, Option<Duration>),
     #[error("the server did not answer in time")]
     TimedOut,
     #[error(transparent)]

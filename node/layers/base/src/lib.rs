@@ -32,3 +32,4 @@ pub mod topic;
 pub mod udp;
 
 pub use error::Error;
+pub use fipple_message::message;

@@ -8,6 +8,8 @@ use std::time::Duration;
 use fipple_cluster::net::Locked;
 use tokio::time::Instant;
 
+use crate::message::Message;
+
 /// So many failures in a row, the first this long ago, are more than a restart.
 const FAILURES_MIN: u32 = 3;
 const LASTING: Duration = Duration::from_secs(120);
@@ -57,7 +59,7 @@ struct Outage {
     since: Instant,
     latest: Instant,
     failures: u32,
-    problem: String,
+    problem: Message,
 }
 
 /// Clones share their outages.
@@ -67,20 +69,25 @@ pub struct Outages(Arc<Mutex<BTreeMap<Service, Outage>>>);
 impl Outages {
     /// Notes how a use of a service has ended.
     pub fn note(&self, service: Service, problem: Option<&dyn ToString>) {
+        self.note_coded(service, problem.map(|it| it.to_string().into()));
+    }
+
+    /// The same for a problem with arguments.
+    pub fn note_coded(&self, service: Service, problem: Option<Message>) {
         let (mut all, now) = (self.0.locked(), Instant::now());
         let known = all.remove(&service);
         let Some(problem) = problem else { return };
         let own = all.keys().filter(|other| other.account == service.account).count();
         if all.len() < OUTAGES_MAX && own < PER_ACCOUNT_MAX {
             let (since, before) = known.map_or((now, 0), |known| (known.since, known.failures));
-            let problem = problem.to_string().chars().take(TEXT_MAX).collect();
+            let problem = problem.map(|text| text.chars().take(TEXT_MAX).collect());
             let failures = before.saturating_add(1);
             all.insert(service, Outage { since, latest: now, failures, problem });
         }
     }
 
     /// The services that keep failing, each with its latest problem.
-    pub fn lasting(&self) -> Vec<(Service, String)> {
+    pub fn lasting(&self) -> Vec<(Service, Message)> {
         let mut all = self.0.locked();
         all.retain(|_, outage| outage.latest.elapsed() < FORGOTTEN);
         let lasting = all.iter().filter(|(service, outage)| {
@@ -106,7 +113,7 @@ mod tests {
         advance(LASTING).await;
         assert_eq!(outages.lasting().len(), 2);
         outages.note(Kind::Pivot.of("acme", "b"), None);
-        assert_eq!(outages.lasting(), [(Kind::Pivot.of("acme", "a"), "refused".to_owned())]);
+        assert_eq!(outages.lasting(), [(Kind::Pivot.of("acme", "a"), "refused".into())]);
         advance(FORGOTTEN).await;
         assert_eq!(outages.lasting(), []);
     }

@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 
+use crate::message;
+use crate::message::Message;
 use crate::problems::Problems;
 
 /// Why an account request failed. Nothing was changed.
@@ -81,6 +83,26 @@ pub enum Rejection {
 }
 
 impl Rejection {
+    /// Its text, with the codes for translating it.
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Invalid(problems) => {
+                let mut message = message!("invalid data: {0}", problems);
+                message.codes.include(problems.codes());
+                message
+            }
+            Self::LimitReached { many, most } => message!(
+                "the account may have at most {0} {1}: only the operator, or an admin of the \
+                 account above this one, can raise this limit",
+                most,
+                many
+            ),
+            Self::Unknown(what) => message!("there is no {0}", what),
+            Self::Exists(what) => message!("{0} already exists", what),
+            _ => Message::plain(self),
+        }
+    }
+
     /// For a field whose value must be unique but is taken.
     pub(crate) fn taken(path: &str, value: &str) -> Self {
         let problem = Problems::one(path, "unique", "already in use");

@@ -18,8 +18,10 @@ use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
+use crate::error::{Error, Worded};
 use crate::external::{connect, encrypt};
 use crate::http_client::{Body, send_once};
+use crate::message;
 
 /// How long a signed request is valid. The clocks of the node and the server may differ.
 const SIGNED_FOR: Duration = Duration::from_secs(15 * 60);
@@ -232,19 +234,40 @@ fn accepted(response: Response<Bytes>, permission: &str) -> io::Result<Bytes> {
     }
     let reason = element(&body, "Message").unwrap_or("no reason given");
     let reason: String = reason.chars().take(REASON_MAX_CHARS).collect();
-    let problem = match element(&body, "Code") {
-        Some("NoSuchBucket") => "there is no such bucket".to_owned(),
-        Some("InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
-            "the access key or its secret is wrong".to_owned()
-        }
+    let problem: Box<dyn std::error::Error + Send + Sync> = match element(&body, "Code") {
+        Some("NoSuchBucket") => Mistake::Bucket.into(),
+        Some("InvalidAccessKeyId" | "SignatureDoesNotMatch") => Mistake::Key.into(),
         _ if status == StatusCode::FORBIDDEN => {
             format!("access denied ({reason}): the access key needs the permission {permission}")
+                .into()
         }
-        _ => format!("the server answers {status}: {reason}"),
+        _ => format!("the server answers {status}: {reason}").into(),
     };
     let is_temporary = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
     let kind = if is_temporary { ErrorKind::Other } else { ErrorKind::InvalidInput };
     Err(io::Error::new(kind, problem))
+}
+
+/// A wrong setting.
+#[derive(Debug, thiserror::Error)]
+enum Mistake {
+    #[error("there is no such bucket")]
+    Bucket,
+    #[error("the access key or its secret is wrong")]
+    Key,
+}
+
+/// The error for a failed request to the store with this name.
+pub fn failed(name: &str, cause: io::Error) -> Error {
+    let error = Error::io(format!("use {name}"));
+    let message = match cause.get_ref().and_then(|it| it.downcast_ref()) {
+        Some(Mistake::Bucket) => message!("cannot use {0}: there is no such bucket", name),
+        Some(Mistake::Key) => {
+            message!("cannot use {0}: the access key or its secret is wrong", name)
+        }
+        None => return error(cause),
+    };
+    error(io::Error::new(cause.kind(), Worded { cause, message }))
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ pub(super) fn command(
         command.envs(installation::allocator().map(|library| (PRELOAD, library)));
     }
     let path = folder.path().join("log").join(CONSOLE_LOG);
-    let log = || open_log(&path).map_err(Error::io(format!("open {}", path.display())));
+    let log = || open_log(&path).map_err(Error::file("open", &path.display()));
     command.stdout(log()?).stderr(log()?);
     Ok(command)
 }

@@ -46,7 +46,7 @@ pub(super) fn blame(folder: &Folder, detail: String) -> Error {
 pub(super) fn set_aside(folder: &Folder) -> Result<(), Error> {
     malformed(folder).try_for_each(|(parent, name)| {
         let renamed = folder.create(parent)?.rename(&name, &format!("{name}{INVALID}"));
-        renamed.map_err(Error::io(format!("rename {parent}/{name}")))
+        renamed.map_err(Error::file("rename", &format!("{parent}/{name}")))
     })
 }
 

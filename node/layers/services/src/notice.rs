@@ -2,14 +2,13 @@
 
 use std::ops::Deref;
 
-use fipple_base::message::{Coded, Codes, Message};
+use fipple_base::message::{CODES, Coded, Codes, Message, take_codes};
 use fipple_model::Fields;
 use fipple_rest::operator;
 use serde_json::json;
 
-/// The field of a stored notice that has the codes. Earlier releases and routers ignore it.
-#[cfg(feature = "server")]
-const CODES: &str = "codes";
+/// More parts than any title has. Stored codes come from other nodes, and could form a loop.
+const SUBJECT_MAX: usize = 32;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Notice {
@@ -57,22 +56,32 @@ impl Notice {
         Coded { value: self.shown, codes: self.codes }
     }
 
+    /// What the title is about: its templates and arguments, without counts and measurements.
+    pub(crate) fn subject(&self) -> Vec<&str> {
+        let (mut subject, mut open) = (Vec::new(), vec![self.title.as_str()]);
+        while let Some(text) = open.pop().filter(|_| subject.len() < SUBJECT_MAX) {
+            match self.codes.get(text) {
+                Some(parts) => {
+                    subject.push(parts.template.as_deref().unwrap_or(text));
+                    open.extend(parts.arguments.iter().map(String::as_str));
+                }
+                None if text.starts_with(|it: char| it.is_ascii_digit()) => {}
+                None => subject.push(text),
+            }
+        }
+        subject
+    }
+
     pub(crate) fn to_stored(&self) -> Fields {
-        let fields = json!(self.shown).as_object().cloned().unwrap_or_default();
-        #[cfg(feature = "server")]
-        let fields = fields.into_iter().chain([(CODES.to_owned(), json!(self.codes))]).collect();
+        let mut fields = json!(self.shown).as_object().cloned().unwrap_or_default();
+        fields.insert(CODES.to_owned(), json!(self.codes));
         fields
     }
 
-    #[cfg_attr(not(feature = "server"), expect(unused_mut))]
     pub(crate) fn from_stored(mut fields: Fields) -> Self {
-        Self {
-            #[cfg(feature = "server")]
-            codes: serde_json::from_value(fields.remove(CODES).into()).unwrap_or_default(),
-            #[cfg(not(feature = "server"))]
-            codes: Codes::default(),
-            shown: serde_json::from_value(fields.into()).unwrap_or_default(),
-        }
+        let codes = take_codes(&mut fields);
+        let shown: operator::Notice = serde_json::from_value(fields.into()).unwrap_or_default();
+        Self { codes: Codes::stored(codes, &[&shown.title, &shown.effect, &shown.remedy]), shown }
     }
 }
 
@@ -84,7 +93,7 @@ impl Deref for Notice {
     }
 }
 
-#[cfg(all(test, feature = "server"))]
+#[cfg(test)]
 mod tests {
     use fipple_base::message;
 

@@ -2,6 +2,9 @@
 
 use std::str::FromStr;
 
+use fipple_message::{Message, message};
+use fipple_sheet::quoted;
+
 use crate::Money;
 
 /// The currencies that are recognized in a heading or beside a price. A column of currencies can
@@ -66,12 +69,15 @@ pub(super) struct Amount {
 }
 
 /// Reads `0.0123`, `0,0123 €`, `$.5` or Excel's `5E-05`.
-pub(super) fn read_amount(cell: &str, is_in_cents: bool) -> Result<Amount, String> {
-    let wrong = || format!("{cell:?} is not a price");
+pub(super) fn read_amount(cell: &str, is_in_cents: bool) -> Result<Amount, Message> {
+    let wrong = || message!("{0} is not a price", quoted(cell));
     let number = cell.trim_matches(|c: char| !c.is_ascii_digit() && !".,-".contains(c));
     let currency = if number == cell { None } else { Some(currency_in(cell).ok_or_else(wrong)?) };
     if number.contains('.') && number.contains(',') {
-        return Err(format!("{cell:?} has a point and a comma: remove the thousands separator"));
+        return Err(message!(
+            "{0} has a point and a comma: remove the thousands separator",
+            quoted(cell)
+        ));
     }
     let (digits, exponent) = number.split_once(['e', 'E']).unwrap_or((number, "0"));
     let exponent = exponent.parse::<i8>().map_err(|_| wrong())?;
@@ -90,8 +96,17 @@ pub struct Steps {
 impl FromStr for Steps {
     type Err = String;
 
-    /// One number is both.
     fn from_str(text: &str) -> Result<Self, String> {
+        Self::read(text).map_err(|why| why.value)
+    }
+}
+
+impl Steps {
+    /// One number is both.
+    ///
+    /// # Errors
+    /// If the text is no minimum and increment.
+    pub fn read(text: &str) -> Result<Self, Message> {
         let (minimum, increment) = text.split_once(['/', '+', '-']).unwrap_or((text, text));
         let seconds = |part: &str| {
             let number = part.trim().trim_end_matches('s').trim_end().parse::<u16>().ok();
@@ -99,9 +114,10 @@ impl FromStr for Steps {
         };
         let steps = seconds(minimum).zip(seconds(increment).filter(|seconds| *seconds > 0));
         steps.map(|(minimum_s, increment_s)| Self { minimum_s, increment_s }).ok_or_else(|| {
-            format!(
-                "{text:?} is no minimum and increment such as 60/60 or 30/6. A spreadsheet may \
-                 have turned 1/1 into a date"
+            message!(
+                "{0} is no minimum and increment such as 60/60 or 30/6. A spreadsheet may \
+                 have turned 1/1 into a date",
+                quoted(text)
             )
         })
     }

@@ -1,5 +1,6 @@
 //! Finds out what the columns of a list mean, by the words in their headings.
 
+use fipple_message::{Message, message};
 use fipple_sheet::{Row, plain};
 
 use super::amounts::{currency_in, is_in_cents, words};
@@ -213,18 +214,22 @@ impl Columns {
     }
 
     /// Refuses columns that seem to have the same.
-    pub(super) fn check(&self) -> Result<(), String> {
+    pub(super) fn check(&self) -> Result<(), Message> {
         let prices: Vec<_> = self.all(Price).map(|(_, it)| (plain(&it.heading), it)).collect();
         let is_regional = |heading: &str| JURISDICTIONS.iter().any(|one| heading.contains(one));
         if prices.len() > 1 && !prices.iter().all(|(name, it)| it.is_chosen || is_regional(name)) {
             let names = self.names(Price);
-            return Err(format!("the columns {names} all have prices: choose one with --price"));
+            return Err(message!(
+                "the columns {0} all have prices: choose one with {1}",
+                names,
+                "--price"
+            ));
         }
         if prices
             .iter()
             .any(|(heading, _)| heading.contains("persec") || heading.contains("prosek"))
         {
-            return Err("the prices are per second: ask for prices per minute".to_owned());
+            return Err("the prices are per second: ask for prices per minute".into());
         }
         // Of these, a list may have several.
         let many = [Price, Name, Status, Comment, Callers, Unused, Unknown];
@@ -234,7 +239,8 @@ impl Columns {
                 "the columns {} all mean \"{}\": choose one with --column",
                 self.names(column.meaning),
                 column.word()
-            )),
+            )
+            .into()),
             None => Ok(()),
         }
     }

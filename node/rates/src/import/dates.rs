@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
+use fipple_message::{Message, message};
+use fipple_sheet::quoted;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 
@@ -68,23 +70,24 @@ pub(super) struct Dates {
 }
 
 impl Dates {
-    pub(super) fn place_of_start(&mut self, cell: &str, row: usize) -> Result<u32, String> {
+    pub(super) fn place_of_start(&mut self, cell: &str, row: usize) -> Result<u32, Message> {
         // Databases write an empty date as 0000-00-00.
         if cell.is_empty() || cell.starts_with("0000") {
             return Ok(0);
         } else if let Some(place) = self.places.get(cell) {
             return Ok(*place);
         } else if self.readings.len() == DATES_MAX {
-            return Err(format!("a list can have {DATES_MAX} different dates"));
+            return Err(message!("a list can have {0} different dates", DATES_MAX));
         }
-        let wrong = || format!("{cell:?} is not a date such as 2027-02-01, or not in UTC");
+        let wrong =
+            || message!("{0} is not a date such as 2027-02-01, or not in UTC", quoted(cell));
         let readings = Some(cell).filter(|cell| cell.len() < 50).and_then(read_date);
         self.readings.push((readings.ok_or_else(wrong)?, row));
         self.places.insert(cell.to_owned(), self.readings.len() as u32);
         Ok(self.readings.len() as u32)
     }
 
-    pub(super) fn place_of_end(&mut self, cell: &str, row: usize) -> Result<u32, String> {
+    pub(super) fn place_of_end(&mut self, cell: &str, row: usize) -> Result<u32, Message> {
         let is_never = ["9999", "2999", "3000"].iter().any(|year| cell.contains(year));
         self.place_of_start(if is_never || cell == "-" { "" } else { cell }, row)
     }
@@ -95,15 +98,16 @@ impl Dates {
         lines: &mut [Line],
         remarks: &Remarks,
         options: &Options,
-    ) -> Result<Vec<String>, String> {
+    ) -> Result<Vec<Message>, Message> {
         let needs_start = options.from_s.is_none() && lines.iter().any(|line| line.from_s == 0);
         let stated = match &Vec::from_iter(remarks.dates.iter().filter(|_| needs_start))[..] {
             [] => 0,
             [date] if read_date(date).is_some() => self.place_of_start(date, 0)?,
             all => {
-                return Err(format!(
-                    "it is unclear when the prices apply, because the file says {all:?}: give the \
-                     time with --from"
+                return Err(message!(
+                    "it is unclear when the prices apply, because the file says {0}: give the \
+                     time with --from",
+                    format!("{all:?}")
                 ));
             }
         };
@@ -118,20 +122,21 @@ impl Dates {
         }
         let ended = lines.iter().filter(|line| line.until_s <= options.now_s).count();
         let notes = [
-            (!self.readings.is_empty()).then(|| "Dates and times are in UTC.".to_owned()),
-            time(stated).map(|at_s| format!("The file says that it applies from {}.", day(at_s))),
-            (ended > 0).then(|| format!("Prices whose end date has passed are left out: {ended}.")),
+            (!self.readings.is_empty()).then(|| "Dates and times are in UTC.".into()),
+            time(stated).map(|at_s| message!("The file says that it applies from {0}.", day(at_s))),
+            (ended > 0)
+                .then(|| message!("Prices whose end date has passed are left out: {0}.", ended)),
         ];
         Ok(notes.into_iter().flatten().collect())
     }
 
     /// One date such as 13/1/2027 tells how all are written.
-    fn order(&self, chosen: Option<DateOrder>) -> Result<DateOrder, String> {
+    fn order(&self, chosen: Option<DateOrder>) -> Result<DateOrder, Message> {
         let first = |fits: &dyn Fn(&Readings) -> bool| {
             let all = self.places.iter().map(|(cell, at)| (self.readings[*at as usize - 1], cell));
             let (row, cell) =
                 all.filter(|(it, _)| fits(&it.0)).map(|(it, cell)| (it.1, cell)).min()?;
-            Some(if row == 0 { format!("{cell:?}") } else { format!("row {row}: {cell:?}") })
+            Some((row, quoted(cell)))
         };
         let against = |order: DateOrder| first(&|readings| readings.in_order(order).is_none());
         let shown = match (against(DateOrder::DayFirst), against(DateOrder::MonthFirst)) {
@@ -141,14 +146,25 @@ impl Dates {
         };
         let Some(order) = chosen.or(shown) else {
             return match first(&|readings| readings.day_first != readings.month_first) {
-                Some(date) => Err(format!(
-                    "{date} can be read in two ways: give --dates dmy if the day comes first, or \
-                     --dates mdy if the month does"
+                Some((0, date)) => Err(message!(
+                    "{0} can be read in two ways: give --dates dmy if the day comes first, or \
+                     --dates mdy if the month does",
+                    date
+                )),
+                Some((row, date)) => Err(message!(
+                    "row {0}: {1} can be read in two ways: give --dates dmy if the day comes \
+                     first, or --dates mdy if the month does",
+                    row,
+                    date
                 )),
                 None => Ok(DateOrder::DayFirst),
             };
         };
-        against(order).map_or(Ok(order), |date| Err(format!("{date} has day and month swapped")))
+        match against(order) {
+            None => Ok(order),
+            Some((0, date)) => Err(message!("{0} has day and month swapped", date)),
+            Some((row, date)) => Err(message!("row {0}: {1} has day and month swapped", row, date)),
+        }
     }
 }
 

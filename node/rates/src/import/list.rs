@@ -1,5 +1,8 @@
 //! What a file says.
 
+use fipple_message::{Message, message};
+use fipple_sheet::quoted;
+
 use crate::{Prefix, Price};
 
 /// The end of a row without one.
@@ -26,17 +29,17 @@ pub(super) struct List {
     pub(super) prices: Vec<Price>,
     pub(super) currency: String,
     /// What the import has decided by itself, in sentences.
-    pub(super) notes: Vec<String>,
+    pub(super) notes: Vec<Message>,
     /// Whether a prefix with several prices gets the highest: SMS lists have one for each network.
     pub(super) takes_highest: bool,
 }
 
 impl List {
     /// A line's row, and its sheet if there are several.
-    pub(super) fn place(&self, line: &Line) -> String {
+    pub(super) fn place(&self, line: &Line) -> Message {
         match self.sheets.get(usize::from(line.sheet)).filter(|_| self.sheets.len() > 1) {
-            Some(sheet) => format!("{} of {sheet:?}", line.row),
-            None => line.row.to_string(),
+            Some(sheet) => message!("{0} of {1}", line.row, quoted(sheet)),
+            None => Message::literal(&line.row.to_string()),
         }
     }
 }

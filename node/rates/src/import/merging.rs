@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_message::{Message, message};
+
 use super::Options;
 use super::list::{Line, List, OPEN};
 use crate::deck::{BLOCKED, CLOSED, Entry};
@@ -24,7 +26,7 @@ pub(super) fn all_prefixes(some: &[Entry], others: &[Entry]) -> Vec<Prefix> {
     prefixes
 }
 
-pub(super) fn merge(before: &Deck, list: &mut List, options: &Options) -> Result<Deck, String> {
+pub(super) fn merge(before: &Deck, list: &mut List, options: &Options) -> Result<Deck, Message> {
     let start_s = options.from_s.unwrap_or_default().max(options.now_s);
     let (new, mut builder) = (sorted(list, options.now_s)?, Builder::default());
     let earliest_s = list.lines.iter().map(|line| line.from_s).min().unwrap_or_default();
@@ -49,7 +51,10 @@ pub(super) fn merge(before: &Deck, list: &mut List, options: &Options) -> Result
     }
     let deck = builder.finish();
     if deck.entries.len() > DECK_ENTRIES_MAX {
-        return Err(format!("a list can have {DECK_ENTRIES_MAX} prefixes and announced changes"));
+        return Err(message!(
+            "a list can have {0} prefixes and announced changes",
+            DECK_ENTRIES_MAX
+        ));
     }
     Ok(deck)
 }
@@ -67,7 +72,7 @@ fn replaced_s(gone: Prefix, old: &[Entry], new: &[Entry]) -> u32 {
 }
 
 /// The entries of a list. Refuses a prefix with two prices for the same time.
-fn sorted(list: &mut List, now_s: u32) -> Result<Vec<Entry>, String> {
+fn sorted(list: &mut List, now_s: u32) -> Result<Vec<Entry>, Message> {
     let charge =
         |line: &Line| list.prices.get(line.price as usize).map(|it| it.rate).ok_or(line.price);
     // Of two entries for the same time, the later one counts.
@@ -84,9 +89,12 @@ fn sorted(list: &mut List, now_s: u32) -> Result<Vec<Entry>, String> {
             let mut both = [one, other];
             both.sort_by_key(|line| (line.sheet, line.row));
             let [first, second] = both.map(|line| list.place(line));
-            return Err(format!(
-                "rows {first} and {second} have different prices for the prefix {prefix}: \
-                 remove one"
+            return Err(message!(
+                "rows {0} and {1} have different prices for the prefix {2}: \
+                 remove one",
+                first,
+                second,
+                prefix
             ));
         }
         if lines.iter().all(|line| line.until_s == OPEN) {
@@ -96,7 +104,7 @@ fn sorted(list: &mut List, now_s: u32) -> Result<Vec<Entry>, String> {
                 price: it.price,
             }));
         } else if lines.len() > PERIODS_MAX {
-            return Err(format!("the prefix {prefix} has more than {PERIODS_MAX} rows"));
+            return Err(message!("the prefix {0} has more than {1} rows", prefix, PERIODS_MAX));
         } else {
             entries.extend(periods(lines));
         }

@@ -16,6 +16,7 @@ mod remarks;
 mod rows;
 mod status;
 
+use fipple_message::{Coded, Message};
 use fipple_sheet::{Choices, Layout};
 
 pub use amounts::Steps;
@@ -69,8 +70,22 @@ pub fn import_showing(
     before: &Deck,
     layout: &mut Layout,
 ) -> Result<(Deck, Preview), String> {
+    let read = import_coded(file, options, before, layout);
+    read.map(|(deck, preview)| (deck, preview.value)).map_err(|why| why.value)
+}
+
+/// The same, with notes and errors that can be translated.
+///
+/// # Errors
+/// As for [`import`].
+pub fn import_coded(
+    file: &[u8],
+    options: &Options,
+    before: &Deck,
+    layout: &mut Layout,
+) -> Result<(Deck, Coded<Preview>), Message> {
     let mut reader = rows::Reader::new(options);
-    fipple_sheet::import(file, &options.choices, &mut reader, layout)?;
+    fipple_sheet::import_coded(file, &options.choices, &mut reader, layout)?;
     let mut list = reader.finish()?;
     let deck = merging::merge(before, &mut list, options)?;
     let preview = Preview::new(list, layout, before, &deck, options);

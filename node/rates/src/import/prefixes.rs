@@ -1,5 +1,8 @@
 //! The prefixes in a row: one or a list, with ranges, and with the country code apart.
 
+use fipple_message::{Message, message};
+use fipple_sheet::quoted;
+
 use crate::Prefix;
 
 /// The most prefixes in one range. A larger one is a typing error.
@@ -27,7 +30,7 @@ fn international(text: &str) -> &str {
 }
 
 /// Reads a cell with whole prefixes: `4930`, `+49 30`, `4930, 4940`, `61 38,39` or `4930-4939`.
-pub(super) fn whole(cell: &str) -> Result<Vec<Prefix>, String> {
+pub(super) fn whole(cell: &str) -> Result<Vec<Prefix>, Message> {
     refuse_shortened(cell)?;
     refuse_grouped(cell, 3)?;
     let (mut prefixes, mut country) = (Vec::new(), "");
@@ -41,7 +44,9 @@ pub(super) fn whole(cell: &str) -> Result<Vec<Prefix>, String> {
                 country = code;
                 rest
             }
-            Some(_) => return Err(format!("{cell:?} may be one prefix or several: use commas")),
+            Some(_) => {
+                return Err(message!("{0} may be one prefix or several: use commas", quoted(cell)));
+            }
             None if plain != item => {
                 country = "";
                 plain
@@ -55,11 +60,11 @@ pub(super) fn whole(cell: &str) -> Result<Vec<Prefix>, String> {
         }
         add(&mut prefixes, country, rest, cell)?;
     }
-    if prefixes.is_empty() { Err("it has no prefix".to_owned()) } else { Ok(prefixes) }
+    if prefixes.is_empty() { Err("it has no prefix".into()) } else { Ok(prefixes) }
 }
 
 /// Reads a country code, and a cell with what follows it: nothing, `30`, `38,39` or `150-159`.
-pub(super) fn apart(country: &str, cell: &str) -> Result<Vec<Prefix>, String> {
+pub(super) fn apart(country: &str, cell: &str) -> Result<Vec<Prefix>, Message> {
     if cell.is_empty() {
         return whole(country);
     }
@@ -68,7 +73,7 @@ pub(super) fn apart(country: &str, cell: &str) -> Result<Vec<Prefix>, String> {
     refuse_grouped(cell, 2)?;
     let (country, mut prefixes) = (international(country), Vec::new());
     if country.is_empty() {
-        return Err("it has no country code".to_owned());
+        return Err("it has no country code".into());
     }
     items(cell).try_for_each(|item| add(&mut prefixes, country, item, cell))?;
     Ok(prefixes)
@@ -83,11 +88,12 @@ fn items(cell: &str) -> impl Iterator<Item = &str> {
     cell.split([',', ';', '\n']).map(str::trim).filter(|item| !item.is_empty())
 }
 
-fn refuse_shortened(cell: &str) -> Result<(), String> {
+fn refuse_shortened(cell: &str) -> Result<(), Message> {
     if cell.to_uppercase().contains("E+") {
-        return Err(format!(
-            "a spreadsheet has shortened the prefix to {cell:?}, and its last digits are lost: \
-             import the file as the carrier sent it"
+        return Err(message!(
+            "a spreadsheet has shortened the prefix to {0}, and its last digits are lost: \
+             import the file as the carrier sent it",
+            quoted(cell)
         ));
     }
     Ok(())
@@ -95,31 +101,33 @@ fn refuse_shortened(cell: &str) -> Result<(), String> {
 
 /// Refuses a list that looks like a number with thousands separators, and at most so many digits
 /// before the first.
-fn refuse_grouped(cell: &str, first_max: usize) -> Result<(), String> {
+fn refuse_grouped(cell: &str, first_max: usize) -> Result<(), Message> {
     let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
     let is_grouped = cell.split_once(',').is_some_and(|(first, rest)| {
         first.len() <= first_max && rest.split(',').all(|part| part.len() == 3 && is_digits(part))
     });
     if is_grouped {
-        return Err(format!(
-            "{cell:?} may be one prefix or several: remove the thousands separator, or put a space \
-             after each comma"
+        return Err(message!(
+            "{0} may be one prefix or several: remove the thousands separator, or put a space \
+             after each comma",
+            quoted(cell)
         ));
     }
     Ok(())
 }
 
-fn unclear_range(cell: &str) -> String {
-    format!("{cell:?} may be one prefix or a range: write it as 4930, or as 4930-4939")
+fn unclear_range(cell: &str) -> Message {
+    message!("{0} may be one prefix or a range: write it as 4930, or as 4930-4939", quoted(cell))
 }
 
 /// Adds a prefix or a range of them.
-fn add(prefixes: &mut Vec<Prefix>, country: &str, item: &str, cell: &str) -> Result<(), String> {
+fn add(prefixes: &mut Vec<Prefix>, country: &str, item: &str, cell: &str) -> Result<(), Message> {
     // Programs that take prefixes for numbers write 49.0.
     let item = item.strip_suffix(".0").unwrap_or(item).replace([' ', '(', ')'], "");
     let prefix = |rest: &str| {
         let digits = format!("{country}{rest}");
-        let wrong = || format!("{cell:?} is not a prefix with a country code, such as 4930");
+        let wrong =
+            || message!("{0} is not a prefix with a country code, such as 4930", quoted(cell));
         Prefix::new(&digits).filter(|_| !digits.starts_with('0')).ok_or_else(wrong)
     };
     let Some((first, last)) = item.split_once('-') else {
@@ -131,7 +139,7 @@ fn add(prefixes: &mut Vec<Prefix>, country: &str, item: &str, cell: &str) -> Res
     let ends = ends.filter(|(from, to)| width == last.len() && from < to && to - from < RANGE_MAX);
     let (from, to) = ends.ok_or_else(|| unclear_range(cell))?;
     if prefixes.len() > crate::DECK_ENTRIES_MAX {
-        return Err("it has too many prefixes".to_owned());
+        return Err("it has too many prefixes".into());
     }
     for number in from..=to {
         prefixes.push(prefix(&format!("{number:0width$}"))?);
@@ -143,7 +151,7 @@ fn add(prefixes: &mut Vec<Prefix>, country: &str, item: &str, cell: &str) -> Res
 mod tests {
     use super::*;
 
-    fn shown(prefixes: Result<Vec<Prefix>, String>) -> String {
+    fn shown(prefixes: Result<Vec<Prefix>, Message>) -> String {
         prefixes.unwrap().iter().map(Prefix::to_string).collect::<Vec<_>>().join(" ")
     }
 

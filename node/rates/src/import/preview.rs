@@ -2,6 +2,7 @@
 
 use std::cmp::{Ordering, Reverse};
 
+use fipple_message::{Coded, Message, message};
 use fipple_sheet::{Layout, SheetState};
 use serde::Serialize;
 
@@ -85,9 +86,11 @@ impl Preview {
         before: &Deck,
         after: &Deck,
         options: &Options,
-    ) -> Self {
+    ) -> Coded<Self> {
         let first = layout.sheets.iter().filter(|sheet| sheet.state == SheetState::Read).take(1);
         let columns = first.flat_map(|sheet| &sheet.columns);
+        let Coded { value: notes, mut codes } =
+            list.notes.iter().cloned().collect::<Coded<Vec<_>>>();
         let mut preview = Self {
             columns: columns
                 .map(|it| Column { heading: it.heading.clone(), meaning: it.meaning })
@@ -95,7 +98,7 @@ impl Preview {
             samples: samples(&list),
             announced: after.entries.iter().filter(|entry| entry.from_s > options.now_s).count(),
             currency: list.currency,
-            notes: list.notes,
+            notes,
             ..Self::default()
         };
         let mut increases = Vec::new();
@@ -108,7 +111,10 @@ impl Preview {
                 (Some(_), None) => {
                     preview.gone += 1;
                     let is_shown = preview.gone <= SHOWN;
-                    preview.notes.extend(is_shown.then(|| removal(after, prefix, options.now_s)));
+                    preview.notes.extend(
+                        is_shown
+                            .then(|| removal(after, prefix, options.now_s).into_part(&mut codes)),
+                    );
                 }
                 (Some(old), Some(new)) => {
                     let [was, is] = [old, new].map(|price| price.rate.typical_price().0);
@@ -126,7 +132,7 @@ impl Preview {
             let (prefix, name) = (prefix.to_string(), new.name.clone());
             Change { prefix, name, before: old.rate, after: new.rate }
         }));
-        preview
+        Coded { value: preview, codes }
     }
 }
 
@@ -151,17 +157,20 @@ fn samples(list: &List) -> Vec<Sample> {
 }
 
 /// When a prefix goes, and what its numbers cost then.
-fn removal(after: &Deck, prefix: Prefix, now_s: u32) -> String {
+fn removal(after: &Deck, prefix: Prefix, now_s: u32) -> Message {
     let at_s = entries_of(&after.entries, prefix).last().map_or(0, |it| it.from_s).max(now_s);
     match after.find(&prefix.to_string(), at_s.into()) {
-        Some((shorter, price)) => format!(
-            "{prefix} goes on {}. Numbers without a longer prefix then cost {}, as {shorter} does.",
+        Some((shorter, price)) => message!(
+            "{0} goes on {1}. Numbers without a longer prefix then cost {2}, as {3} does.",
+            prefix,
             day(at_s),
-            price.rate.per_minute
+            price.rate.per_minute,
+            shorter
         ),
         None => {
-            format!(
-                "{prefix} goes on {}. Numbers without a longer prefix then have no price.",
+            message!(
+                "{0} goes on {1}. Numbers without a longer prefix then have no price.",
+                prefix,
                 day(at_s)
             )
         }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_sheet::Row;
+use fipple_message::{Message, message};
+use fipple_sheet::{Row, quoted};
 
 use super::amounts::{Steps, currency_in, is_in_cents, words};
 
@@ -28,7 +29,7 @@ pub(super) struct Remarks {
 }
 
 impl Remarks {
-    pub(super) fn read(&mut self, row: &Row, is_lenient: bool) -> Result<(), String> {
+    pub(super) fn read(&mut self, row: &Row, is_lenient: bool) -> Result<(), Message> {
         let filled = row.cells.iter().filter(|cell| !cell.is_empty());
         let written = filled.map(String::as_str).collect::<Vec<_>>().join(" ");
         let text = written.to_lowercase();
@@ -37,9 +38,10 @@ impl Remarks {
         let is_on_prices = has(&["price", "rate", "preis"]);
         if !is_lenient && (has(&CHARGES) && has_number(&text) || is_on_prices && is_in_cents(&text))
         {
-            return Err(format!(
-                "the remark {written:?} may change prices. If the table has all charges, and the \
-                 preview shows them right, give --ignore-remarks"
+            return Err(message!(
+                "the remark {0} may change prices. If the table has all charges, and the \
+                 preview shows them right, give --ignore-remarks",
+                quoted(&written)
             ));
         }
         if let Some((_, rest)) = ["currency", "währung"].iter().find_map(|it| text.split_once(it))

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_sheet::{Importer, Row};
+use fipple_message::{Message, message};
+use fipple_sheet::{Importer, Row, quoted};
 
 use super::amounts::{DOLLAR, Steps, currency_in, read_amount};
 use super::columns::{Columns, MEANINGS, Meaning};
@@ -46,19 +47,21 @@ pub(super) struct Reader<'a> {
     remarks: Remarks,
     statuses: Statuses,
     left_out: LeftOut,
-    notes: Vec<String>,
+    notes: Vec<Message>,
     takes_highest: bool,
 }
 
-impl Importer for Reader<'_> {
+impl Importer<Message> for Reader<'_> {
     const MEANINGS: &'static [&'static str] = &MEANINGS;
 
-    fn no_headings(&self) -> String {
+    fn no_headings(&self) -> Message {
         match &self.options.price_column {
-            Some(heading) => format!("no row has a heading such as Prefix beside {heading:?}"),
+            Some(heading) => {
+                message!("no row has a heading such as Prefix beside {0}", quoted(heading))
+            }
             None => "no row has headings such as Prefix and Rate: say what the columns are with \
                      --column"
-                .to_owned(),
+                .into(),
         }
     }
 
@@ -67,7 +70,7 @@ impl Importer for Reader<'_> {
         sheet: &str,
         headings: &[String],
         chosen: &[Option<&'static str>],
-    ) -> Result<bool, String> {
+    ) -> Result<bool, Message> {
         self.columns = Columns::new(headings, chosen, self.options.price_column.as_deref());
         if !self.columns.are_complete() {
             return Ok(false);
@@ -78,11 +81,11 @@ impl Importer for Reader<'_> {
         self.takes_highest |= self.columns.has(Meaning::Country);
         let mut notes = Vec::new();
         if self.columns.all(Meaning::Price).count() > 1 {
-            notes.push("Each row has several prices. The highest one applies.".to_owned());
+            notes.push("Each row has several prices. The highest one applies.".into());
         }
         for (_, column) in self.columns.all(Meaning::Price).chain(self.columns.all(Meaning::Fee)) {
             self.currencies.extend(currency_in(&column.heading).map(str::to_owned));
-            let note = || format!("The amounts in {} are in hundredths.", column.heading);
+            let note = || message!("The amounts in {0} are in hundredths.", column.heading);
             notes.extend(column.is_in_cents.then(note));
         }
         notes.retain(|note| !self.notes.contains(note));
@@ -94,11 +97,11 @@ impl Importer for Reader<'_> {
         self.columns.0.iter().map(|column| column.word()).collect()
     }
 
-    fn remark(&mut self, row: &Row) -> Result<(), String> {
+    fn remark(&mut self, row: &Row) -> Result<(), Message> {
         self.remarks.read(row, self.options.ignores_remarks)
     }
 
-    fn take(&mut self, row: &Row) -> Result<(), String> {
+    fn take(&mut self, row: &Row) -> Result<(), Message> {
         let mut filled = row.cells.iter().filter(|cell| !cell.is_empty());
         let is_text = filled.next().is_some_and(|cell| cell.contains(char::is_alphabetic));
         if is_text && filled.next().is_none() {
@@ -130,7 +133,7 @@ impl Importer for Reader<'_> {
         let line = |prefix| Line { prefix, row, from_s, until_s, price, sheet };
         self.lines.extend(prefixes.into_iter().map(line));
         if self.lines.len() > DECK_ENTRIES_MAX {
-            return Err(format!("a list can have {DECK_ENTRIES_MAX} prefixes"));
+            return Err(message!("a list can have {0} prefixes", DECK_ENTRIES_MAX));
         }
         Ok(())
     }
@@ -157,35 +160,36 @@ impl<'a> Reader<'a> {
     }
 
     /// Refuses a row with a value that is not read, and that could change a price.
-    fn check_unread(&self, row: &Row) -> Result<(), String> {
+    fn check_unread(&self, row: &Row) -> Result<(), Message> {
         if row.cells.iter().skip(self.columns.0.len()).any(|cell| !cell.is_empty()) {
             return Err("it has more cells than there are headings. Prices or names with a comma \
                         need quotation marks"
-                .to_owned());
+                .into());
         }
         let is_figure = |cell: &str| {
             cell.contains(|c: char| ('1'..='9').contains(&c))
                 && cell.chars().filter(|c| c.is_alphabetic()).count() < 2
         };
         match self.columns.all(Meaning::Unknown).find(|(at, _)| is_figure(row.cell(*at))) {
-            Some((at, column)) => Err(format!(
-                "the column {:?} has {:?}, which may change the price: say what it is with \
+            Some((at, column)) => Err(message!(
+                "the column {0} has {1}, which may change the price: say what it is with \
                  --column, or read it as \"not used\"",
-                column.heading,
-                row.cell(at)
+                quoted(&column.heading),
+                quoted(row.cell(at))
             )),
             None => Ok(()),
         }
     }
 
-    fn prefixes(&mut self, row: &Row) -> Result<Vec<Prefix>, String> {
+    fn prefixes(&mut self, row: &Row) -> Result<Vec<Prefix>, Message> {
         let cell = |meaning| self.columns.cell(row, meaning);
         let (country, whole) = (cell(Meaning::CountryCode), cell(Meaning::Prefix));
         if self.columns.has(Meaning::Country) {
             let iso = cell(Meaning::Country);
             let all = self.options.prefixes_of_country.map(|of| of(&iso.to_uppercase()));
             let all = all.filter(|all| !all.is_empty());
-            let all = all.ok_or_else(|| format!("{iso:?} is not a country code such as DE"))?;
+            let all =
+                all.ok_or_else(|| message!("{0} is not a country code such as DE", quoted(iso)))?;
             return Ok(all.iter().filter_map(|digits| Prefix::new(digits)).collect());
         }
         if self.columns.has(Meaning::Npa) {
@@ -207,14 +211,15 @@ impl<'a> Reader<'a> {
         match (*self.repeats_country.get_or_insert(repeats), repeats) {
             (true, true) => prefixes::whole(whole),
             (false, _) => prefixes::apart(country, whole),
-            (true, false) => Err(format!(
-                "earlier prefixes begin with their country code, and {whole:?} does not. If none \
-                 has it, read their column as \"area code\" with --column"
+            (true, false) => Err(message!(
+                "earlier prefixes begin with their country code, and {0} does not. If none \
+                 has it, read their column as \"area code\" with --column",
+                quoted(whole)
             )),
         }
     }
 
-    fn price(&mut self, row: &Row) -> Result<u32, String> {
+    fn price(&mut self, row: &Row) -> Result<u32, Message> {
         if let Some(state) = self.statuses.of(&self.columns, row)? {
             return Ok(state);
         }
@@ -230,7 +235,7 @@ impl<'a> Reader<'a> {
         }
         let Steps { minimum_s, increment_s } = self.steps(row)?;
         let free = self.columns.cell(row, Meaning::FreeSeconds);
-        let wrong = |_| format!("{free:?} is not a number of free seconds");
+        let wrong = |_| message!("{0} is not a number of free seconds", quoted(free));
         let rate = Rate {
             per_minute,
             connection_fee,
@@ -240,42 +245,43 @@ impl<'a> Reader<'a> {
         };
         let next = self.places.len();
         if next > PRICES_MAX {
-            return Err(format!(
-                "a list can have {PRICES_MAX} different prices and names: read the column of \
-                 destinations as \"not used\" with --column"
+            return Err(message!(
+                "a list can have {0} different prices and names: read the column of \
+                 destinations as \"not used\" with --column",
+                PRICES_MAX
             ));
         }
         Ok(*self.places.entry(Price { rate, name: self.name(row) }).or_insert(next as u32))
     }
 
     /// Stops at the second code, which `finish` would refuse after any number of others.
-    fn note_currency(&mut self, code: String) -> Result<(), String> {
+    fn note_currency(&mut self, code: String) -> Result<(), Message> {
         self.currencies.insert(code);
         if self.currencies.len() > 2 { self.currency().map(drop) } else { Ok(()) }
     }
 
     /// Beside a price in cents, a fee without a unit may be in either.
-    fn check_unit_of_fee(&self) -> Result<(), String> {
+    fn check_unit_of_fee(&self) -> Result<(), Message> {
         let mut fees = self.columns.all(Meaning::Fee).map(|(_, column)| column);
         let unclear =
             fees.find(|it| !it.is_chosen && !it.is_in_cents && currency_in(&it.heading).is_none());
         match unclear.filter(|_| self.columns.all(Meaning::Price).any(|(_, it)| it.is_in_cents)) {
-            Some(fee) => Err(format!(
-                "the prices are in hundredths, and {:?} does not say its unit: choose it with \
+            Some(fee) => Err(message!(
+                "the prices are in hundredths, and {0} does not say its unit: choose it with \
                  --column",
-                fee.heading
+                quoted(&fee.heading)
             )),
             None => Ok(()),
         }
     }
 
     /// The highest amount in the columns with a meaning; none if all are empty.
-    fn highest(&mut self, row: &Row, meaning: Meaning) -> Result<Option<Money>, String> {
+    fn highest(&mut self, row: &Row, meaning: Meaning) -> Result<Option<Money>, Message> {
         let mut highest = None;
         for (at, column) in self.columns.all(meaning).filter(|(at, _)| !row.cell(*at).is_empty()) {
             let amount = read_amount(row.cell(at), column.is_in_cents)?;
             if amount.mark.is_some_and(|mark| *self.mark.get_or_insert(mark) != mark) {
-                return Err("some prices have a decimal point, and others a comma".to_owned());
+                return Err("some prices have a decimal point, and others a comma".into());
             }
             self.currencies.extend(amount.currency.map(str::to_owned));
             highest = highest.max(Some(amount.money));
@@ -283,19 +289,19 @@ impl<'a> Reader<'a> {
         Ok(highest)
     }
 
-    fn steps(&self, row: &Row) -> Result<Steps, String> {
+    fn steps(&self, row: &Row) -> Result<Steps, Message> {
         let cell = |meaning| self.columns.cell(row, meaning);
         let given = self.options.steps.or(self.remarks.steps);
         match ([Meaning::Steps, Meaning::Minimum, Meaning::Increment].map(cell), given) {
             (["", "", ""], Some(steps)) => Ok(steps),
-            (["", "", ""], None) if self.columns.is_for_sms() => "60/60".parse(),
+            (["", "", ""], None) if self.columns.is_for_sms() => Steps::read("60/60"),
             (["", "", ""], None) => {
                 Err("it does not say how seconds are charged: give --steps, such as 60/60 or 1/1"
                     .into())
             }
-            (["", "", both] | ["", both, ""], _) => both.parse(),
-            (["", minimum, increment], _) => format!("{minimum}/{increment}").parse(),
-            ([both, ..], _) => both.parse(),
+            (["", "", both] | ["", both, ""], _) => Steps::read(both),
+            (["", minimum, increment], _) => Steps::read(&format!("{minimum}/{increment}")),
+            ([both, ..], _) => Steps::read(both),
         }
     }
 
@@ -312,24 +318,29 @@ impl<'a> Reader<'a> {
         name.chars().map(|c| if c.is_control() { ' ' } else { c }).take(NAME_MAX).collect()
     }
 
-    pub(super) fn finish(mut self) -> Result<List, String> {
+    pub(super) fn finish(mut self) -> Result<List, Message> {
         if self.lines.is_empty() {
-            return Err("the list has no prices below its headings".to_owned());
+            return Err("the list has no prices below its headings".into());
         }
         let currency = self.currency()?;
         self.notes.extend(self.dates.apply(&mut self.lines, &self.remarks, self.options)?);
         let LeftOut { remarks, for_some_callers, inbound } = self.left_out;
+        self.notes.extend(
+            (remarks > 0).then(|| message!("Rows with only a remark are left out: {0}.", remarks)),
+        );
         for (count, kind) in [
-            (remarks, "Rows with only a remark"),
             (for_some_callers, "Rows that are only for some callers"),
             (inbound, "Rows for inbound calls"),
         ] {
-            self.notes.extend((count > 0).then(|| format!("{kind} are left out: {count}.")));
+            self.notes.extend(
+                (count > 0).then(|| message!("{0} are left out: {1}.", Message::from(kind), count)),
+            );
         }
         let blocked = self.lines.iter().filter(|line| line.price == BLOCKED).count();
-        self.notes.extend((blocked > 0).then(|| format!("Prefixes that are blocked: {blocked}.")));
+        self.notes
+            .extend((blocked > 0).then(|| message!("Prefixes that are blocked: {0}.", blocked)));
         let note = "The list has countries. Each costs as much as its most expensive network.";
-        self.notes.extend(self.takes_highest.then(|| note.to_owned()));
+        self.notes.extend(self.takes_highest.then(|| note.into()));
         let mut prices: Vec<_> = self.places.into_iter().collect();
         prices.sort_unstable_by_key(|(_, place)| *place);
         let prices = prices.into_iter().map(|(price, _)| price).collect();
@@ -337,7 +348,7 @@ impl<'a> Reader<'a> {
         Ok(List { sheets, lines, prices, currency, notes, takes_highest })
     }
 
-    fn currency(&self) -> Result<String, String> {
+    fn currency(&self) -> Result<String, Message> {
         let mut named = self.currencies.clone();
         named.extend(self.remarks.currencies.iter().cloned());
         named.extend(self.options.currency.iter().map(|code| code.to_uppercase()));
@@ -348,8 +359,8 @@ impl<'a> Reader<'a> {
         let is_code = |code: &str| code.len() == 3 && code.bytes().all(|b| b.is_ascii_uppercase());
         match &Vec::from_iter(named)[..] {
             [code] if is_code(code) => Ok(code.clone()),
-            [] | [_] => Err("give the currency with --currency, such as USD or EUR".to_owned()),
-            several => Err(format!("a list has one currency, not {}", several.join(" and "))),
+            [] | [_] => Err("give the currency with --currency, such as USD or EUR".into()),
+            several => Err(message!("a list has one currency, not {0}", several.join(" and "))),
         }
     }
 }

@@ -52,7 +52,7 @@ pub(super) async fn restore(data_dir: &Path, mut plan: Plan) -> Result<(), Error
     if done.refusals > 0 {
         return plan.report(done);
     }
-    host.disk.remove(MARKER).map_err(Error::io(format!("remove {MARKER} in {directory}")))?;
+    host.disk.remove(MARKER).map_err(Error::file("remove", &format!("{directory}/{MARKER}")))?;
     if let Ok(config) = Config::load(Settings::default(), None, data_dir) {
         plan.warn_of_expiry(config.record_days, host.clock.unix_ms());
     }
@@ -67,7 +67,7 @@ pub(super) async fn restore(data_dir: &Path, mut plan: Plan) -> Result<(), Error
 }
 
 async fn start(host: &Host, plan: &Plan) -> Result<Node, Error> {
-    host.disk.replace(MARKER, b"").map_err(Error::io(format!("write {MARKER}")))?;
+    host.disk.replace(MARKER, b"").map_err(Error::file("write", &MARKER))?;
     settings::install(host, plan)?;
     // CDRs, trunks and balances refer to the switch's name, which `fipple up` takes from the node.
     let name = plan.machines.first().map(|it| it.switch.as_ref().unwrap_or(&it.name).clone());

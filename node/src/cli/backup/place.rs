@@ -78,7 +78,7 @@ impl Found {
         match self {
             Self::File(path) => {
                 let name = path.display().to_string();
-                let file = files::open(path).map_err(Error::io(format!("read {name}")))?;
+                let file = files::open(path).map_err(Error::file("read", &name))?;
                 Reader::open(name, Box::new(FileInput(file))).await
             }
             #[cfg(feature = "server")]

@@ -92,7 +92,7 @@ pub(super) async fn to_file(
             if is_output { Box::new(io::stdout()) } else { Box::new(&part) };
         let mut output = FileOutput { name: &name, file: &mut BufWriter::new(out) };
         let summary = write(&mut source, &mut output).await?;
-        part.sync_all().map(|()| summary).map_err(Error::io(format!("write {name}")))
+        part.sync_all().map(|()| summary).map_err(Error::file("write", &name))
     };
     let summary: Summary =
         written.await.inspect_err(|_| drop(std::fs::remove_file(saving.part())))?;

@@ -108,10 +108,10 @@ fn compare(host: &Host, plan: &Plan) -> Result<(), Error> {
 }
 
 fn read(host: &Host) -> Result<Option<String>, Error> {
-    let bytes = host.disk.read(CONFIG_FILE).map_err(Error::io(format!("read {CONFIG_FILE}")))?;
+    let bytes = host.disk.read(CONFIG_FILE).map_err(Error::file("read", &CONFIG_FILE))?;
     Ok(bytes.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
 }
 
 fn write(host: &Host, name: &str, text: &str) -> Result<(), Error> {
-    host.disk.replace(name, text.as_bytes()).map_err(Error::io(format!("write {name}")))
+    host.disk.replace(name, text.as_bytes()).map_err(Error::file("write", &name))
 }

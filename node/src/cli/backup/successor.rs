@@ -53,7 +53,7 @@ impl Inheritance {
     pub(super) fn leave_for_up(plan: &Plan, host: &Host) -> Result<Vec<String>, Error> {
         let Some(inheritance) = Self::of(plan) else { return Ok(Vec::new()) };
         let written = host.disk.replace(PENDING, json!(inheritance).to_string().as_bytes());
-        written.map_err(Error::io(format!("write {PENDING}")))?;
+        written.map_err(Error::file("write", &PENDING))?;
         Ok(vec![format!("switch.{}", inheritance.from)])
     }
 
@@ -110,7 +110,7 @@ impl Inheritance {
         if heir != self.from && switches.iter().all(|switch| switch.name != self.from) {
             retrying(|| credit::write_off_all(client, &self.from)).await?;
         }
-        setup::open(data_dir)?.disk.remove(PENDING).map_err(Error::io(format!("remove {PENDING}")))
+        setup::open(data_dir)?.disk.remove(PENDING).map_err(Error::file("remove", &PENDING))
     }
 }
 

@@ -217,7 +217,7 @@ async fn states_of<'a>(
             let fields = client.get(&document_path(id, carrier)).await?;
             let Some(fields) = fields.as_object() else { continue };
             for state in states_of_carrier((id, carrier), fields, &switches) {
-                states.push((account.name.as_str(), state));
+                states.push((account.name.as_str(), state.value));
             }
         }
     }

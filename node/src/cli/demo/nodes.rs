@@ -76,8 +76,7 @@ impl Nodes {
         let directory = std::env::temp_dir().join(format!("fipple-demo-{}", std::process::id()));
         // An earlier process with the same ID may have left one.
         let _absent = fs::remove_dir_all(&directory);
-        fs::create_dir_all(&directory)
-            .map_err(Error::io(format!("create {}", directory.display())))?;
+        fs::create_dir_all(&directory).map_err(Error::file("create", &directory.display()))?;
         let program =
             std::env::current_exe().map_err(Error::io("find the file of this program"))?;
         let statuses = watch::Sender::default();
@@ -86,8 +85,7 @@ impl Nodes {
 
     /// This machine, for what runs in the process of the demo.
     pub(super) fn host(&self) -> Result<Host, Error> {
-        Host::system(&self.directory)
-            .map_err(Error::io(format!("open {}", self.directory.display())))
+        Host::system(&self.directory).map_err(Error::file("open", &self.directory.display()))
     }
 
     /// Creates a cluster and starts its first node.
@@ -333,7 +331,7 @@ impl Drop for Process {
 #[expect(clippy::disallowed_methods, reason = "the demo always runs on a real machine")]
 fn append_to(path: &Path) -> Result<fs::File, Error> {
     let file = fs::File::options().create(true).append(true).open(path);
-    file.map_err(Error::io(format!("write {}", path.display())))
+    file.map_err(Error::file("write", &path.display()))
 }
 
 #[expect(clippy::disallowed_methods, reason = "the demo always runs on a real machine")]

@@ -31,7 +31,7 @@ pub(super) fn read(path: &Path) -> Result<Option<String>, Error> {
     match fs::read_to_string(path) {
         Ok(text) => Ok(Some(text)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(Error::io(format!("read {}", path.display()))(error)),
+        Err(error) => Err(Error::file("read", &path.display())(error)),
     }
 }
 
@@ -53,7 +53,7 @@ fn write(path: &Path, text: &str, model: Option<&Path>) -> Result<(), Error> {
         file.sync_all()?;
         fs::rename(&new_path, path)
     };
-    write().map_err(Error::io(format!("write {}", path.display())))
+    write().map_err(Error::file("write", &path.display()))
 }
 
 /// Whether there was a file to rename, and none in its way.
@@ -61,7 +61,7 @@ fn write(path: &Path, text: &str, model: Option<&Path>) -> Result<(), Error> {
 fn rename_if_free(from: &Path, to: &Path) -> Result<bool, Error> {
     let is_possible = from.exists() && !to.exists();
     if is_possible {
-        fs::rename(from, to).map_err(Error::io(format!("rename {}", from.display())))?;
+        fs::rename(from, to).map_err(Error::file("rename", &from.display()))?;
     }
     Ok(is_possible)
 }
@@ -190,9 +190,7 @@ impl Disk {
         }
         match &restored {
             Some(text) => write(path, text, None)?,
-            None => {
-                fs::remove_file(path).map_err(Error::io(format!("remove {}", path.display())))?
-            }
+            None => fs::remove_file(path).map_err(Error::file("remove", &path.display()))?,
         }
         self.note(if restored.is_some() { "restored" } else { "removed" }, path);
         self.forget_copy(path)
@@ -216,7 +214,7 @@ impl Disk {
         let copy = saved(path);
         match fs::remove_file(&copy) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(Error::io(format!("remove {}", copy.display()))(error))
+                Err(Error::file("remove", &copy.display())(error))
             }
             _ => Ok(()),
         }

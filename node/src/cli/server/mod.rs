@@ -79,7 +79,8 @@ pub(super) async fn run(data_dir: &Path, command: Command, json: bool) -> Result
     let client = || Client::open(data_dir);
     match command {
         Command::Person(wanted) => {
-            let host = Host::system(data_dir).map_err(Error::io("open the data directory"))?;
+            let host = Host::system(data_dir)
+                .map_err(Error::file("open the data directory", &data_dir.display()))?;
             people::person(&client()?, &host, wanted, json).await
         }
         Command::People { account } => people::people(&client()?, &account, json).await,

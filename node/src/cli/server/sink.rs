@@ -88,7 +88,8 @@ pub(crate) async fn run(
         id => id,
     };
     let only = account.as_ref().map(|id| format!("account={id}&")).unwrap_or_default();
-    let host = Host::system(data_dir).map_err(Error::io("open the data directory"))?;
+    let host = Host::system(data_dir)
+        .map_err(Error::file("open the data directory", &data_dir.display()))?;
     let sink = sinks::open(host, data_dir, &to, Settings { account, table, is_csv: csv, secret })?;
     let interval = every.map_or(sink.interval(), |seconds| Duration::from_secs(seconds.into()));
     let path = format!("/v2/records/feed?{only}");

@@ -95,11 +95,12 @@ pub(super) fn described(layout: &ImportLayout) -> String {
 /// Shows how a refused file was read, so that the user can correct that.
 pub(super) fn check(layout: &ImportLayout, json: bool) -> Result<(), Error> {
     let Some(problem) = &layout.problem else { return Ok(()) };
-    if !json && problem.contains("--") {
+    let has_columns = layout.sheets.iter().any(|sheet| !sheet.columns.is_empty());
+    if !json && has_columns {
         print(&described(layout))?;
     }
-    let meanings = match problem.contains("--column") {
-        true => format!(".\nA column can be: {}", layout.meanings.join(", ")),
+    let meanings = match has_columns {
+        true => format!(".\nWith --column, a column can be: {}", layout.meanings.join(", ")),
         false => String::new(),
     };
     Err(Error::Answer {

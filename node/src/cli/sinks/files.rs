@@ -21,7 +21,7 @@ pub(super) struct Files {
 
 impl Files {
     pub(super) fn new(folder: &Path, is_csv: bool) -> Result<Self, Error> {
-        fs::create_dir_all(folder).map_err(Error::io(format!("create {}", folder.display())))?;
+        fs::create_dir_all(folder).map_err(Error::file("create", &folder.display()))?;
         Ok(Self { folder: folder.to_owned(), is_csv })
     }
 
@@ -50,6 +50,6 @@ impl Receiver for Files {
             false => ("jsonl", records.iter().map(|record| format!("{record}\n")).collect()),
         };
         let saved = self.save(&format!("records-{name}.{ending}"), &text);
-        saved.map_err(Error::io(format!("write into {}", self.folder.display())))
+        saved.map_err(Error::file("write into", &self.folder.display()))
     }
 }

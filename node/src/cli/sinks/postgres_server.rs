@@ -125,7 +125,7 @@ impl Server {
 
 #[expect(clippy::disallowed_methods, reason = "the user's own file, not a node's")]
 fn trust_in(file: &Path) -> Result<Arc<ClientConfig>, Error> {
-    let pem = std::fs::read(file).map_err(Error::io(format!("read {}", file.display())))?;
+    let pem = std::fs::read(file).map_err(Error::file("read", &file.display()))?;
     let authorities: Vec<_> = CertificateDer::pem_slice_iter(&pem).flatten().collect();
     if authorities.is_empty() {
         return Err(Error::Usage(format!("{} has no certificate in PEM", file.display())));

@@ -21,7 +21,7 @@ use hyper::{Method, Request};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use super::wording::for_the_command_line;
+use super::wording::{of_older_node, with_advice};
 use crate::Error;
 
 /// How long the command line waits for a connection to the node of its data directory, mostly on
@@ -79,7 +79,7 @@ impl Client {
         if !data_directory.exists() {
             return Err(Error::NotInitialised { directory });
         }
-        let host = Host::system(data_directory).map_err(Error::io(format!("open {directory}")))?;
+        let host = Host::system(data_directory).map_err(Error::file("open", &directory))?;
         let named = |error: Error| error.in_directory(data_directory);
         let Some(admin_key) = read_admin_key(&host).map_err(named)? else {
             return Err(Error::NotInitialised { directory });
@@ -310,6 +310,7 @@ impl Client {
             .uri(path)
             .header(HOST, self.api.address.to_string())
             .header(TOKEN_HEADER, &self.admin_key)
+            .header("prefer", "command-line")
             .header(CONTENT_TYPE, "application/json");
         match header {
             Some((name, value)) => request.header(name, value),
@@ -367,6 +368,13 @@ impl Client {
     }
 }
 
+fipple_model::view! {
+    /// What `Prefer: command-line` adds to an error.
+    struct Wording {
+        command_line: Option<&'a str> = "command_line";
+    }
+}
+
 /// The JSON of an answer, or the error that it reports.
 fn envelope(reply: &Reply) -> Result<Value, Error> {
     let status = reply.status;
@@ -385,7 +393,12 @@ fn envelope(reply: &Reply) -> Result<Value, Error> {
         None => (envelope["error"].as_str(), envelope["message"].as_str()),
     };
     let code = code.unwrap_or_default().to_owned();
-    let message = for_the_command_line(&code, message.unwrap_or("the node gave no reason"));
+    let message = message.unwrap_or("the node gave no reason");
+    let message = match Wording::of(&envelope).command_line() {
+        Some(_) if problems.as_deref() == Some(message) => with_advice(&code, message),
+        Some(own) => with_advice(&code, own),
+        None => of_older_node(&code, message),
+    };
     Err(Error::Answer { status, code, message })
 }
 

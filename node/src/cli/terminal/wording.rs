@@ -1,5 +1,4 @@
-//! REST's error messages, reworded for the command line: they name requests and headers, which
-//! someone who typed a command does not know.
+//! Error messages for the command line, whose users know neither requests nor headers.
 
 /// What marks a part of a message that only helps users of REST.
 const REQUESTS: [&str; 5] = ["GET /", "PUT /", "POST /", "PATCH ", "DELETE /"];
@@ -8,16 +7,21 @@ const REQUESTS: [&str; 5] = ["GET /", "PUT /", "POST /", "PATCH ", "DELETE /"];
 const HEADERS: [(&str, &str); 3] =
     [("Idempotency-Key", "--key"), ("If-Match header", "--revision"), ("If-Match", "--revision")];
 
-/// The message without the parts about REST, and with the command that helps.
-pub(super) fn for_the_command_line(code: &str, message: &str) -> String {
+/// Adds the command that helps.
+pub(super) fn with_advice(code: &str, message: &str) -> String {
+    let message = message.trim_end_matches('.');
+    advice(code).map_or_else(|| message.to_owned(), |advice| format!("{message}. {advice}"))
+}
+
+/// The same for an older node, which words its errors only for REST.
+pub(super) fn of_older_node(code: &str, message: &str) -> String {
     let message = message.trim_end_matches('.');
     // A switch's own words stay as they are.
     let kept = if code == "refused_by_switch" { message.to_owned() } else { without_rest(message) };
-    match (kept.is_empty(), advice(code)) {
-        (true, None) => message.to_owned(),
-        (true, Some(advice)) => advice.to_owned(),
-        (false, None) => kept,
-        (false, Some(advice)) => format!("{kept}. {advice}"),
+    if kept.is_empty() {
+        advice(code).unwrap_or(message).to_owned()
+    } else {
+        with_advice(code, &kept)
     }
 }
 
@@ -76,7 +80,7 @@ mod tests {
             ("unknown_path", "GET /v2 lists what there is.", "GET /v2 lists what there is"),
         ];
         for (code, message, expected) in cases {
-            assert_eq!(for_the_command_line(code, message), expected);
+            assert_eq!(of_older_node(code, message), expected);
         }
     }
 }

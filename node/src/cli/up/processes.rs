@@ -109,7 +109,7 @@ impl Processes {
         self.check_units(has_token)?;
         let folder = self.folder();
         let (path, owner) = (folder.path(), self.owner().unzip());
-        let cannot = || Error::io(format!("create {}", path.display()));
+        let cannot = || Error::file("create", &path.display());
         if !path.exists() {
             match self.mode {
                 Mode::Systemd => symlink(UNIT_FOLDER, path).map_err(cannot())?,
@@ -231,7 +231,7 @@ impl Processes {
         command.env_remove("FIPPLE_TOKEN").stdin(Stdio::null()).stdout(Stdio::null());
         if self.mode == Mode::Background {
             let path = self.data_dir.join(LOG_FILE);
-            command.stderr(open_log(&path).map_err(Error::io(format!("open {}", path.display())))?);
+            command.stderr(open_log(&path).map_err(Error::file("open", &path.display()))?);
         }
         Ok(command)
     }

@@ -7,7 +7,7 @@ use axum::body::{Body, Bytes};
 use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_pbx::accounts::filters::API_PAGE_ROWS_MAX;
 use fipple_pbx::accounts::{Feed, Problems, Rejection};
 use futures_util::stream;
@@ -76,8 +76,8 @@ async fn changes(request: AccountRequest) -> Result<Response, Failure> {
             );
         }
         _ => {
-            let why = "must be one of normal, longpoll, continuous";
-            return Err(Rejection::Invalid(Problems::one("feed", "enum", why)).into());
+            let why = message!("must be one of {0}", "normal, longpoll, continuous");
+            return Err(Rejection::Invalid(Problems::coded("feed", "enum", why)).into());
         }
     };
     let changes = feed.next(&since, limit, Instant::now() + wait).await?;

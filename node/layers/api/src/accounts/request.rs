@@ -305,7 +305,10 @@ impl AccountRequest {
 
     /// The revision that the document must have, from the header `If-Match`.
     pub(crate) fn expected(&self) -> Result<Option<Revision>, Failure> {
-        let wrong = || malformed("If-Match must contain a revision");
+        let wrong = || {
+            malformed("If-Match must contain a revision")
+                .for_commands("The request is malformed: --revision must contain a revision.")
+        };
         expected(&self.headers).map(|revision| revision.ok_or_else(wrong)).transpose()
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message::{Coded, Codes, Message};
 use fipple_rest::account::{ImportColumn, ImportLayout, ImportSheet};
 use fipple_sheet::{Choices, Layout};
 use serde::de::DeserializeOwned;
@@ -25,7 +26,11 @@ fn json<T: DeserializeOwned + Default>(
     Ok(read.map_err(|_| invalid(name, rule))?.unwrap_or_default())
 }
 
-pub(crate) fn shown(layout: Layout, meanings: &[&str], problem: Option<String>) -> ImportLayout {
+pub(crate) fn shown(
+    layout: Layout,
+    meanings: &[&str],
+    problem: Option<Message>,
+) -> Coded<ImportLayout> {
     let sheets = layout.sheets.into_iter().map(|sheet| {
         let columns = sheet.columns.into_iter().map(|it| ImportColumn {
             letter: it.letter,
@@ -37,5 +42,7 @@ pub(crate) fn shown(layout: Layout, meanings: &[&str], problem: Option<String>) 
         ImportSheet { name: sheet.name, state, rows: sheet.rows, columns: columns.collect() }
     });
     let meanings = meanings.iter().map(|meaning| (*meaning).to_owned()).collect();
-    ImportLayout { sheets: sheets.collect(), meanings, problem }
+    let mut codes = Codes::default();
+    let problem = problem.map(|it| it.into_part(&mut codes));
+    Coded { value: ImportLayout { sheets: sheets.collect(), meanings, problem }, codes }
 }

@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::{Coded, Codes, take_codes};
 use fipple_callflow::FRAUD_ALARM;
 use fipple_rest::account::FraudAlarm;
 use fipple_store::documents::database_of;
@@ -24,21 +25,23 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn alarm(request: &AccountRequest) -> Result<FraudAlarm, Failure> {
+async fn alarm(request: &AccountRequest) -> Result<Coded<FraudAlarm>, Failure> {
     let database = database_of(request.account());
     let found = request.state.documents.get(&database, FRAUD_ALARM).await?;
-    let fields = found.map(|alarm| alarm.fields()).unwrap_or_default();
+    let mut fields = found.map(|alarm| alarm.fields()).unwrap_or_default();
+    let codes = take_codes(&mut fields);
     let alarm = fipple_model::FraudAlarm(&fields);
-    Ok(FraudAlarm {
+    let value = FraudAlarm {
         is_raised: alarm.reason().is_some(),
         reason: alarm.reason().map(str::to_owned),
         stops: alarm.written_stops(),
         since_ms: alarm.since_ms(),
-    })
+    };
+    Ok(Coded { value, codes: Codes::stored(codes, alarm.reason().as_slice()) })
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    Ok(Success::ok(&alarm(&request).await?)?.into_response())
+    Ok(Success::coded(alarm(&request).await?)?.into_response())
 }
 
 async fn clear(request: AccountRequest) -> Result<Response, Failure> {

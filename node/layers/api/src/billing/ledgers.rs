@@ -14,8 +14,8 @@ use serde_json::{Map, Value, json};
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::{search_of, until_ms};
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{invalid, log_page};
-use crate::http::refusal::{conflict, sentence, try_again};
+use crate::http::paging::{coded_page, invalid};
+use crate::http::refusal::{conflict, missing, sentence, try_again};
 use crate::http::route::Access::{AccountAdmin, Operator};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
@@ -85,6 +85,10 @@ impl From<Refused> for Failure {
         let message = sentence(&refused);
         match refused {
             Refused::NoCredit => Self::new(StatusCode::PAYMENT_REQUIRED, "no_credit", message),
+            Refused::UnknownSwitch(name) => Self {
+                status: StatusCode::CONFLICT,
+                ..missing("conflict", &format!("switch {name:?}"), None)
+            },
             Refused::Conflict(_) => conflict("conflict", message),
             Refused::Unavailable(_) => try_again("credit_unavailable", message),
             Refused::Node(error) => error.into(),
@@ -107,10 +111,10 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
     let page = request.state.server.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
-    for entry in &mut entries {
+    for entry in &mut entries.value {
         entry.account = Some(LedgerAccount { id: request.account().to_owned() });
     }
-    log_page(&request, &entries, next, &unanswered)
+    coded_page(&request, entries, next, &unanswered)
 }
 
 async fn total(request: AccountRequest) -> Result<Response, Failure> {

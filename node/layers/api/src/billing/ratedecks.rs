@@ -6,7 +6,7 @@ use fipple_callflow::number::{account_country, normalized, prefixes_of_country};
 use fipple_model::{Document, Summary};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights, checked};
 use fipple_pbx::rates::{Found, Import, Stored};
-use fipple_rates::import::{MEANINGS, Options, Preview, read_iso_time};
+use fipple_rates::import::{MEANINGS, Options, Preview, Steps, read_iso_time};
 use fipple_rest::account::{
     ImportLayout, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff,
 };
@@ -80,10 +80,11 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let import = match import {
         Ok(import) => import,
         Err(_) if is_preview => {
-            let refused = RatedeckImport { layout, ..RatedeckImport::default() };
-            return Ok(Success::ok(&refused)?.into_response());
+            let refused =
+                layout.map(|layout| RatedeckImport { layout, ..RatedeckImport::default() });
+            return Ok(Success::coded(refused)?.into_response());
         }
-        Err(why) => return Err(Rejection::Invalid(Problems::one("file", "invalid", why)).into()),
+        Err(why) => return Err(Rejection::Invalid(Problems::coded("file", "invalid", why)).into()),
     };
     if !is_dry_run {
         let (requester, rights) = (request.requester()?, request.rights()?);
@@ -96,7 +97,8 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
         let place = Place { account, kind, id: id.as_deref().unwrap_or_default() };
         replace(&request, place, before, &import).await?;
     }
-    Ok(Success::ok(&shown(id, import.preview, layout))?.into_response())
+    Ok(Success::coded(import.preview.map(|preview| shown(id, preview, layout.value)))?
+        .into_response())
 }
 
 fn shown(id: Option<String>, preview: Preview, layout: ImportLayout) -> RatedeckImport {
@@ -167,13 +169,13 @@ fn options(request: &AccountRequest) -> Result<Options, Failure> {
         code.ok_or_else(|| invalid("currency", "must be a code such as EUR"))
     };
     let dates = given("dates").map(str::parse).transpose();
-    let steps = given("steps").map(str::parse).transpose();
+    let steps = given("steps").map(Steps::read).transpose();
     Ok(Options {
         now_s: u32::try_from(request.state.host.clock.unix_ms() / 1_000).unwrap_or(u32::MAX),
         from_s: given("from").map(time).transpose()?,
         has_only_changes: request.is_on("changes")?,
         dates: dates.map_err(|why| invalid("dates", why))?,
-        steps: steps.map_err(|why: String| invalid("steps", &why))?,
+        steps: steps.map_err(|why| Rejection::Invalid(Problems::coded("steps", "type", why)))?,
         price_column: given("price").map(str::to_owned),
         currency: given("currency").map(currency).transpose()?,
         choices: choices(request)?,

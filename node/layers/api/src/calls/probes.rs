@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::Coded;
 use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
 use fipple_pbx::accounts::{Problems, Rejection};
@@ -16,7 +17,7 @@ use serde_json::{Map, Value, json};
 use super::history::search_of;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{invalid, log_page, number};
+use crate::http::paging::{coded_page, invalid, log_page, number};
 use crate::http::route::Access::{self, AccountAdmin, Operator};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
@@ -113,16 +114,16 @@ async fn shown(
     request: &AccountRequest,
     stored: &Stored,
     all: &[Path],
-) -> Result<rest::Probe, Failure> {
+) -> Result<Coded<rest::Probe>, Failure> {
     let mut own = Vec::new();
     for path in all.iter().filter(|path| path.of == *stored) {
         own.push(request.state.server.probes.history.summary(path).await?);
     }
-    Ok(stored.clone().shown(own))
+    Ok(Coded::<Vec<_>>::from_iter(own).map(|own| stored.clone().shown(own)))
 }
 
 async fn answer(request: &AccountRequest, stored: &Stored) -> Result<Success, Failure> {
-    Success::ok(&shown(request, stored, &paths(request).await?).await?)
+    Success::coded(shown(request, stored, &paths(request).await?).await?)
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
@@ -135,7 +136,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let summaries = listed.iter().flat_map(|probe| &probe.paths);
     let uptimes: Vec<_> = summaries.filter_map(|path| path.uptime_percent).collect();
     let listing = ProbeListing { uptime_percent: mean_uptime(&uptimes) };
-    Ok(Success::ok(&listed)?.beside(json!(listing)).into_response())
+    Ok(Success::coded(Coded::<Vec<_>>::from_iter(listed))?.beside(json!(listing)).into_response())
 }
 
 async fn read(request: AccountRequest) -> Result<Response, Failure> {
@@ -228,7 +229,7 @@ async fn page(request: AccountRequest, period: Period) -> Result<Response, Failu
     let history = &request.state.server.probes.history;
     if period == Period::Call {
         let (calls, next, unanswered) = history.calls(path, search).await?;
-        return log_page(&request, &calls, next, &unanswered);
+        return coded_page(&request, calls.into_iter().collect(), next, &unanswered);
     }
     let (periods, next, unanswered) = history.periods(path, period, search).await?;
     log_page(&request, &periods, next, &unanswered)

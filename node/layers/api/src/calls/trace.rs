@@ -15,6 +15,7 @@ use super::history::owners;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::path::Names;
+use crate::http::refusal::missing;
 use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::{Data, ListWithGaps};
 use crate::http::route::{BOTH_ROLES, Route, account_route, route};
@@ -98,11 +99,9 @@ async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> 
 }
 
 fn unknown(uuid: &str) -> Failure {
-    let message = format!(
-        "There is no record of a call {uuid}. A call has its story a few seconds after it has \
-         ended."
-    );
-    Failure::new(StatusCode::NOT_FOUND, "unknown_call", message)
+    let what =
+        format!("record of a call {uuid}. A call has its story a few seconds after it has ended");
+    missing("unknown_call", &what, None)
 }
 
 async fn tell(

@@ -20,6 +20,7 @@ use crate::http::body::{Data, RequestData};
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
+use crate::http::refusal::missing;
 use crate::http::route::Content::{self, List};
 use crate::http::route::{Route, route};
 use crate::state::ApiState;
@@ -275,10 +276,8 @@ fn find(state: &ApiState, id_or_name: &str) -> Result<NodeId, Failure> {
             Err(conflict("ambiguous_member", message))
         }
         (None, _) => {
-            let message = format!(
-                "There is no member {id_or_name}. GET /v2/cluster/members lists all members."
-            );
-            Err(Failure::new(StatusCode::NOT_FOUND, "unknown_member", message))
+            let hint = "GET /v2/cluster/members lists all members";
+            Err(missing("unknown_member", &format!("member {id_or_name}"), Some(hint)))
         }
     }
 }
@@ -361,8 +360,9 @@ async fn revoke_token(
         Some(true) => Success::ok(&serde_json::json!({ "id": id })),
         _ => {
             let message = "This node has no such token. Only the node that created a token can \
-                           revoke it. GET /v2/cluster/tokens lists the tokens of this node.";
-            Err(Failure::new(StatusCode::NOT_FOUND, "unknown_token", message))
+                           revoke it.";
+            Err(Failure::new(StatusCode::NOT_FOUND, "unknown_token", message)
+                .rest_hint("GET /v2/cluster/tokens lists the tokens of this node."))
         }
     }
 }

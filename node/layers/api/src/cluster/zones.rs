@@ -13,6 +13,7 @@ use crate::http::body::{Data, RequestData};
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
+use crate::http::refusal::missing;
 use crate::http::route::{Content, Route, route};
 use crate::state::ApiState;
 
@@ -70,8 +71,11 @@ async fn change(
         return Err(Failure::new(StatusCode::CONFLICT, "not_a_full_member", message));
     }
     if !names(&state).contains(&name) {
-        let message = format!("There is no zone {name}. `fipple zones` lists them.");
-        return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_zone", message));
+        return Err(missing(
+            "unknown_zone",
+            &format!("zone {name}. `fipple zones` lists them"),
+            None,
+        ));
     }
     state.accounts.change_zone(&name, &change, &state.catalog.now()).await?;
     Success::ok(&zone(&state, name).await)

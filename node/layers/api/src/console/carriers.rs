@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::Coded;
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_pbx::carriers::presets;
@@ -62,10 +63,10 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let mut states = Vec::new();
     for (id, carrier) in all_of(&request, "resources").await? {
         for mut state in states_of_carrier((account, &id), &carrier, &switches) {
-            state.is_for_emergencies = Some(emergency == Some(&state.gateway));
-            state.resource_id = Some(id.clone());
+            state.value.is_for_emergencies = Some(emergency == Some(&state.gateway));
+            state.value.resource_id = Some(id.clone());
             states.push(state);
         }
     }
-    Ok(Success::ok(&states)?.into_response())
+    Ok(Success::coded(Coded::<Vec<_>>::from_iter(states))?.into_response())
 }

@@ -29,9 +29,9 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/https`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let mut shown = request.state.server.https.shown();
-    shown["url"] = json!(listener::url(&request.state));
-    shown["listen"] = json!(request.state.https_address);
-    Ok(Success::ok(&shown)?.into_response())
+    shown.value["url"] = json!(listener::url(&request.state));
+    shown.value["listen"] = json!(request.state.https_address);
+    Ok(Success::coded(shown)?.into_response())
 }
 
 /// `PUT /v2/https`

@@ -140,7 +140,7 @@ impl Test<'_> {
         let step = |name, verdict| step(gateway.server(), name, verdict);
         let next_hop = match (problem(self.trunk.fields, place, None), Server::of(gateway)) {
             (Some(problem), _) | (_, Err(problem)) => {
-                return Ok(vec![step("settings", Failed(Message::uncoded(&problem)))]);
+                return Ok(vec![step("settings", Failed(Message::plain(&problem)))]);
             }
             (None, Ok((server, proxy))) => proxy.unwrap_or(server),
         };
@@ -208,7 +208,7 @@ impl Test<'_> {
                 "no {0} connection to {1}: {2}",
                 how,
                 address,
-                Message::uncoded(&error)
+                Message::plain(&error)
             )),
             Ok(reply) if reply.has_only_wildcard && check == Some(Check::Name) => Failed(message!(
                 "the certificate covers {0} only by a wildcard, which the switch refuses: see \
@@ -229,7 +229,7 @@ impl Test<'_> {
     }
 
     /// The gateway's state on each switch.
-    async fn states(&self, gateway: Gateway<'_>) -> Result<Vec<GatewayState>, Failure> {
+    async fn states(&self, gateway: Gateway<'_>) -> Result<Vec<Coded<GatewayState>>, Failure> {
         let (account, Trunk { id, fields }) = (self.request.account(), self.trunk);
         let mut all = states_of_carrier((account, id), fields, &switches_of(self.request).await?);
         all.retain(|it| it.gateway == fipple_callflow::gateway_name(account, id, gateway.index));
@@ -255,8 +255,10 @@ impl Test<'_> {
                 let switch = good.switch.as_deref().unwrap_or_default();
                 return Ok(Passed(message!("{0} is registered (200 OK)", switch)));
             }
-            if !all.iter().any(GatewayState::is_pending) || Instant::now() >= until {
-                let why = all.into_iter().find_map(|it| it.why).map(Message::from);
+            if !all.iter().any(|it| it.is_pending()) || Instant::now() >= until {
+                let why = all
+                    .into_iter()
+                    .find_map(|it| Some(Message { value: it.value.why?, codes: it.codes }));
                 return Ok(Failed(why.unwrap_or_else(|| "the carrier does not answer".into())));
             }
             sleep(POLL).await;
@@ -268,7 +270,7 @@ impl Test<'_> {
         let call = Outgoing { account, device: "trunk-test", from: "", to, through: self.trunk.id };
         let legs = match state.router.authorize(&call).await? {
             Ok(legs) => legs,
-            Err(denial) => return Ok(Failed(format!("{to} {denial}").into())),
+            Err(denial) => return Ok(Failed(message!("{0} {1}", to, denial.reason.message()))),
         };
         let (attempt, limit) = (state.accounts.new_id()?, limit_argument(&legs));
         let ring = Script::PROBE.verb("ring").arg(attempt).arg(account).arg(limit);

@@ -8,6 +8,7 @@ use axum::http::header::{
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_base::message;
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection};
 use serde_json::json;
@@ -131,10 +132,10 @@ async fn uploaded(request: &AccountRequest) -> Result<Attachment, Failure> {
     };
     let is_known = |file: &Attachment| CONTENT_TYPES.contains(&file.content_type.as_str());
     file.filter(is_known).ok_or_else(|| {
-        let why = format!(
-            "must be a picture or an HTML page of up to {} KB, with its Content-Type",
+        let why = message!(
+            "must be a picture or an HTML page of up to {0} KB, with its Content-Type",
             FILE_MAX_BYTES / 1_024
         );
-        Rejection::Invalid(Problems::one("body", "type", why)).into()
+        Rejection::Invalid(Problems::coded("body", "type", why)).into()
     })
 }

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_base::Error;
+use fipple_base::message::{Coded, Codes};
+use fipple_base::{Error, message};
 use fipple_callflow::number::{self, Class, Dialed};
 use fipple_model::{Callflow, Document, PhoneNumber};
 use fipple_pbx::accounts::types::Type;
@@ -236,8 +237,8 @@ fn numbers_in(fields: &mut Map<String, Value>) -> Result<Vec<Value>, Rejection> 
         _ => None,
     });
     numbers.ok_or_else(|| {
-        let why = format!("must be a list of up to {COLLECTION_MAX} phone numbers");
-        Rejection::Invalid(Problems::one("numbers", "type", why))
+        let why = message!("must be a list of up to {0} phone numbers", COLLECTION_MAX);
+        Rejection::Invalid(Problems::coded("numbers", "type", why))
     })
 }
 
@@ -262,7 +263,7 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
     if is_activation || request.method == PUT {
         fields.entry("state").or_insert_with(|| "in_service".into());
     }
-    let (mut done, mut failed) = (Map::new(), Map::new());
+    let (mut done, mut failed, mut codes) = (Map::new(), Map::new(), Codes::default());
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     for written in numbers.iter().filter_map(Value::as_str) {
         let number = accounts.number_meant(request.account(), written).await?;
@@ -282,6 +283,7 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
                 let failure = Failure::from(error);
                 let reason = json!({ "message": failure.message, "error": failure.code });
                 failed.insert(number, reason);
+                codes.include(&failure.codes);
             }
         }
     }
@@ -289,7 +291,7 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
     if !failed.is_empty() {
         data["error"] = failed.into();
     }
-    Ok(Success::ok(&data)?.into_response())
+    Ok(Success::coded(Coded { value: data, codes })?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/{number}/identify`

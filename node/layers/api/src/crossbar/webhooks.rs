@@ -7,7 +7,7 @@ use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled, view};
 use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::TYPES;
 use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
-use fipple_pbx::webhook_events::{ANSWERS, HOOKS, OBJECT, failures_of, sample};
+use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
 use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
 use serde_json::{Value, json};
 
@@ -184,6 +184,7 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
         let failures = Webhook(fields).legacy_failures().cloned().map(Value::Object);
         all.extend(failures.map(|mut failure| {
             failure["hook_id"] = id.as_str().into();
+            add_status_of_older_node(&mut failure);
             failure
         }));
     }
@@ -200,7 +201,11 @@ fn add_request(failure: &mut Value, webhook: Option<&Fields>) {
     let webhook = webhook.map(Webhook).unwrap_or_default();
     failure["method"] = webhook.method().word().into();
     failure["uri"] = webhook.uri().into();
-    let status = Attempt::of(failure).reason().strip_prefix(ANSWERS);
+}
+
+/// Older nodes store the HTTP status only within the reason.
+fn add_status_of_older_node(failure: &mut Value) {
+    let status = Attempt::of(failure).reason().strip_prefix("the server answers ");
     if let Some(code) = status.and_then(|status| status.split(' ').next()) {
         failure["resp_status_code"] = code.into();
     }
@@ -209,7 +214,7 @@ fn add_request(failure: &mut Value, webhook: Option<&Fields>) {
 /// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
 fn shown(attempt: &Entry) -> Option<Value> {
     let failed = FailedDelivery(&attempt.content);
-    Some(json!({
+    let mut shown = json!({
         "hook_id": failed.receiver().filter(|receiver| *receiver != MAIL)?,
         "timestamp": attempt.at_ms / 1_000 + GREGORIAN_1970_S,
         "hook_event": failed.hook(),
@@ -217,7 +222,13 @@ fn shown(attempt: &Entry) -> Option<Value> {
         "result": "failure",
         "reason": failed.reason(),
         "given_up": failed.is_given_up(),
-    }))
+    });
+    match failed.status() {
+        Some(0) => {}
+        Some(status) => shown["resp_status_code"] = status.to_string().into(),
+        None => add_status_of_older_node(&mut shown),
+    }
+    Some(shown)
 }
 
 #[cfg(test)]
@@ -226,7 +237,15 @@ mod tests {
 
     #[test]
     fn a_failure_has_its_method_and_status_even_without_its_webhook() {
-        let mut failure = json!({ "reason": format!("{ANSWERS}502 Bad Gateway") });
+        let logged = |status: Option<u16>| {
+            let reason = "the server answers 502 Bad Gateway";
+            let content = json!({ "receiver": "a", "reason": reason, "status": status });
+            let content = content.as_object().cloned().unwrap();
+            shown(&Entry::new("", Kind::Attempt, String::new(), 0, content)).unwrap()
+        };
+        assert_eq!(logged(Some(429))["resp_status_code"], "429");
+        assert_eq!(logged(Some(0)).get("resp_status_code"), None);
+        let mut failure = logged(None);
         add_request(&mut failure, json!({ "http_verb": "get" }).as_object());
         assert!(failure["method"] == "get" && failure["resp_status_code"] == "502", "{failure}");
         let mut failure = json!({ "reason": "timed out" });

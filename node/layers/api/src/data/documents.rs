@@ -250,6 +250,7 @@ impl<S: Send + Sync> FromRequestParts<S> for Expected {
         revision.map(|revision| Self(Some(revision))).ok_or_else(|| {
             let message = "Invalid If-Match header. Send the `revision` from an earlier response.";
             Failure::new(StatusCode::BAD_REQUEST, "invalid_argument", message)
+                .for_commands("Invalid --revision. Send the `revision` from an earlier response.")
         })
     }
 }

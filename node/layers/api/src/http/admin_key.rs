@@ -83,7 +83,9 @@ impl AdminKey {
 /// # Errors
 /// If the file cannot be read or does not contain a key.
 pub fn read_admin_key(host: &Host) -> Result<Option<String>, Error> {
-    let Some(bytes) = host.disk.read(ADMIN_KEY_FILE).map_err(Error::io("read admin.key"))? else {
+    let Some(bytes) =
+        host.disk.read(ADMIN_KEY_FILE).map_err(Error::file("read", &ADMIN_KEY_FILE))?
+    else {
         return Ok(None);
     };
     let text = String::from_utf8_lossy(&bytes).trim().to_owned();
@@ -103,7 +105,7 @@ fn create(host: &Host) -> Result<String, Error> {
     let text = to_hex(&bytes);
     host.disk
         .replace(ADMIN_KEY_FILE, format!("{text}\n").as_bytes())
-        .map_err(Error::io("write admin.key"))?;
+        .map_err(Error::file("write", &ADMIN_KEY_FILE))?;
     Ok(text)
 }
 

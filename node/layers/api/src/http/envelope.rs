@@ -45,6 +45,9 @@ struct Envelope<'a> {
     gaps: Option<&'a Gaps>,
     #[serde(skip_serializing_if = "Option::is_none")]
     messages: Option<Value>,
+    /// The message, with flags in place of headers and without requests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    command_line: Option<&'a str>,
     #[serde(flatten)]
     extra: Option<&'a Map<String, Value>>,
 }
@@ -59,7 +62,8 @@ pub(crate) async fn wrap(
     let id = id_of(request.headers(), &*state.host.random);
     let (method, path) = (request.method().clone(), request.uri().path().to_owned());
     #[cfg(feature = "server")]
-    let wants_codes = super::messages::are_wanted(request.headers());
+    let wants_codes = prefers(request.headers(), "message-codes");
+    let is_command = prefers(request.headers(), "command-line");
     request.extensions_mut().insert(RequestId(id.clone()));
     let mut response = request_id::done_for(Some(id.clone()), next.run(request)).await;
     let mut failure = None;
@@ -73,7 +77,7 @@ pub(crate) async fn wrap(
             Outcome::Success(success) => render_success(success, &id, messages),
             Outcome::Failure(reason) => {
                 failure = Some(reason.code);
-                render_failure(reason, &id, messages)
+                render_failure(reason, &id, messages, is_command)
             }
         };
         // axum has listed the allowed methods if it refused this one, and a login sets a cookie.
@@ -91,6 +95,11 @@ pub(crate) async fn wrap(
         tracing::debug!(id, %method, path, status = status.as_u16(), failure, "request");
     }
     response
+}
+
+fn prefers(headers: &HeaderMap, wanted: &str) -> bool {
+    let preferences = headers.get_all("prefer").iter().filter_map(|line| line.to_str().ok());
+    preferences.flat_map(|line| line.split(',')).any(|one| one.trim() == wanted)
 }
 
 /// Adds the fields that every response of Kazoo's Crossbar has.
@@ -126,6 +135,7 @@ fn render_success(success: &Success, id: &str, messages: Option<Value>) -> Respo
         message: None,
         error: None,
         gaps: success.gaps.as_ref(),
+        command_line: None,
         messages,
         extra: Some(&success.extra),
     };
@@ -137,7 +147,12 @@ fn render_success(success: &Success, id: &str, messages: Option<Value>) -> Respo
     response
 }
 
-fn render_failure(failure: &Failure, id: &str, messages: Option<Value>) -> Response {
+fn render_failure(
+    failure: &Failure,
+    id: &str,
+    messages: Option<Value>,
+    is_command: bool,
+) -> Response {
     let status = failure.status.as_str().to_owned();
     // Crossbar puts the status into `error`, the word for programs into `message`, and the sentence
     // for people into `data`.
@@ -158,6 +173,8 @@ fn render_failure(failure: &Failure, id: &str, messages: Option<Value>) -> Respo
         message: Some(message),
         error: Some(error),
         gaps: None,
+        command_line: is_command
+            .then(|| failure.for_commands.as_deref().unwrap_or(&failure.message)),
         messages,
         extra: None,
     };
@@ -218,7 +235,10 @@ mod tests {
         assert_eq!((page.revision.as_deref(), page.next.as_deref()), (Some("r"), Some("n")));
         assert_eq!((page.unanswered.len(), page.truncated), (1, true));
         let failure = Failure::new(axum::http::StatusCode::CONFLICT, "conflict", "No.");
-        assert_eq!(read(render_failure(&failure, "", None)).await.message.as_deref(), Some("No."));
+        assert_eq!(
+            read(render_failure(&failure, "", None, false)).await.message.as_deref(),
+            Some("No.")
+        );
     }
 
     #[test]

@@ -46,6 +46,7 @@ impl<S: Send + Sync> FromRequestParts<S> for NoKey {
 fn invalid(why: &str) -> Failure {
     let message = format!("Invalid Idempotency-Key: {why}.");
     Failure::new(StatusCode::BAD_REQUEST, "invalid_idempotency_key", message)
+        .for_commands(&format!("Invalid --key: {why}."))
 }
 
 #[cfg(test)]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use axum::http::HeaderMap;
-use fipple_base::message::{Codes, Parts};
+use fipple_base::message::Codes;
 use serde_json::Value;
 
-use super::matcher::{self, ANY};
+use super::catalog::Entry;
+use super::older_nodes::{self, ANY};
 use super::outcome::Outcome;
 
 /// The fields that can hold a sentence, or a list of them.
@@ -24,12 +24,7 @@ struct Messages<'a> {
     /// What the response's sentences were built from.
     known: &'a Codes,
     /// By their English texts. None if a text has no code.
-    entries: BTreeMap<String, Option<Parts>>,
-}
-
-pub(super) fn are_wanted(headers: &HeaderMap) -> bool {
-    let preferences = headers.get_all("prefer").iter().filter_map(|line| line.to_str().ok());
-    preferences.flat_map(|line| line.split(',')).any(|one| one.trim() == "message-codes")
+    entries: BTreeMap<String, Option<Entry>>,
 }
 
 pub(super) fn of(outcome: &Outcome) -> Value {
@@ -40,7 +35,7 @@ pub(super) fn of(outcome: &Outcome) -> Value {
     let mut found = Messages { known, entries: BTreeMap::new() };
     match outcome {
         Outcome::Failure(failure) => {
-            found.add(&failure.message, ANY);
+            found.add(&failure.message, None);
             failure.data.iter().for_each(|data| found.search(data, false));
         }
         Outcome::Success(success) => {
@@ -58,7 +53,9 @@ pub(super) fn of(outcome: &Outcome) -> Value {
 impl Messages<'_> {
     fn search(&mut self, value: &Value, is_sentence: bool) {
         match value {
-            Value::String(text) if is_sentence => text.lines().for_each(|line| self.add(line, ANY)),
+            Value::String(text) if is_sentence => {
+                text.lines().for_each(|line| self.add(line, None))
+            }
             Value::Array(all) => all.iter().for_each(|one| self.search(one, is_sentence)),
             Value::Object(fields) => {
                 for (name, one) in fields {
@@ -70,18 +67,21 @@ impl Messages<'_> {
         }
     }
 
-    fn add(&mut self, text: &str, allowed: &str) {
+    /// `older` has the codes that the text can have, if it is a part of an older node's sentence.
+    fn add(&mut self, text: &str, older: Option<&str>) {
         if self.entries.len() >= SENTENCES_MAX || self.entries.contains_key(text) {
             return;
         }
-        // Stored codes come from other nodes. A sentence within itself would make clients loop.
-        let is_finite = |it: &&Parts| it.sentences().all(|(_, inner)| inner.len() < text.len());
-        let known = self.known.get(text).filter(is_finite).cloned();
-        let parts = known.or_else(|| matcher::parts_of(text, allowed));
-        self.entries.insert(text.to_owned(), parts.clone());
-        let Some(parts) = parts else { return };
-        for (place, inner) in parts.sentences() {
-            self.add(inner, matcher::allowed_in(&parts.code, place).unwrap_or(ANY));
+        let is_older = self.known.get(text).is_some_and(|parts| parts.template.is_none());
+        let older = older.or(is_older.then_some(ANY));
+        let entry = match older {
+            Some(allowed) => older_nodes::parts_of(text, allowed),
+            None => Entry::built(text, self.known).or_else(|| Entry::fixed(text)),
+        };
+        self.entries.insert(text.to_owned(), entry.clone());
+        let Some(entry) = entry else { return };
+        for (place, inner) in entry.sentences() {
+            self.add(inner, older.and_then(|_| older_nodes::allowed_in(entry.code, place)));
         }
     }
 }
@@ -119,7 +119,43 @@ mod tests {
     }
 
     #[test]
-    fn text_without_codes_gets_the_same_entries() {
+    fn no_other_text_is_matched() {
+        let text = "Node west does not answer";
+        assert_eq!(entries(text.into()), json!({}));
+        assert_eq!(entries(Message::stored(text, Some(Codes::default()))), json!({}));
+        let outer = message!("Switch {0}: {1}", "fs1", Message::stored(text, None));
+        assert_eq!(entries(outer)[text]["code"], "node_does_not_answer");
+    }
+
+    #[test]
+    fn fixed_sentences_need_no_codes() {
+        let denials = fipple_callflow::policy::Reason::with_arguments().map(|it| it.message());
+        for message in denials.chain(["it has crashed".into()]) {
+            let found = entries(message.as_str().into());
+            assert!(found[message.as_str()]["code"].is_string(), "{message:?}");
+            assert_eq!(found, entries(Message::stored(&message, None)));
+            assert_eq!(found, entries(message.clone()));
+            let sentence = message.sentence();
+            assert_eq!(entries(sentence.as_str().into()), entries(sentence));
+        }
+    }
+
+    #[test]
+    fn rejections_are_worded_as_they_are_displayed() {
+        use fipple_pbx::accounts::Rejection;
+        for (rejection, code) in [
+            (Rejection::read_only("name"), "invalid_data"),
+            (Rejection::LimitReached { many: "probes", most: 2 }, "account_may_have_at_most"),
+            (Rejection::Unknown("fax".into()), "there_is_no"),
+            (Rejection::Exists("fax".into()), "already_exists"),
+        ] {
+            let text = crate::http::refusal::sentence(&rejection);
+            assert_eq!(of(&Outcome::Failure(rejection.into()))[&text]["code"], code);
+        }
+    }
+
+    #[test]
+    fn text_from_an_older_node_gets_the_same_entries() {
         for name in NAMES {
             let more = message!("{0} and {1} more", name, 2);
             let row = message!("row {0}: {1}", 3, message!("{0} is not a price", name));
@@ -133,7 +169,7 @@ mod tests {
                 message!("The call to {0} is refused: {1}", name, barred),
                 message!("the gateway {0} is down", name).capitalized(),
             ] {
-                assert_eq!(entries(message.as_str().into()), entries(message));
+                assert_eq!(entries(Message::stored(&message, None)), entries(message));
             }
         }
     }

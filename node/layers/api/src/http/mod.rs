@@ -5,6 +5,8 @@ pub(super) mod admission;
 pub(super) mod authentication;
 pub mod body;
 pub mod capacity;
+#[cfg(feature = "server")]
+mod catalog;
 pub(super) mod cookie;
 pub(super) mod cors;
 pub(super) mod envelope;
@@ -12,10 +14,10 @@ pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
 #[cfg(feature = "server")]
-mod matcher;
-#[cfg(feature = "server")]
 mod messages;
 pub(super) mod metrics;
+#[cfg(feature = "server")]
+mod older_nodes;
 pub(super) mod outcome;
 pub(super) mod paging;
 pub(super) mod path;

@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use fipple_base::message::{Coded, Codes};
+use fipple_base::message::{Coded, Codes, Message};
 use fipple_rest::UnansweredNode;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -109,6 +109,8 @@ pub(crate) struct Failure {
     pub(crate) code: &'static str,
     /// A sentence for people: what is wrong, and what to do about it.
     pub(crate) message: String,
+    /// The same for the command line, if `message` names requests or headers.
+    pub(crate) for_commands: Option<Box<str>>,
     /// How long to wait before trying again, if that can help.
     pub(crate) retry_after_seconds: Option<u32>,
     /// Details for programs.
@@ -126,11 +128,29 @@ impl Failure {
             status,
             code,
             message: message.into(),
+            for_commands: None,
             retry_after_seconds: None,
             data: None,
             is_crossbar: false,
             codes: Codes::default(),
         }
+    }
+
+    /// The same for a message with arguments.
+    pub(crate) fn coded(status: StatusCode, code: &'static str, message: Message) -> Self {
+        let Message { value, codes } = message.sentence();
+        Self { codes, ..Self::new(status, code, value) }
+    }
+
+    /// Words it for the command line.
+    pub(crate) fn for_commands(self, message: &str) -> Self {
+        Self { for_commands: Some(message.into()), ..self }
+    }
+
+    /// Adds a sentence that the command line leaves out.
+    pub(crate) fn rest_hint(self, hint: &str) -> Self {
+        let message = format!("{} {hint}", self.message);
+        Self { for_commands: Some(self.message.into()), message, ..self }
     }
 
     /// Adds details for programs.

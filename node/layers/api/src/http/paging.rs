@@ -43,7 +43,27 @@ pub(crate) fn log_page(
     next: Option<Key>,
     unanswered: &[NodeId],
 ) -> Result<Response, Failure> {
-    let mut success = Success::ok(&entries)?.with("page_size", entries.len());
+    Ok(paged(request, Success::ok(&entries)?.with("page_size", entries.len()), next, unanswered))
+}
+
+/// The same for entries with sentences in them.
+#[cfg(feature = "server")]
+pub(crate) fn coded_page<T: Serialize>(
+    request: &AccountRequest,
+    entries: fipple_base::message::Coded<Vec<T>>,
+    next: Option<Key>,
+    unanswered: &[NodeId],
+) -> Result<Response, Failure> {
+    let size = entries.len();
+    Ok(paged(request, Success::coded(entries)?.with("page_size", size), next, unanswered))
+}
+
+fn paged(
+    request: &AccountRequest,
+    mut success: Success,
+    next: Option<Key>,
+    unanswered: &[NodeId],
+) -> Response {
     if let Some(start) = request.parameter("start_key") {
         success = success.with("start_key", start);
     }
@@ -53,7 +73,7 @@ pub(crate) fn log_page(
     if !unanswered.is_empty() {
         success = success.with("unanswered", json!(request.state.with_names(unanswered)));
     }
-    Ok(success.into_response())
+    success.into_response()
 }
 
 /// A file has no place to say that it is incomplete, so it is refused unless the client accepts a

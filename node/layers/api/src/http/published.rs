@@ -42,7 +42,7 @@ impl PublishedApi {
         let mut fields = serde_json::to_value(self).unwrap_or_default();
         fields[PROVES_KEY] = true.into();
         let bytes = fields.to_string();
-        host.disk.replace(FILE, bytes.as_bytes()).map_err(Error::io(format!("write {FILE}")))
+        host.disk.replace(FILE, bytes.as_bytes()).map_err(Error::file("write", &FILE))
     }
 
     /// Reads what the node wrote when it last started; `None` if it has never run.
@@ -68,7 +68,7 @@ impl From<PublishedApi> for fipple_services::managed::folder::NodeApi {
 }
 
 fn read<T: DeserializeOwned>(host: &Host) -> Result<Option<T>, Error> {
-    let Some(bytes) = host.disk.read(FILE).map_err(Error::io(format!("read {FILE}")))? else {
+    let Some(bytes) = host.disk.read(FILE).map_err(Error::file("read", &FILE))? else {
         return Ok(None);
     };
     let damaged =

@@ -4,7 +4,8 @@ use std::fmt::Display;
 use std::io::ErrorKind;
 
 use axum::http::StatusCode;
-use fipple_base::Error;
+use fipple_base::message::{Coded, Message};
+use fipple_base::{Error, message};
 use fipple_pbx::accounts::Rejection;
 use fipple_protocol::peer::Refusal;
 use serde_json::json;
@@ -16,10 +17,15 @@ pub const API_RETRY_AFTER_SECONDS: u32 = 1;
 
 /// Error texts start in lower case and have no period.
 pub(crate) fn sentence(error: &impl Display) -> String {
-    let text = error.to_string();
-    let mut rest = text.chars();
-    let first: String = rest.next().into_iter().flat_map(char::to_uppercase).collect();
-    format!("{first}{}.", rest.as_str())
+    Message::plain(error).sentence().value
+}
+
+/// Says that there is no `what`. The command line leaves out `rest_hint`.
+pub(crate) fn missing(code: &'static str, what: &str, rest_hint: Option<&str>) -> Failure {
+    let message = |what: &str| message!("there is no {0}", what);
+    let whole = rest_hint.map_or_else(|| what.to_owned(), |hint| format!("{what}. {hint}"));
+    Failure::coded(StatusCode::NOT_FOUND, code, message(&whole))
+        .for_commands(&message(what).sentence())
 }
 
 pub(crate) fn try_again(code: &'static str, message: String) -> Failure {
@@ -43,21 +49,20 @@ impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
         let message = sentence(&refusal);
         match refusal {
-            Refusal::UnknownChannel { .. } => not_found(
+            Refusal::UnknownChannel { channel } => missing(
                 "unknown_channel",
-                format!("{message} It may have ended. GET /v2/channels lists all channels."),
+                &format!("channel {channel}. It may have ended"),
+                Some("GET /v2/channels lists all channels"),
             ),
-            Refusal::UnknownSwitch { .. } => not_found(
+            Refusal::UnknownSwitch { switch } => missing(
                 "unknown_switch",
-                format!("{message} GET /v2/cluster/switches lists all switches."),
+                &format!("switch {switch}"),
+                Some("GET /v2/cluster/switches lists all switches"),
             ),
-            Refusal::SwitchUnavailable { .. } => try_again(
-                "switch_unavailable",
-                format!(
-                    "{message} Nothing was done. GET /v2/cluster/switches shows the state of all \
-                     switches."
-                ),
-            ),
+            Refusal::SwitchUnavailable { .. } => {
+                try_again("switch_unavailable", format!("{message} Nothing was done."))
+                    .rest_hint("GET /v2/cluster/switches shows the state of all switches.")
+            }
             Refusal::SwitchRefused { .. } => conflict("refused_by_switch", message),
             Refusal::NotOwner { .. } => try_again(
                 "owner_moved",
@@ -89,21 +94,20 @@ impl From<Refusal> for Failure {
                 "overloaded",
                 format!("{message} Nothing was done; slow down and try again."),
             ),
-            Refusal::TimedOut { .. } => Self::new(
-                StatusCode::GATEWAY_TIMEOUT,
-                "timed_out",
-                format!(
-                    "{message} The command may have run: check the channel before you repeat it, \
-                     or repeat it with the same Idempotency-Key."
-                ),
-            ),
-            Refusal::Unreachable { .. } => try_again(
-                "node_unreachable",
-                format!(
-                    "{message} Nothing was done; try again. GET /v2/cluster/members shows the \
-                     state of all nodes."
-                ),
-            ),
+            Refusal::TimedOut { .. } => {
+                let naming = |key: &str| {
+                    format!(
+                        "{message} The command may have run: check the channel before you repeat \
+                         it, or repeat it with the same {key}."
+                    )
+                };
+                Self::new(StatusCode::GATEWAY_TIMEOUT, "timed_out", naming("Idempotency-Key"))
+                    .for_commands(&naming("--key"))
+            }
+            Refusal::Unreachable { .. } => {
+                try_again("node_unreachable", format!("{message} Nothing was done; try again."))
+                    .rest_hint("GET /v2/cluster/members shows the state of all nodes.")
+            }
         }
     }
 }
@@ -111,11 +115,10 @@ impl From<Refusal> for Failure {
 /// The words are those of Kazoo's Crossbar.
 impl From<Rejection> for Failure {
     fn from(rejection: Rejection) -> Self {
-        let message = sentence(&rejection);
-        match rejection {
+        let Message { value: message, codes } = rejection.message().sentence();
+        let failure = match rejection {
             Rejection::Invalid(problems) => {
-                let failure = Self::new(StatusCode::BAD_REQUEST, "invalid data", message);
-                Self { codes: problems.codes().clone(), ..failure.with(problems.to_json()) }
+                Self::new(StatusCode::BAD_REQUEST, "invalid data", message).with(problems.to_json())
             }
             Rejection::NotAuthenticated | Rejection::WrongCredentials => {
                 Self::new(StatusCode::UNAUTHORIZED, "invalid_credentials", message)
@@ -138,7 +141,10 @@ impl From<Rejection> for Failure {
                     "existing": existing,
                     "revision": revision,
                 });
-                conflict("datastore_conflict", message).with(versions)
+                conflict("datastore_conflict", message).with(versions).for_commands(
+                    "The document has changed since you read it: read it again, and send its new \
+                     revision in --revision.",
+                )
             }
             Rejection::Exists(_) => conflict("datastore_conflict", message),
             Rejection::HasDescendants => conflict("account_has_descendants", message),
@@ -147,7 +153,8 @@ impl From<Rejection> for Failure {
                 Self::new(StatusCode::SERVICE_UNAVAILABLE, "datastore_missing", message)
             }
             Rejection::ClockUnknown => try_again("clock_unknown", message),
-        }
+        };
+        Self { codes, ..failure }
     }
 }
 
@@ -157,10 +164,8 @@ impl From<fipple_crdt::Error> for Failure {
         let message = sentence(&error);
         match error {
             Error::NotFound { .. } => not_found("unknown_document", message),
-            Error::AlreadyExists { .. } => conflict(
-                "document_exists",
-                format!("{message} POST replaces it, PATCH changes some of its fields."),
-            ),
+            Error::AlreadyExists { .. } => conflict("document_exists", message)
+                .rest_hint("POST replaces it, PATCH changes some of its fields."),
             Error::Changed { .. } => conflict(
                 "document_changed",
                 format!("{message} Nothing was written; read the document again."),
@@ -195,6 +200,15 @@ impl From<fipple_cluster::Error> for Failure {
     }
 }
 
+impl From<Coded<Error>> for Failure {
+    fn from(error: Coded<Error>) -> Self {
+        let mut codes = Message { value: error.to_string(), codes: error.codes }.sentence().codes;
+        let failure = Self::from(error.value);
+        codes.include(&failure.codes);
+        Self { codes, ..failure }
+    }
+}
+
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let message = sentence(&error);
@@ -217,7 +231,10 @@ impl From<Error> for Failure {
             Error::Configuration { .. } => {
                 Self::new(StatusCode::BAD_REQUEST, "invalid_request", error.to_string())
             }
-            _ => Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", error.to_string()),
+            _ => {
+                let Message { value, codes } = error.message();
+                Self { codes, ..Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", value) }
+            }
         }
     }
 }
@@ -254,6 +271,15 @@ pub(crate) mod tests {
                 "node_unreachable",
             ),
         ]
+    }
+
+    #[test]
+    fn the_command_line_gets_no_requests_or_headers() {
+        for (refusal, ..) in refusals() {
+            let failure = Failure::from(refusal);
+            let shown = failure.for_commands.as_deref().unwrap_or(&failure.message);
+            assert!(!shown.contains("GET /") && !shown.contains("Idempotency-Key"), "{shown}");
+        }
     }
 
     #[test]

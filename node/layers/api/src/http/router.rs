@@ -15,6 +15,7 @@ use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
 use super::idempotency::NoKey;
 use super::outcome::Failure;
+use super::refusal::missing;
 use super::route::{Access, AccountHandler, Handler, Route};
 use super::{admission, authentication, cors, envelope, proxies};
 use crate::accounts::request::{AccountRequest, malformed};
@@ -83,9 +84,12 @@ async fn without_route(
     Err(failure)
 }
 
+fn no_route(code: &'static str, path: &str) -> Failure {
+    missing(code, &format!("route {path}"), Some("GET /v2 lists all routes"))
+}
+
 fn unknown_path(path: &str) -> Failure {
-    let message = format!("There is no route {path}. GET /v2 lists all routes.");
-    let failure = Failure::new(StatusCode::NOT_FOUND, "unknown_path", message);
+    let failure = no_route("unknown_path", path);
     // Clients of Kazoo ask for features that fipple does not have.
     let first = path.strip_prefix("/v2/").and_then(|rest| rest.split('/').next());
     let is_crossbar = first.is_some_and(|first| !OWN_PATHS.contains(&first));
@@ -94,8 +98,9 @@ fn unknown_path(path: &str) -> Failure {
 
 async fn wrong_method(request: Request) -> Failure {
     let (method, path) = (request.method(), request.uri().path());
-    let message = format!("{path} does not support {method}. GET /v2 lists all routes.");
+    let message = format!("{path} does not support {method}.");
     Failure::new(StatusCode::METHOD_NOT_ALLOWED, "wrong_method", message)
+        .rest_hint("GET /v2 lists all routes.")
 }
 
 struct AccountRoute {
@@ -176,12 +181,11 @@ fn find<'a>(
     fitting.min_by_key(|route| route.path.matches('{').count()).ok_or_else(|| {
         let path = path.join("/");
         if path_exists {
-            let message =
-                format!("/v2/{path} does not support {method}. GET /v2 lists all routes.");
+            let message = format!("/v2/{path} does not support {method}.");
             Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message)
+                .rest_hint("GET /v2 lists all routes.")
         } else {
-            let message = format!("There is no route /v2/{path}. GET /v2 lists all routes.");
-            Failure::new(StatusCode::NOT_FOUND, "faulty_request", message)
+            no_route("faulty_request", &format!("/v2/{path}"))
         }
     })
 }

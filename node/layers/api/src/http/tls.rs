@@ -67,7 +67,7 @@ pub fn acceptor(
 /// Parses a certificate and its key, and checks that they belong together.
 fn certified_key(material: &TlsMaterial) -> Result<CertifiedKey, Error> {
     pem::certified_key(&material.certificate_pem, &material.key_pem)
-        .map_err(|why| unusable("the certificate and key of api_tls", why))
+        .map_err(|why| unusable("the certificate and key of api_tls", why.value))
 }
 
 fn unusable(what: &str, detail: String) -> Error {

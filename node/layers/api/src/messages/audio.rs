@@ -5,6 +5,7 @@ use std::ops::Range;
 use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONTENT_TYPE, RANGE};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_base::message;
 use fipple_model::Audio;
 use fipple_pbx::accounts::types::{Type, type_of_collection};
 use fipple_pbx::accounts::{Edit, Rejection};
@@ -109,8 +110,8 @@ async fn upload_media(request: AccountRequest) -> Result<Response, Failure> {
     let file = request.upload(UPLOAD_MAX_BYTES).await?;
     let sound = sounds.upload(place.account, file).await.map_err(|refused| match refused {
         Refused::Unreadable(problem) => {
-            let message = format!("The node cannot use the sound file: {problem}.");
-            Failure::new(StatusCode::BAD_REQUEST, "unknown_format", message)
+            let message = message!("the node cannot use the sound file: {0}", problem);
+            Failure::coded(StatusCode::BAD_REQUEST, "unknown_format", message)
         }
         Refused::Full(limit) => {
             let message = format!(

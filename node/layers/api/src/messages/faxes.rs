@@ -170,7 +170,7 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
     let id =
         state.server.faxes.accept((account, &id), order, pdf).await.map_err(|it| match it {
             Rejected::Invalid(name, why) => {
-                Rejection::Invalid(Problems::one(name, "invalid", why)).into()
+                Rejection::Invalid(Problems::coded(name, "invalid", why)).into()
             }
             Rejected::Full(why) => conflict("quota_exceeded", sentence(&why)),
             Rejected::Node(error) => Failure::from(error),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_base::address::is_web_name;
+use fipple_base::message;
 use fipple_model::{Account, Device, User};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use fipple_pbx::catalog::choices;
@@ -120,15 +121,15 @@ async fn prefer(request: AccountRequest) -> Result<Response, Failure> {
     state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
     for (place, name) in preferred.iter().enumerate() {
         let why = if state.catalog.now().get(name).is_none() {
-            format!("there is no switch {name:?}: see `fipple switches`")
+            message!("there is no {0}", format!("switch {name:?}: see `fipple switches`"))
         } else if !state.catalog.may_serve(name, account) {
-            format!("{name} belongs to an edge that does not keep this account")
+            message!("{0} belongs to an edge that does not keep this account", name)
         } else if preferred[..place].contains(name) {
-            format!("{name} is listed twice")
+            format!("{name} is listed twice").into()
         } else {
             continue;
         };
-        return Err(Rejection::Invalid(Problems::one("preferred", "enum", why)).into());
+        return Err(Rejection::Invalid(Problems::coded("preferred", "enum", why)).into());
     }
     choices::prefer(&state.documents, account, &preferred).await?;
     let mut switches = state.catalog.watch();

@@ -24,6 +24,7 @@ use crate::http::body::{Data, RequestData};
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
+use crate::http::refusal::missing;
 use crate::http::route::{Content, Route, route};
 use crate::state::ApiState;
 
@@ -181,8 +182,7 @@ async fn remove(
             Some("Nodes have it as [[switch]] or --switch. Delete that, and restart them.")
         }
         None => {
-            let message = format!("There is no switch {name:?}.");
-            return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message));
+            return Err(missing("unknown_switch", &format!("switch {name:?}"), None));
         }
     };
     how.map_or(Ok(()), |how| Err(conflict("not_removable", how)))?;

@@ -15,7 +15,7 @@ use crate::cluster::monitoring::check_metrics_key;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
-use crate::http::refusal::conflict;
+use crate::http::refusal::{conflict, missing};
 use crate::http::route::Content::{Data, Other};
 use crate::http::route::{Route, route};
 use crate::state::ApiState;
@@ -76,8 +76,7 @@ async fn drain(
 ) -> Result<Success, Failure> {
     let members = state.cluster.members().borrow().clone();
     if !members.all.values().flat_map(|member| &member.switches).any(|fact| fact.name == name) {
-        let message = format!("There is no switch {name:?}.");
-        return Err(Failure::new(StatusCode::NOT_FOUND, "unknown_switch", message));
+        return Err(missing("unknown_switch", &format!("switch {name:?}"), None));
     }
     choices::drain(&state.documents, &name, true).await?;
     Success::ok(&json!({ "name": name, "is_drained": true }))

@@ -78,7 +78,7 @@ async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Fail
     };
     let (status, is_applying) = seen.unzip();
     let mut codes = Codes::default();
-    status.iter().flat_map(|it| &it.problems).for_each(|problem| codes.include(&problem.codes));
+    status.iter().flat_map(|it| &it.problems).for_each(|problem| codes.include(&problem.codes()));
     let (is_local, is_applying) = (local.is_some(), is_applying.unwrap_or_default());
     let (settings, status) = (json!(settings), status.map(Into::into));
     let value = ManagedSwitch { name: name.into(), settings, is_local, status, is_applying };

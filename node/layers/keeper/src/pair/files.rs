@@ -150,7 +150,7 @@ pub(super) fn put_mirrored(
     }
     keeper.recovery.has_new_files.fetch_or(name.ends_with(".xml"), Relaxed);
     let Some(content) = content else {
-        return keeper.host.disk.remove(name).map_err(Error::io(format!("remove {name}")));
+        return keeper.host.disk.remove(name).map_err(Error::file("remove", &name));
     };
     match String::from_utf8(content.bytes(name)?) {
         Ok(text) => keeper.folder.put(name, &local(text)),

@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_cluster::net::{BoxStream, Listener, Locked};
 use fipple_pbx::catalog::PairMachine;
 use fipple_services::managed::folder::{File, Folder};
@@ -125,8 +125,8 @@ pub(super) async fn run(keeper: &Keeper<'_>, shared: Ipv4Addr, identity: &Identi
         let Err(error) = converse.await;
         let (mut shared, failure) = (keeper.half.0.locked(), error.to_string());
         let failure = match error.kind() {
-            io::ErrorKind::TimedOut => format!("{} does not answer", partner.address),
-            _ => format!("{}: {failure}", partner.address),
+            io::ErrorKind::TimedOut => message!("{0} does not answer", partner.address),
+            _ => format!("{}: {failure}", partner.address).into(),
         };
         if shared.link_failure.replace(failure).is_none() {
             tracing::warn!(%error, "no connection to the pair's other machine");

@@ -85,7 +85,7 @@ struct Shared {
     exposed_since: Option<Instant>,
     problems: Vec<Problem>,
     /// Why the last session has ended, or none could begin.
-    link_failure: Option<String>,
+    link_failure: Option<fipple_base::message::Message>,
 }
 
 impl Shared {

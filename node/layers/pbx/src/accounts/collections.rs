@@ -536,7 +536,7 @@ fn check(
     };
     let unheard = || {
         let (field, why) = webhook_problem(&before, &after).filter(|_| kind.name == "webhook")?;
-        Some(Problems::one(field, "invalid", why))
+        Some(Problems::coded(field, "invalid", why))
     };
     let unlocatable = || {
         let (field, why) = location::problem(&before, &after)?;

@@ -1,6 +1,6 @@
 //! An example company: a main number with hours, holidays, night service, a menu and a mailbox.
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_callflow::REGIONS;
 use fipple_model::Account;
 use serde::Deserialize;
@@ -58,8 +58,9 @@ impl Accounts {
         if let Some(written) = &mut number {
             *written = self.number_meant(account, written.trim()).await?;
             if !is_number(written) {
-                let why = format!("{written} is not a phone number: write it like +14155550100");
-                return Err(Rejection::Invalid(Problems::one("number", "pattern", why)).into());
+                let why =
+                    message!("{0} is not a phone number: write it like +14155550100", written);
+                return Err(Rejection::Invalid(Problems::coded("number", "pattern", why)).into());
             }
         }
         let kind = |collection: &str| type_of_collection(collection).ok_or(Rejection::Forbidden);

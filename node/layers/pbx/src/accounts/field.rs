@@ -5,6 +5,8 @@ use std::net::IpAddr;
 
 use fipple_base::email_address::is_address;
 use fipple_base::hex::mac;
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_callflow::number::country_of;
 use fipple_callflow::{REGIONS, is_date, is_timezone};
 use serde_json::{Map, Value, json};
@@ -305,6 +307,14 @@ impl Form {
             Self::Url => "a URL that starts with http:// or https://",
             Self::WebSocket => "a URL that starts with ws:// or wss://, without a password",
             Self::Network => "an IP network such as 192.0.2.0/24",
+        }
+    }
+
+    /// The error for a text of another form. The console has its own words for the usual ones.
+    pub(super) fn problem(self) -> Message {
+        match self {
+            Self::Email | Self::Timezone | Self::Mac => format!("must be {}", self.rule()).into(),
+            _ => message!("must be {0}", Message::from(self.rule())),
         }
     }
 

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::message::Coded;
+use fipple_base::{Error, message};
 use fipple_crdt::{Edit, Write};
 use fipple_store::documents::{OPERATORS_DATABASE, TYPE_INDEX};
 use ring::hmac;
@@ -59,8 +60,7 @@ pub(super) fn operator_name(typed: &str) -> Result<String, Rejection> {
     if (1..=NAME_MAX_BYTES).contains(&name.len()) && Form::Username.fits(&name) {
         return Ok(name);
     }
-    let why = format!("must be {}", Form::Username.rule());
-    Err(Rejection::Invalid(Problems::one("name", "pattern", why)))
+    Err(Rejection::Invalid(Problems::coded("name", "pattern", Form::Username.problem())))
 }
 
 impl Holder {
@@ -89,12 +89,14 @@ impl Accounts {
     ///
     /// # Errors
     /// [`Rejection::Unknown`], or if the document cannot be written.
-    pub async fn remove_operator(&self, name: &str) -> Result<(), Error> {
+    pub async fn remove_operator(&self, name: &str) -> Result<(), Coded<Error>> {
         let name = name.to_ascii_lowercase();
         if self.operator(&name).await?.is_none() {
-            return Err(Rejection::Unknown(format!("operator {name:?}")).into());
+            let what = message!("operator {0}", format!("{name:?}"));
+            let message = message!("there is no {0}", what);
+            return Err(message.map(|_| Rejection::Unknown(what.value).into()));
         }
-        self.documents().write(write_to(&name, Edit::Delete)).await.map(drop)
+        Ok(self.documents().write(write_to(&name, Edit::Delete)).await.map(drop)?)
     }
 
     /// None on an edge too.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_cluster::net::Room;
 use fipple_model::Limits;
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -43,8 +43,8 @@ pub(super) fn limits_of_new(wanted: Option<Value>) -> Result<Map<String, Value>,
         None | Some(Value::Null) => Map::new(),
         Some(Value::Object(limits)) => limits,
         Some(_) => {
-            let why = "must be of type object";
-            return Err(Rejection::Invalid(Problems::one(LIMITS, "type", why)));
+            let why = message!("must be of type {0}", "object");
+            return Err(Rejection::Invalid(Problems::coded(LIMITS, "type", why)));
         }
     };
     // null means that the client wants no limit.

@@ -1,5 +1,7 @@
 //! Turns the recurrence rules of closures into days when a time rule is saved.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_model::{Closure, Fields, TimeRule};
 use jiff::Timestamp;
 use jiff::civil::Date;
@@ -19,20 +21,24 @@ pub(super) fn expand(
     let now = Timestamp::from_millisecond(now_ms.cast_signed()).unwrap_or_default();
     let (today, mut all) = (TimeZone::UTC.to_datetime(now).date(), Fields::new());
     for (index, closure) in TimeRule(rule).closures().enumerate() {
-        let wrong = |field: &str, why: String| {
-            Rejection::Invalid(Problems::one(&format!("closures.{index}.{field}"), "invalid", why))
+        let wrong = |field: &str, why: Message| {
+            Rejection::Invalid(Problems::coded(
+                &format!("closures.{index}.{field}"),
+                "invalid",
+                why,
+            ))
         };
         let is_old = before.is_some_and(|it| TimeRule(it).closures().any(|old| old.0 == closure.0));
         if let Some((field, why)) = flaw(closure).filter(|_| !is_old) {
-            return Err(wrong(field, why.to_owned()));
+            return Err(wrong(field, why.into()));
         } else if closure.recurrence().is_empty() {
             continue;
         } else if closure.is_yearly() {
-            return Err(wrong("rrule", "cannot be combined with `yearly`".to_owned()));
+            return Err(wrong("rrule", "cannot be combined with `yearly`".into()));
         } else if all.len() >= RECURRING_MAX {
-            return Err(wrong("rrule", format!("only {RECURRING_MAX} closures can have one")));
+            return Err(wrong("rrule", message!("only {0} closures can have one", RECURRING_MAX)));
         }
-        let days = repeats(closure, today).map_err(|why| wrong("rrule", why))?;
+        let days = repeats(closure, today).map_err(|why| wrong("rrule", why.into()))?;
         all.insert(closure.key(), days.join(" ").into());
     }
     rule.remove(TimeRule::REPEATS);

@@ -119,9 +119,9 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
             } else if length > *max {
                 wrong("maxLength", message!("must have at most {0} characters", max), json!(max));
             } else if !form.fits(text) {
-                wrong("pattern", format!("must be {}", form.rule()).into(), json!(form.pattern()));
+                wrong("pattern", form.problem(), json!(form.pattern()));
             } else if !form.is_usable(text) {
-                wrong(UNUSABLE, format!("must be {}", form.rule()).into(), Value::Null);
+                wrong(UNUSABLE, form.problem(), Value::Null);
             }
         }
         (Kind::Word(words), Value::String(text)) => {

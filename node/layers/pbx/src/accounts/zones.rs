@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_base::Error;
+use fipple_base::message::Coded;
+use fipple_base::{Error, message};
 use fipple_model::{Account, Device, Document, Trunk};
 use fipple_rest::operator::ZoneAccount;
 use fipple_store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
@@ -77,7 +78,7 @@ impl Accounts {
         zone: &str,
         change: &ZoneChange,
         switches: &Switches,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Coded<Error>> {
         let before = self.ids_in(zone);
         let (added, removed) =
             (self.ids_of(&change.add).await?, self.ids_of(&change.remove).await?);
@@ -87,20 +88,30 @@ impl Accounts {
                 let (name, supplier) =
                     (self.name_or_id(&account).await, self.name_or_id(&parent).await);
                 if removed.contains(&parent) {
-                    return Err(Error::Usage(format!(
-                        "account {name} places its calls through {supplier}: remove both, or give \
-                         {name} its own trunk first"
-                    )));
+                    return Err(message!(
+                        "account {0} places its calls through {1}: remove both, or give \
+                         {2} its own trunk first",
+                        name,
+                        supplier,
+                        name
+                    )
+                    .map(Error::Usage));
                 }
                 if !added.contains(&account) || after.contains(&parent) {
                     continue;
                 }
                 if !self.descendants(&parent).await?.is_subset(&after) {
-                    return Err(Error::Usage(format!(
-                        "account {name} places its calls through {supplier}, and anyone with \
-                         access to an edge that keeps {supplier} can manage all of its customers. \
-                         Give {name} its own trunk, or name {supplier} too if you trust the site"
-                    )));
+                    return Err(message!(
+                        "account {0} places its calls through {1}, and anyone with \
+                         access to an edge that keeps {2} can manage all of its customers. \
+                         Give {3} its own trunk, or name {4} too if you trust the site",
+                        name,
+                        supplier,
+                        supplier,
+                        name,
+                        supplier
+                    )
+                    .map(Error::Usage));
                 }
                 after.insert(parent);
             }
@@ -130,7 +141,7 @@ impl Accounts {
     }
 
     /// Refuses to remove the last switch of a branch that has phones.
-    pub async fn check_spare(&self, switch: &str, switches: &Switches) -> Result<(), Error> {
+    pub async fn check_spare(&self, switch: &str, switches: &Switches) -> Result<(), Coded<Error>> {
         let Some(own) = switches.get(switch).filter(|it| it.edge.is_some()) else { return Ok(()) };
         if switches.iter().filter(|it| it.zone == own.zone).count() == 1 {
             for account in self.ids_in(&own.zone) {
@@ -145,7 +156,7 @@ impl Accounts {
         account: &str,
         zone: &str,
         switches: &Switches,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Coded<Error>> {
         let mut phones = Named::default();
         for device in self.documents().find_all(&database_of(account), TYPE_INDEX, "device").await?
         {
@@ -162,10 +173,16 @@ impl Accounts {
             return Ok(());
         }
         let name = self.name_or_id(account).await;
-        Err(Error::Usage(format!(
-            "account {name} has phones in zone {zone}, which would lose all service, including \
-             emergency calls: {phones}. Move or delete them first, or run this on a full member: \
-             fipple zones remove {zone} {account} --force"
-        )))
+        Err(message!(
+            "account {0} has phones in zone {1}, which would lose all service, including \
+             emergency calls: {2}. Move or delete them first, or run this on a full member: \
+             fipple zones remove {3} {4} --force",
+            name,
+            zone,
+            phones.message(),
+            zone,
+            account
+        )
+        .map(Error::Usage))
     }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::message;
+use fipple_base::message::{Coded, Message};
 use fipple_control::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 use fipple_model::{Document, Transport, Trunk};
 use fipple_rest::account as rest;
@@ -69,7 +71,7 @@ pub fn states_of_carrier(
     (account, carrier): (&str, &str),
     fields: &Map<String, Value>,
     switches: &Switches,
-) -> Vec<rest::GatewayState> {
+) -> Vec<Coded<rest::GatewayState>> {
     let name = Some(Document(fields).name()).filter(|name| !name.is_empty());
     let mut states = Vec::new();
     for settings in Trunk::new(carrier, fields).gateways() {
@@ -77,19 +79,26 @@ pub fn states_of_carrier(
         let gateway = fipple_callflow::gateway_name(account, carrier, index);
         let port = settings.port().map(|port| format!(":{port}"));
         let server = settings.server().to_owned() + &port.unwrap_or_default();
-        let row = |switch: Option<&str>, state: &str, why: Option<String>| rest::GatewayState {
-            carrier: name.map(str::to_owned),
-            gateway: gateway.clone(),
-            server: server.clone(),
-            switch: switch.map(str::to_owned),
-            state: state.to_owned(),
-            why,
-            resource_id: None,
-            is_for_emergencies: None,
+        let row = |switch: Option<&str>, state: &str, why: Option<Message>| Coded {
+            codes: why.as_ref().map(|it| it.codes.clone()).unwrap_or_default(),
+            value: rest::GatewayState {
+                carrier: name.map(str::to_owned),
+                gateway: gateway.clone(),
+                server: server.clone(),
+                switch: switch.map(str::to_owned),
+                state: state.to_owned(),
+                why: why.map(|it| it.value),
+                resource_id: None,
+                is_for_emergencies: None,
+            },
         };
         if let Some(problem) = problem(fields, GatewayPosition { account, carrier, index }, None) {
             let state = if problem.is_intended() { "disabled" } else { "unusable" };
-            states.push(row(None, state, (!problem.is_intended()).then(|| problem.to_string())));
+            states.push(row(
+                None,
+                state,
+                (!problem.is_intended()).then(|| Message::plain(&problem)),
+            ));
             continue;
         }
         for (switch, running) in switches.iter().filter(|(name, _)| is_for(name, fields)) {
@@ -99,9 +108,9 @@ pub fn states_of_carrier(
             let (state, why) = match running.get(&gateway) {
                 None if probe.is_some() => {
                     let why = "this switch gets it once the carrier has accepted a registration";
-                    ("missing", Some(why.to_owned()))
+                    ("missing", Some(why.into()))
                 }
-                None if is_tls => ("missing", Some(NO_TLS.to_owned())),
+                None if is_tls => ("missing", Some(NO_TLS.into())),
                 found => described(found, settings.registers(), is_silent, is_tls),
             };
             states.push(row(Some(switch), state, why));
@@ -117,23 +126,23 @@ fn described(
     registers: bool,
     is_silent: bool,
     is_tls: bool,
-) -> (&'static str, Option<String>) {
+) -> (&'static str, Option<Message>) {
     let Some(Running { state, reason, is_resting }) = running else {
         let why = "the switch does not have it yet. If it stays so, run `fipple switch install` \
                    there, and look into the log of the attached node";
-        return ("missing", Some(why.to_owned()));
+        return ("missing", Some(why.into()));
     };
     if state.is_up && *is_resting {
         let why = "its last five calls have failed. Other carriers take its calls, and one call a \
                    minute tries it";
-        return ("resting", Some(why.to_owned()));
+        return ("resting", Some(why.into()));
     }
     if registers && !state.registers() {
         let why = match is_silent {
             true => "the server answers no OPTIONS requests from this switch, so calls may fail",
             false => "this switch calls out without registering, if the carrier allows that",
         };
-        return ("standby", Some(why.to_owned()));
+        return ("standby", Some(why.into()));
     }
     if state.is_up {
         let why = match registers {
@@ -147,25 +156,35 @@ fn described(
             }
         };
         let word = if registers { "registered" } else { "up" };
-        return (word, (is_silent || state.is_silent).then(|| why.to_owned()));
+        return (word, (is_silent || state.is_silent).then(|| why.into()));
     }
     let status = reason.split(' ').next().unwrap_or_default();
     let is_unanswered = matches!(status, "408" | "503") || status.is_empty() && !registers;
     let why = match status {
         _ if is_unanswered && !registers => {
-            "the server does not answer. If calls work nevertheless, it ignores OPTIONS: set \
-             \"ping\": false"
+            let why = "the server does not answer. If calls work nevertheless, it ignores OPTIONS: \
+                       set \"ping\": false";
+            if reason.is_empty() {
+                why.into()
+            } else {
+                message!("{0} ({1})", Message::from(why), reason)
+            }
         }
         "" if state.word != "FAIL_WAIT" => return ("registering", None),
-        "" => "the registration failed. The next attempt will show why",
-        _ if is_unanswered => "the server does not answer: check its name and the firewall",
-        "401" | "403" | "407" => "the carrier refuses the username or the password",
-        "404" => "the carrier does not know the username",
-        _ => "the carrier refuses the registration",
+        "" => "the registration failed. The next attempt will show why".into(),
+        _ if is_unanswered => {
+            message!("the server does not answer: check its name and the firewall ({0})", reason)
+        }
+        "401" | "403" | "407" => {
+            message!("the carrier refuses the username or the password ({0})", reason)
+        }
+        "404" => message!("the carrier does not know the username ({0})", reason),
+        _ => message!("the carrier refuses the registration ({0})", reason),
     };
-    let answer = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
-    let hint = if is_tls && is_unanswered { format!(". {CERTIFICATE}") } else { String::new() };
-    ("down", Some(format!("{why}{answer}{hint}")))
+    if is_tls && is_unanswered {
+        return ("down", Some(message!("{0}. {1}", why, Message::from(CERTIFICATE))));
+    }
+    ("down", Some(why))
 }
 
 #[cfg(test)]

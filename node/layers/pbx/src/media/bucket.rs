@@ -38,7 +38,7 @@ pub(super) struct Store {
 }
 
 fn failed(error: io::Error) -> Error {
-    Error::io("use the store for recordings")(error)
+    fipple_base::s3::failed("the store for recordings", error)
 }
 
 /// The name of a recording in the store: its account and its hash.

@@ -4,6 +4,8 @@
 use std::io::Cursor;
 
 use fipple_audio::resampling::Resampling;
+use fipple_base::message;
+use fipple_base::message::Message;
 use symphonia::core::codecs::audio::AudioDecoderOptions;
 use symphonia::core::errors::Error;
 use symphonia::core::formats::probe::Hint;
@@ -23,10 +25,10 @@ const LONGEST_S: usize = SOUND_MAX_BYTES / 2 / RATE as usize;
 ///
 /// # Errors
 /// What is wrong with it.
-pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
+pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, Message> {
     let unsupported = match foreign_format(&file) {
-        Some(name) => format!("it is {name}. Save it as WAV (PCM) or MP3"),
-        None => "it is not a WAV, MP3, Ogg Vorbis or M4A file. Save it as one of these".to_owned(),
+        Some(name) => message!("it is {0}. Save it as WAV (PCM) or MP3", Message::from(name)),
+        None => "it is not a WAV, MP3, Ogg Vorbis or M4A file. Save it as one of these".into(),
     };
     let has_open_length = matches!(file.get(4..8), Some([_, _, 0xff, 0xff | 0x7f] | [0, 0, 0, 0]));
     let stream = MediaSourceStream::new(Box::new(Cursor::new(file)), Default::default());
@@ -47,7 +49,7 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
             Ok(None) => break,
             // A program that writes into a pipe cannot go back to enter the length.
             Err(Error::IoError(_)) if has_open_length => break,
-            Err(_) => return Err("it is damaged or incomplete. Save it again".to_owned()),
+            Err(_) => return Err("it is damaged or incomplete. Save it again".into()),
         };
         if packet.track_id != track {
             continue;
@@ -59,7 +61,11 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
             None => sound.insert(Resampling::new(decoded.spec().rate(), RATE, LONGEST_S)?),
         };
         decoded.copy_to_vec_interleaved(&mut frames);
-        sound.add(&frames, decoded.spec().channels().count())?;
+        let added = sound.add(&frames, decoded.spec().channels().count());
+        if sound.is_too_long() {
+            return Err(message!("it is longer than {0} seconds", LONGEST_S));
+        }
+        added?;
     }
     let samples = sound.map(Resampling::finish).transpose()?.filter(|samples| !samples.is_empty());
     Ok(wav::pcm(RATE, samples.ok_or("it contains no audio")?.into_iter()))

@@ -26,7 +26,9 @@ impl Sounds {
             sleep(pause).await;
             let moved = self.move_to_store().await;
             pause = if moved.is_ok() { MOVE_INTERVAL } else { RETRY_PAUSE };
-            self.inner.outages.note(Kind::Store.of("", ""), moved.as_ref().err().map(|it| it as _));
+            self.inner
+                .outages
+                .note_coded(Kind::Store.of("", ""), moved.as_ref().err().map(Error::message));
             self.inner.repair.locked().is_store_failing = moved.is_err();
             if let Err(error) = moved {
                 tracing::warn!(%error, "cannot move recordings to the store, retrying");

@@ -3,6 +3,7 @@
 use fipple_base::Error;
 use fipple_base::fair_share::Who;
 use fipple_base::hex::to_hex;
+use fipple_base::message::Message;
 use fipple_model::{Account, Audio};
 use fipple_store::documents::{SOUND_INDEX, database_of};
 use ring::digest::{SHA256, digest};
@@ -20,7 +21,7 @@ const BYTES_IN_MB: u64 = 1_000_000;
 #[derive(Debug)]
 pub enum Refused {
     /// The node cannot read it.
-    Unreadable(String),
+    Unreadable(Message),
     /// The account would keep more than this many megabytes.
     Full(u64),
     /// The documents or the disk cannot be used at the moment.
@@ -45,7 +46,7 @@ impl Sounds {
         });
         self.inner.host.store_thread.compute(job).map_err(|_| Error::StoreBusy)?;
         // The decoder may panic at a file that is made for it.
-        let converted = converted.await.unwrap_or_else(|_| Err("it is damaged".to_owned()));
+        let converted = converted.await.unwrap_or_else(|_| Err("it is damaged".into()));
         converted.map_err(Refused::Unreadable)
     }
 
@@ -96,10 +97,10 @@ use super::converting::convert;
 
 /// Takes what needs no conversion.
 #[cfg(not(feature = "server"))]
-fn convert(file: Vec<u8>) -> Result<Vec<u8>, String> {
+fn convert(file: Vec<u8>) -> Result<Vec<u8>, Message> {
     if super::wav::is_plain(&file) {
         Ok(file)
     } else {
-        Err("this node only takes WAV files with one channel of 16-bit samples".to_owned())
+        Err("this node only takes WAV files with one channel of 16-bit samples".into())
     }
 }

@@ -4,8 +4,9 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::Error;
 use fipple_base::fair_share::Who;
+use fipple_base::message::{Coded, Message};
 use fipple_crdt::{Edit, Write};
-use fipple_rates::import::{Options, Preview, import_showing};
+use fipple_rates::import::{Options, Preview, import_coded};
 use fipple_sheet::Layout;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::json;
@@ -19,7 +20,7 @@ const PART_BYTES: usize = 128 * 1024;
 
 /// A file that has been read, and is not stored yet.
 pub struct Import {
-    pub preview: Preview,
+    pub preview: Coded<Preview>,
     pub bytes: Vec<u8>,
 }
 
@@ -35,7 +36,7 @@ impl Rates {
         list: Option<(&str, &Stored)>,
         file: Vec<u8>,
         options: Options,
-    ) -> Result<(Layout, Result<Import, String>), Error> {
+    ) -> Result<(Layout, Result<Import, Message>), Error> {
         let before = match list {
             Some((id, list)) => self.current_deck(owner, id, list).await?,
             None => None,
@@ -46,7 +47,7 @@ impl Rates {
         }
         let read = move |layout: &mut Layout| {
             let (deck, preview) =
-                import_showing(&file, &options, &before.unwrap_or_default(), layout)?;
+                import_coded(&file, &options, &before.unwrap_or_default(), layout)?;
             drop(file);
             Ok(Import { preview, bytes: deck.to_bytes() })
         };
@@ -61,8 +62,8 @@ impl Rates {
     pub async fn read_in_turn<T: Send + 'static>(
         &self,
         owner: &str,
-        read: impl FnOnce(&mut Layout) -> Result<T, String> + Send + 'static,
-    ) -> Result<(Layout, Result<T, String>), Error> {
+        read: impl FnOnce(&mut Layout) -> Result<T, Message> + Send + 'static,
+    ) -> Result<(Layout, Result<T, Message>), Error> {
         let turn = self.inner.importing.turn(Who::Account(owner.to_owned())).await;
         let (done, result) = oneshot::channel();
         let job = Box::new(move || {

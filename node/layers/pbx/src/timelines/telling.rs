@@ -185,8 +185,7 @@ fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Optio
             ("unreached", wording::unreached(&cause), json!({ "cause": cause }))
         }
         Step::Refused { number, reason } => {
-            let text =
-                message!("The call to {0} is refused: {1}", number, Message::uncoded(&reason));
+            let text = message!("The call to {0} is refused: {1}", number, Message::plain(&reason));
             ("refused", text, json!({ "number": number }))
         }
         Step::Limit { calls, is_own } => {

@@ -53,7 +53,7 @@ fn names_are_literals_even_if_they_read_like_our_own_words() {
         let names = [("d1".to_owned(), name.to_owned())].into();
         let codes = tell(&unknown, vec![busy], Vec::new(), &names).codes;
         let busy = codes.get(&format!("{name} is busy")).unwrap();
-        assert_eq!((busy.code.as_str(), &busy.literals[..]), ("is_busy", &[0][..]));
+        assert_eq!((busy.template.as_deref(), &busy.literals[..]), (Some("{0} is busy"), &[0][..]));
         assert_eq!(codes.get("Somebody calls 100").unwrap().literals, [1]);
     }
 }

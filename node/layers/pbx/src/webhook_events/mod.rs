@@ -57,9 +57,6 @@ pub const HOOKS: [(&str, &str, &str); 11] = [
     (ALL, "All", "Everything but taxes"),
 ];
 
-/// How the reason for a failure begins if the server has answered. The status follows.
-pub const ANSWERS: &str = "the server answers ";
-
 /// Of how many accounts a node remembers which hooks they have. Looking for each event would cost
 /// more than everything else that is done with it.
 const KNOWN_MAX: usize = 10_000;

@@ -97,13 +97,13 @@ impl Output for FileOutput<'_> {
     async fn lines(&mut self, item: Option<&Item>, lines: &[u8]) -> Result<(), Error> {
         let written = self.file.write_all(lines);
         let flushed = written.and_then(|()| item.map_or_else(|| self.file.flush(), |_| Ok(())));
-        flushed.map_err(|error| Error::io(format!("write {}", self.name))(error))
+        flushed.map_err(|error| Error::file("write", &self.name)(error))
     }
 
     async fn audio(&mut self, _: &Audio, content: Vec<u8>) -> Result<(), Error> {
         let line = |piece| writeln!(self.file, "{{\"data\":\"{}\"}}", BASE64.encode(piece));
         let written = content.chunks(PIECE_BYTES).try_for_each(line);
-        written.map_err(Error::io(format!("write {}", self.name)))
+        written.map_err(Error::file("write", &self.name))
     }
 }
 

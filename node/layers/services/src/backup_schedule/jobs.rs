@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::message::Coded;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -50,11 +51,13 @@ impl Scheduler {
             Ok(())
         };
         let result = timeout(Duration::from_millis(JOB_MAX_MS), work).await;
-        match result.unwrap_or_else(|_| Err(Error::Usage("it took more than a day".to_owned()))) {
+        match result.unwrap_or_else(|_| {
+            Err(Coded::<Error>::from(Error::Usage("it took more than a day".to_owned())))
+        }) {
             Ok(()) => report.failed = None,
             Err(error) => {
                 let problem = with_sandbox_advice(&error, &attempt.target);
-                tracing::warn!(?job, problem, "a backup job has failed");
+                tracing::warn!(?job, problem = problem.value, "a backup job has failed");
                 report.fail(attempt, self.cluster.agreed_ms(), problem);
             }
         }
@@ -62,14 +65,14 @@ impl Scheduler {
     }
 
     /// Never creates a repository: an empty target is a disk that is not mounted.
-    async fn open(&self, schedule: &Schedule) -> Result<Repository, Error> {
+    async fn open(&self, schedule: &Schedule) -> Result<Repository, Coded<Error>> {
         let secret = self.unseal(schedule.secret.as_ref()).await?;
         let credentials = Credentials { access_key: schedule.access_key.clone(), secret };
         let store = target::open(&schedule.target, &credentials, &self.host)?;
         if !target::is_claimed(&*store, &self.origin().0).await? {
             return Err(unmounted(&schedule.target));
         }
-        Repository::open(store, &self.recovery_key(schedule).await?, &self.host).await
+        Ok(Repository::open(store, &self.recovery_key(schedule).await?, &self.host).await?)
     }
 
     pub(super) async fn recovery_key(&self, schedule: &Schedule) -> Result<RecoveryKey, Error> {
@@ -89,6 +92,7 @@ impl Scheduler {
             at_ms: self.cluster.agreed_ms(),
             summary: snapshot.summary,
             snapshots: snapshots.iter().rev().take(LISTED_MAX).map(Listed::from).collect(),
+            pruning_codes: pruned.as_ref().err().map(|error| error.message().codes),
             pruning_problem: pruned.err().map(|error| error.to_string()),
         })
     }

@@ -4,7 +4,8 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
-use fipple_base::Error;
+use fipple_base::message::{Coded, Message};
+use fipple_base::{Error, message};
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
@@ -44,23 +45,30 @@ fn is_sandboxed() -> bool {
 }
 
 /// An error's message, with the fix if the service's sandbox is the likely cause.
-pub(super) fn with_sandbox_advice(error: &Error, target: &str) -> String {
+pub(super) fn with_sandbox_advice(error: &Coded<Error>, target: &str) -> Message {
+    let mut message = error.message();
+    message.codes.include(&error.codes);
     let denials = [ErrorKind::ReadOnlyFilesystem, ErrorKind::PermissionDenied];
-    let is_denied = matches!(error, Error::Io { source, .. } if denials.contains(&source.kind()));
+    let is_denied =
+        matches!(&error.value, Error::Io { source, .. } if denials.contains(&source.kind()));
     if !(is_denied && is_folder(target) && is_sandboxed()) {
-        return error.to_string();
+        return message;
     }
-    format!(
-        "{error}. Give the folder to the user fipple, add `ReadWritePaths=-{target}` below \
-         [Service] with `systemctl edit fipple`, and restart the service"
+    message!(
+        "{0}. Give the folder to the user fipple, add `ReadWritePaths=-{1}` below \
+         [Service] with `systemctl edit fipple`, and restart the service",
+        message,
+        target
     )
 }
 
-pub(super) fn unmounted(target: &str) -> Error {
-    Error::Usage(format!(
-        "{target} has no backups of this cluster. Mount it or, if it has been emptied, turn the \
-         schedule off and set it up again"
-    ))
+pub(super) fn unmounted(target: &str) -> Coded<Error> {
+    message!(
+        "{0} has no backups of this cluster. Mount it or, if it has been emptied, turn the \
+         schedule off and set it up again",
+        target
+    )
+    .map(Error::Usage)
 }
 
 fn check_folder(folder: &Path) -> Result<(), Error> {
@@ -85,7 +93,7 @@ fn check_timing(timing: &Timing) -> Result<(), Error> {
 impl Scheduler {
     /// Tests the target, stores the schedule and starts a backup. After an error, the previous
     /// schedule still applies.
-    pub async fn set_up(&self, setup: Setup) -> Result<(), Error> {
+    pub async fn set_up(&self, setup: Setup) -> Result<(), Coded<Error>> {
         let before = self.schedule().await?;
         let key = self.choose_key(&setup, before.as_ref()).await?;
         let before = before.unwrap_or_default();
@@ -100,7 +108,7 @@ impl Scheduler {
             .all(|field| field.is_none());
         // Any node can change the timing, even one that does not reach the folder.
         if is_same_access && !setup.take_over {
-            return self.write_schedule(&Schedule { timing, ..before }).await;
+            return Ok(self.write_schedule(&Schedule { timing, ..before }).await?);
         }
         let target = setup.target.unwrap_or_else(|| before.target.clone());
         let credentials = if is_folder(&target) {
@@ -118,7 +126,7 @@ impl Scheduler {
         timeout(TEST_TIMEOUT, self.claim(&target, &credentials, &key, setup.take_over))
             .await
             .map_err(|_| Error::Usage("the target does not answer".to_owned()))?
-            .map_err(|error| Error::Usage(with_sandbox_advice(&error, &target)))?;
+            .map_err(|error| with_sandbox_advice(&error, &target).map(Error::Usage))?;
         let Credentials { access_key, secret } = credentials;
         let schedule = Schedule {
             target,
@@ -132,7 +140,7 @@ impl Scheduler {
         // The very first backup is due without a request.
         let is_first = self.reports().await?.is_empty();
         self.write_schedule(&schedule).await?;
-        if is_first { Ok(()) } else { self.request(Job::Backup).await }
+        if is_first { Ok(()) } else { Ok(self.request(Job::Backup).await?) }
     }
 
     async fn choose_key(
@@ -158,7 +166,7 @@ impl Scheduler {
         credentials: &Credentials,
         key: &RecoveryKey,
         take_over: bool,
-    ) -> Result<(), Error> {
+    ) -> Result<(), Coded<Error>> {
         let (store, (cluster, _)) = (target::open(target, credentials, &self.host)?, self.origin());
         if !take_over {
             target::is_claimed(&*store, &cluster).await?;
@@ -172,6 +180,6 @@ impl Scheduler {
         let is_intact = store.get(PROBE).await?.is_some_and(|read| read == PROBE.as_bytes());
         require(is_intact, "the target does not return what was written to it")?;
         store.remove(PROBE).await?;
-        target::claim(&*store, &cluster).await
+        Ok(target::claim(&*store, &cluster).await?)
     }
 }

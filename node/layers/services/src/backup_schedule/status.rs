@@ -34,10 +34,12 @@ impl Scheduler {
                     .then(|| (BackupHealth::Missing, "This cluster has no backup".into())),
             })
             .or_else(|| {
-                let problem = plan.as_ref()?.saved()?.pruning_problem.as_ref()?;
+                let saved = plan.as_ref()?.saved()?;
+                let problem =
+                    Message::stored(saved.pruning_problem.as_ref()?, saved.pruning_codes.clone());
                 Some((
                     BackupHealth::Unpruned,
-                    message!("Old snapshots cannot be deleted: {0}", Message::uncoded(problem)),
+                    message!("Old snapshots cannot be deleted: {0}", problem),
                 ))
             });
         let (health, problem) = problem.unzip();
@@ -86,7 +88,8 @@ impl Scheduler {
     /// That of the best node: the others may just lack the folder.
     fn failure(&self, plan: &Plan) -> Option<Problem> {
         let (node, failed) = plan.nodes.iter().find_map(|it| Some((it, plan.failure_of(it)?)))?;
-        let (node, problem) = (self.name_of(node), Message::uncoded(&failed.problem));
+        let (node, problem) =
+            (self.name_of(node), Message::stored(&failed.problem, failed.codes.clone()));
         Some((BackupHealth::Failing, message!("Backups fail on node {0}: {1}", node, problem)))
     }
 
@@ -101,7 +104,7 @@ fn damage(plan: &Plan) -> Option<Problem> {
     let problem = plan.verified()?.problem.as_ref()?;
     Some((
         BackupHealth::Damaged,
-        message!("The backup failed verification: {0}", Message::uncoded(problem)),
+        message!("The backup failed verification: {0}", Message::plain(problem)),
     ))
 }
 
@@ -117,7 +120,7 @@ fn shortcoming(last: &LastBackup, now_ms: u64, max_age_ms: u64) -> Option<Proble
     let omission = last.summary.omissions.iter().chain(&last.summary.damage).next()?;
     Some((
         BackupHealth::Incomplete,
-        message!("The last backup is incomplete: {0}", Message::uncoded(omission)),
+        message!("The last backup is incomplete: {0}", Message::plain(omission)),
     ))
 }
 

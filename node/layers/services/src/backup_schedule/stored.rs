@@ -1,6 +1,7 @@
 //! The documents about backups. Each node writes a report of its own, so merges mix nothing up.
 
 use fipple_base::Error;
+use fipple_base::message::{Codes, Message};
 use fipple_cluster::Role;
 use fipple_cluster::net::Locked;
 use fipple_crdt::{Edit, Write};
@@ -102,9 +103,15 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn fail(&mut self, attempt: Attempt, at_ms: u64, problem: String) {
+    pub(super) fn fail(&mut self, attempt: Attempt, at_ms: u64, problem: Message) {
         let count = self.failed.as_ref().map_or(0, |before| before.count) + 1;
-        self.failed = Some(Failed { attempt, at_ms, problem, count });
+        self.failed = Some(Failed {
+            attempt,
+            at_ms,
+            problem: problem.value,
+            codes: Some(problem.codes),
+            count,
+        });
     }
 }
 
@@ -113,6 +120,7 @@ pub(super) struct Failed {
     pub(super) attempt: Attempt,
     pub(super) at_ms: u64,
     pub(super) problem: String,
+    pub(super) codes: Option<Codes>,
     /// Failures in a row.
     pub(super) count: u32,
 }
@@ -125,6 +133,7 @@ pub(super) struct Saved {
     /// Newest first. Other nodes may be unable to list the target.
     pub(super) snapshots: Vec<Listed>,
     pub(super) pruning_problem: Option<String>,
+    pub(super) pruning_codes: Option<Codes>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

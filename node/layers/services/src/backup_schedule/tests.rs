@@ -14,7 +14,14 @@ fn attempt(started_at_ms: u64) -> Attempt {
 /// Two nodes at noon, of which `a` has made the last backup.
 fn plan(at_ms: u64) -> Plan {
     let (attempt, summary) = (attempt(at_ms), Summary::default());
-    let saved = Saved { attempt, at_ms, summary, snapshots: Vec::new(), pruning_problem: None };
+    let saved = Saved {
+        attempt,
+        at_ms,
+        summary,
+        snapshots: Vec::new(),
+        pruning_problem: None,
+        pruning_codes: None,
+    };
     Plan {
         schedule: Schedule::default(),
         requests: Requests::default(),

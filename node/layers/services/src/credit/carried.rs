@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fipple_base::Error;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::records::closed::{self, Amounts, Booked, LEDGER};
 use fipple_protocol::NodeId;
@@ -31,7 +32,7 @@ pub(super) struct Carried {
     pub(super) id: String,
     pub(super) service: &'static str,
     pub(super) at_ms: u64,
-    description: String,
+    pub(super) description: Message,
     amounts: Amounts,
 }
 
@@ -43,7 +44,7 @@ impl Carried {
             id: self.id.clone(),
             source: LedgerSource { service: self.service.to_owned(), id: self.id.clone() },
             amount: 0.0 - Money(amount).to_number(),
-            description: Some(self.description.clone()),
+            description: Some(self.description.value.clone()),
             usage: match self.service {
                 CALLS_SERVICE => usage("voice", seconds, "sec"),
                 SMS_SERVICE => usage("sms", entries, "message"),
@@ -118,7 +119,7 @@ impl Credit {
                 id: format!("total-{month}-{service}"),
                 service,
                 at_ms: start_of(day),
-                description: format!("Total for {month}"),
+                description: message!("Total for {0}", month),
                 amounts: Amounts::default(),
             });
             carried.amounts.include(rest);
@@ -131,7 +132,7 @@ impl Credit {
                 id: OPENING_SERVICE.to_owned(),
                 service: OPENING_SERVICE,
                 at_ms,
-                description: "Earlier charges".to_owned(),
+                description: "Earlier charges".into(),
                 amounts: Amounts([0, 0, rest, 0, 0, 0]),
             }));
         }

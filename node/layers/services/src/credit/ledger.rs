@@ -1,6 +1,7 @@
 //! What people read about credit: the balance, and the ledger in Kazoo's form.
 
 use fipple_base::Error;
+use fipple_base::message::{Coded, Codes};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_control::switch::scripts::Script;
 use fipple_pbx::records::closed::Booked;
@@ -183,7 +184,7 @@ impl Credit {
         mut search: Search,
         service: Option<&str>,
         until_ms: u64,
-    ) -> Result<(Vec<LedgerEntry>, Option<Key>, Vec<NodeId>), Error> {
+    ) -> Result<(Coded<Vec<LedgerEntry>>, Option<Key>, Vec<NodeId>), Error> {
         let account = search.account.clone().unwrap_or_default();
         let kinds = [("call", CALLS_SERVICE), ("lost", CALLS_SERVICE), ("sms", SMS_SERVICE)];
         let kinds = kinds.into_iter().filter(|(_, own)| service.is_none_or(|it| it == *own));
@@ -207,6 +208,7 @@ impl Credit {
             entries.extend(is_wanted.then(|| (key, payment.shown())));
         }
         let limit = search.limit.max(1) as usize;
+        let mut codes = Codes::default();
         if next.is_none() && entries.len() <= limit {
             let times = search.since_ms..until_ms;
             let opened_ms = opened_ms.filter(|at_ms| service.is_none() && times.contains(at_ms));
@@ -219,6 +221,7 @@ impl Credit {
                     && times.contains(&one.at_ms)
                     && key < search.before;
                 entries.extend(is_wanted.then(|| (key, one.shown())));
+                codes.include(&one.description.codes);
             }
         }
         entries.sort_by(|one, other| other.0.cmp(&one.0));
@@ -226,6 +229,7 @@ impl Credit {
             entries.truncate(limit);
             next = entries.last().map(|(key, _)| key.clone());
         }
-        Ok((entries.into_iter().map(|(_, entry)| entry).collect(), next, unanswered))
+        let value = entries.into_iter().map(|(_, entry)| entry).collect();
+        Ok((Coded { value, codes }, next, unanswered))
     }
 }

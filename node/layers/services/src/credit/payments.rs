@@ -25,6 +25,8 @@ const GATHER_ATTEMPTS: usize = 3;
 pub enum Refused {
     #[error("the account has no credit left")]
     NoCredit,
+    #[error("there is no switch {0:?}")]
+    UnknownSwitch(String),
     /// It would fail again.
     #[error("{0}")]
     Conflict(String),
@@ -87,7 +89,7 @@ impl Credit {
     ) -> Result<(), Refused> {
         let (members, switches) = (self.stewards.members(), self.stewards.switches());
         if let Some(switch) = at.filter(|at| !switches.contains(*at) || books.is_written_off(at)) {
-            return Err(Refused::Conflict(format!("there is no switch {switch:?}")));
+            return Err(Refused::UnknownSwitch(switch.to_owned()));
         }
         if books.home.is_some() {
             return Ok(());

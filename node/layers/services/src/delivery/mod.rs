@@ -266,7 +266,7 @@ impl Deliveries {
         match &outcome {
             // Only the entry is wrong, not the server.
             Ok(()) | Err(Problem::Final(_)) => self.servers.succeeded(&server),
-            Err(Problem::After(_, pause)) => self.servers.failed(&server, Some(*pause), now),
+            Err(Problem::Answered(_, pause)) => self.servers.failed(&server, *pause, now),
             Err(_) => self.servers.failed(&server, None, now),
         }
         // One server may be tried now instead of this one.
@@ -287,6 +287,7 @@ impl Deliveries {
         if is_given_up {
             to.line.done(&entry.id, false);
         }
+        let status = if let Problem::Answered(status, _) = problem { status.as_u16() } else { 0 };
         let problem = problem.to_string();
         let is_noted = to.fails(&problem, now_ms, ATTEMPT_INTERVAL_MS);
         if is_noted && server == servers::mail_server() {
@@ -295,7 +296,8 @@ impl Deliveries {
             tracing::debug!(account, receiver, problem, "something could not be delivered");
         }
         if is_noted || is_given_up {
-            let attempt = attempt(&account, to.id(), &entry, &problem, is_given_up, now_ms);
+            let attempt =
+                attempt(&account, to.id(), &entry, (&problem, status), is_given_up, now_ms);
             let log = self.outbox.log.clone();
             self.noting.push(Box::pin(async move {
                 if let Err(error) = log.append(&[attempt]).await {
@@ -347,7 +349,7 @@ fn attempt(
     account: &str,
     receiver: &str,
     entry: &Entry,
-    problem: &str,
+    (problem, status): (&str, u16),
     is_given_up: bool,
     now_ms: u64,
 ) -> Entry {
@@ -356,6 +358,7 @@ fn attempt(
         "hook_event": QueuedEvent(&entry.content).event().map(|event| event.hook()),
         "event_id": entry.id,
         "reason": problem,
+        "status": status,
         "given_up": is_given_up,
     });
     let content = content.as_object().cloned().unwrap_or_default();

@@ -14,6 +14,7 @@ use std::sync::Arc;
 pub use converting::{COMMAND, serve};
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
+use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Audio, Fields};
@@ -60,7 +61,7 @@ pub struct Order {
 /// Why a fax was not accepted.
 pub enum Rejected {
     /// The parameter, and what is wrong with it.
-    Invalid(&'static str, String),
+    Invalid(&'static str, Message),
     /// Too many faxes wait, or the account has no room.
     Full(String),
     Node(Error),
@@ -95,7 +96,7 @@ impl Faxes {
     ) -> Result<String, Rejected> {
         let (database, documents) = (database_of(account), &self.outbox.documents);
         let verdict = self.router.authorize(&call_of(account, &from_number, &to_number)).await?;
-        verdict.map_err(|denial| Rejected::Invalid("to_number", denial.to_string()))?;
+        verdict.map_err(|denial| Rejected::Invalid("to_number", denial.reason.message()))?;
         if documents.find(&database, NOTIFY_INDEX, SEND, None, WAITING_MAX).await?.len()
             >= WAITING_MAX
         {

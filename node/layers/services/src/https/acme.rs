@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_base::message::Message;
+use fipple_base::{Error, message};
 use fipple_cluster::net::Host;
 use fipple_store::documents::Documents;
 use instant_acme::{
@@ -27,24 +28,32 @@ const WAITING: RetryPolicy = RetryPolicy::new().timeout(Duration::from_secs(60))
 const ACCOUNT_GONE: [&str; 2] = [":accountDoesNotExist", ":unauthorized"];
 
 /// Why there is no certificate.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum Failure {
-    #[error("the certificate authority says: {0}")]
-    Refused(String),
-    #[error("cannot reach the certificate authority: {0}")]
-    Unreachable(String),
-    #[error(transparent)]
-    Node(#[from] Error),
+pub(super) struct Failure(pub(super) Message);
+
+impl Failure {
+    fn refused(why: Message) -> Self {
+        Self(message!("the certificate authority says: {0}", why))
+    }
+
+    fn unreachable(why: String) -> Self {
+        Self(message!("cannot reach the certificate authority: {0}", Message::from(why)))
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self(error.message())
+    }
 }
 
 impl From<instant_acme::Error> for Failure {
     fn from(error: instant_acme::Error) -> Self {
         match error {
             instant_acme::Error::Api(problem) => {
-                Self::Refused(problem.detail.clone().unwrap_or_else(|| problem.to_string()))
+                Self::refused(problem.detail.clone().unwrap_or_else(|| problem.to_string()).into())
             }
-            instant_acme::Error::Other(cause) => Self::Unreachable(cause.to_string()),
-            other => Self::Unreachable(other.to_string()),
+            instant_acme::Error::Other(cause) => Self::unreachable(cause.to_string()),
+            other => Self::unreachable(other.to_string()),
         }
     }
 }
@@ -117,7 +126,7 @@ pub(super) async fn order(
         if authorization.status == AuthorizationStatus::Valid {
             continue;
         }
-        let missing = || Failure::Refused("it offers no challenge tls-alpn-01".to_owned());
+        let missing = || Failure::refused("it offers no challenge tls-alpn-01".into());
         let mut challenge =
             authorization.challenge(ChallengeType::TlsAlpn01).ok_or_else(missing)?;
         noted.challenge = Some(to_hex(challenge.key_authorization().digest().as_ref()));
@@ -136,7 +145,8 @@ pub(super) async fn order(
                 return Err(instant_acme::Error::Api(problem).into());
             }
         }
-        return Err(Failure::Refused(format!("the order is {:?}", status?).to_lowercase()));
+        let status = format!("{:?}", status?).to_lowercase();
+        return Err(Failure::refused(message!("the order is {0}", status)));
     }
     let key = order.finalize().await?;
     Ok(format!("{}\n{key}", order.poll_certificate(&WAITING).await?))

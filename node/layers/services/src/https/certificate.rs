@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_base::pem::certified_key;
 use rcgen::{CertificateParams, CustomExtension, KeyPair};
 use rustls::client::verify_server_name;
@@ -27,7 +29,7 @@ pub(super) fn is_domain(name: &str) -> bool {
 
 impl Certificate {
     /// Reads a chain and a key from one text. The error is for people.
-    pub(super) fn read(pem: &str, directory: Option<String>) -> Result<Self, String> {
+    pub(super) fn read(pem: &str, directory: Option<String>) -> Result<Self, Message> {
         let key = Arc::new(certified_key(pem.as_bytes(), pem.as_bytes())?);
         let first = key.cert.first().and_then(|it| x509_parser::parse_x509_certificate(it).ok());
         let (_, first) = first.ok_or("the file has no certificate in the format PEM")?;
@@ -50,12 +52,12 @@ impl Certificate {
     }
 
     /// Refuses what browsers would refuse.
-    pub(super) fn check(&self, name: &str, now_ms: u64) -> Result<(), String> {
+    pub(super) fn check(&self, name: &str, now_ms: u64) -> Result<(), Message> {
         if !self.is_for(name) {
-            return Err(format!("the certificate is not for {name}"));
+            return Err(message!("the certificate is not for {0}", name));
         }
         if self.expires_ms <= now_ms {
-            return Err("the certificate has expired".to_owned());
+            return Err("the certificate has expired".into());
         }
         Ok(())
     }
@@ -96,7 +98,7 @@ pub(super) mod tests {
         let ((chain, key), (_, other)) = (files("*.acme.example"), files("other.example"));
         let said = |chain: &str, key: &str, name: &str, now_ms: u64| {
             let read = Certificate::read(&format!("{chain}\n{key}"), None);
-            read.and_then(|one| one.check(name, now_ms)).err().unwrap_or_default()
+            read.and_then(|one| one.check(name, now_ms)).err().unwrap_or_default().value
         };
         assert_eq!(said(&chain, &key, "phones.acme.example", BEGINS_MS), "");
         assert_eq!(said(&key, &chain, "phones.acme.example", BEGINS_MS), "", "in any order");

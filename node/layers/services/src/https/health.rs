@@ -13,7 +13,7 @@ impl HealthCheck for Https {
         let Some(problem) = self.problem() else { return Ok(Vec::new()) };
         Ok(vec![Notice::new(
             "https",
-            message!("HTTPS needs a new certificate: {0}", Message::uncoded(&problem)),
+            message!("HTTPS needs a new certificate: {0}", problem),
             "Without a valid one, browsers and Linphone refuse the name. Calls go on.",
             "Check that the name leads to port 443 of the full members, or upload new files.",
         )])
@@ -23,7 +23,7 @@ impl HealthCheck for Https {
         let Some(problem) = self.listen_problem() else { return Vec::new() };
         vec![Notice::new(
             "https_port",
-            message!("Node {0} does not serve HTTPS: {1}", node, Message::uncoded(&problem)),
+            message!("Node {0} does not serve HTTPS: {1}", node, Message::plain(&problem)),
             "Browsers cannot reach this node over HTTPS.",
             "Stop the program that has the port, or choose another one with the setting `https`.",
         )]

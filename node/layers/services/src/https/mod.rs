@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use certificate::Certificate;
 use fipple_base::Error;
+use fipple_base::message::{Coded, Codes, Message};
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, Role};
 use fipple_pbx::accounts::{Problems, Rejection};
@@ -60,8 +61,8 @@ pub struct Https {
     listen_problem: watch::Sender<Option<String>>,
 }
 
-fn invalid(field: &str, why: impl Into<String>) -> Error {
-    Rejection::Invalid(Problems::one(field, "invalid", why)).into()
+fn invalid(field: &str, why: impl Into<Message>) -> Error {
+    Rejection::Invalid(Problems::coded(field, "invalid", why.into())).into()
 }
 
 impl Https {
@@ -115,12 +116,12 @@ impl Https {
     }
 
     /// Why the certificate needs attention: it cannot be ordered, or it ends soon.
-    pub(crate) fn problem(&self) -> Option<String> {
+    pub(crate) fn problem(&self) -> Option<Message> {
         self.stored().problem(self.documents.now_ms()?)
     }
 
     /// The state, as clients see it.
-    pub fn shown(&self) -> Value {
+    pub fn shown(&self) -> Coded<Value> {
         let stored = self.stored();
         let (settings, problem) = (stored.settings.as_ref(), self.problem());
         let state = match (settings, stored.fitting(), &problem) {
@@ -129,7 +130,9 @@ impl Https {
             (_, None, Some(_)) => "failed",
             (_, None, None) => "ordering",
         };
-        json!({
+        let mut codes = Codes::default();
+        let problem = problem.map(|it| it.into_part(&mut codes));
+        let value = json!({
             "state": state,
             "name": settings.map(|settings| &settings.name),
             "directory": settings.and_then(|settings| settings.directory.as_ref()),
@@ -137,7 +140,8 @@ impl Https {
             "expires_at_ms": stored.fitting().map(|certificate| certificate.expires_ms),
             "problem": problem,
             "listen_problem": self.listen_problem(),
-        })
+        });
+        Coded { value, codes }
     }
 
     /// Turns HTTPS on, or changes it. An order goes on afterwards.

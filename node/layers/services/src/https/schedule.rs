@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::message::Message;
 use fipple_cluster::Role;
 use rustls::pki_types::CertificateDer;
 use tokio::time::{sleep, timeout};
@@ -100,23 +101,22 @@ impl Https {
         stored::write_order(&self.documents, &order).await?;
         let ordering = acme::order(&self.host, &self.documents, settings, order.clone());
         let outcome = timeout(ORDER_TIMEOUT, Box::pin(ordering)).await;
-        let late = || "the certificate authority did not answer in time".to_owned();
-        let outcome =
-            outcome.map_or_else(|_| Err(late()), |one| one.map_err(|why| why.to_string()));
+        let late = || Message::from("the certificate authority did not answer in time");
+        let outcome = outcome.map_or_else(|_| Err(late()), |one| one.map_err(|why| why.0));
         // The operator may have uploaded files or turned HTTPS off meanwhile.
         let latest = Stored::read(&self.documents).await?.settings;
         if latest.is_some_and(|latest| latest.asked_ms == settings.asked_ms) {
             let name = &settings.name;
-            (order.failures, order.problem) = match outcome {
+            (order.failures, order.problem, order.codes) = match outcome {
                 Ok(pem) => {
                     let directory = settings.directory.as_deref();
                     stored::write_certificate(&self.documents, &pem, directory).await?;
                     tracing::info!(name, "got a certificate for HTTPS");
-                    (0, None)
+                    (0, None, None)
                 }
-                Err(problem) => {
+                Err(Message { value: problem, codes }) => {
                     tracing::warn!(name, problem, "cannot get a certificate for HTTPS");
-                    (order.failures + 1, Some(problem))
+                    (order.failures + 1, Some(problem), Some(codes))
                 }
             };
             stored::write_order(&self.documents, &Order { challenge: None, ..order }).await?;
@@ -176,7 +176,7 @@ mod tests {
     fn the_operator_hears_in_time_that_uploaded_files_end() {
         let problem = |day| stored("a.example", None, None).problem(BEGINS_MS + day * DAY_MS + 1);
         assert_eq!(problem(75), None);
-        assert_eq!(problem(80).unwrap(), "the certificate expires within 10 days");
-        assert_eq!(problem(90).unwrap(), "the certificate has expired");
+        assert_eq!(problem(80).unwrap().value, "the certificate expires within 10 days");
+        assert_eq!(problem(90).unwrap().value, "the certificate has expired");
     }
 }

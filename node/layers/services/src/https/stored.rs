@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use fipple_base::Error;
 use fipple_base::hex::from_hex;
+use fipple_base::message::{Codes, Message};
+use fipple_base::{Error, message};
 use fipple_crdt::{Edit, Write};
 use fipple_store::documents::{Documents, OPERATORS_DATABASE};
 use rustls::sign::CertifiedKey;
@@ -39,6 +40,7 @@ pub(super) struct Order {
     /// How many attempts in a row have failed.
     pub(super) failures: u32,
     pub(super) problem: Option<String>,
+    pub(super) codes: Option<Codes>,
     /// What the authority wants to see at the name, in hexadecimal. It may ask any node.
     pub(super) challenge: Option<String>,
 }
@@ -97,14 +99,14 @@ impl Stored {
         self.certificate.as_ref().filter(|certificate| certificate.is_for(name))
     }
 
-    pub(super) fn problem(&self, now_ms: u64) -> Option<String> {
+    pub(super) fn problem(&self, now_ms: u64) -> Option<Message> {
         if self.settings.as_ref()?.directory.is_some() {
-            return self.order.problem.clone();
+            return Some(Message::stored(self.order.problem.as_ref()?, self.order.codes.clone()));
         }
         match self.fitting()?.expires_ms.checked_sub(now_ms).map(|ms| ms / 86_400_000) {
-            None => Some("the certificate has expired".to_owned()),
+            None => Some("the certificate has expired".into()),
             Some(days) => (days < WARNING_DAYS)
-                .then(|| format!("the certificate expires within {} days", days + 1)),
+                .then(|| message!("the certificate expires within {0} days", days + 1)),
         }
     }
 }

@@ -73,9 +73,7 @@ impl SwitchCertificates {
                 message!("the certificate expires within {0} days", days)
             }
             // Browsers may trust a CA that this machine does not.
-            Err(error) if error.to_string().contains("expired") => {
-                "the certificate has expired".into()
-            }
+            Err(error) if has_expired(&error) => "the certificate has expired".into(),
             Err(_) => return None,
         };
         Some(Notice::new(
@@ -86,4 +84,10 @@ impl SwitchCertificates {
              restart FreeSWITCH.",
         ))
     }
+}
+
+fn has_expired(error: &std::io::Error) -> bool {
+    use rustls::CertificateError::{Expired, ExpiredContext};
+    let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
+    matches!(cause, Some(rustls::Error::InvalidCertificate(Expired | ExpiredContext { .. })))
 }

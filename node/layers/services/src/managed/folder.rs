@@ -150,7 +150,7 @@ impl Folder {
             .filter(|it| self.0.join(it).exists());
         left.try_for_each(|name| {
             let renamed = self.create("")?.rename(name, &format!("{name}.old"));
-            renamed.map_err(Error::io(format!("rename {}", self.0.join(name).display())))
+            renamed.map_err(Error::file("rename", &self.0.join(name).display()))
         })
     }
 
@@ -163,7 +163,7 @@ impl Folder {
             return Ok(None);
         }
         let read = DataDirectory::open(&self.0).and_then(|folder| folder.read(name));
-        read.map_err(Error::io(format!("read {}", self.0.join(name).display())))
+        read.map_err(Error::file("read", &self.0.join(name).display()))
     }
 
     /// Replaces a file atomically. One that has this text already is left alone, so a full disk
@@ -178,7 +178,7 @@ impl Folder {
         }
         let (parent, file) = name.rsplit_once('/').unwrap_or(("", name));
         let written = self.create(parent)?.replace_shared(file, bytes);
-        written.map_err(Error::io(format!("write {}", self.0.join(name).display())))
+        written.map_err(Error::file("write", &self.0.join(name).display()))
     }
 
     /// The names in one of its directories.
@@ -190,7 +190,7 @@ impl Folder {
     /// Creates a directory in the folder, unless it exists.
     pub fn create(&self, name: &str) -> Result<DataDirectory, Error> {
         let path = self.0.join(name);
-        DataDirectory::open(&path).map_err(Error::io(format!("create {}", path.display())))
+        DataDirectory::open(&path).map_err(Error::file("create", &path.display()))
     }
 
     fn lock_file(&self, process: Process) -> PathBuf {
@@ -206,13 +206,13 @@ impl Folder {
     /// Makes this process the one of its kind; none if another one is.
     pub fn lock(&self, process: Process) -> Result<Option<Lock>, Error> {
         let path = self.lock_file(process);
-        Lock::take(&path).map_err(Error::io(format!("open {}", path.display())))
+        Lock::take(&path).map_err(Error::file("open", &path.display()))
     }
 
     /// The ID of another process, if it is running.
     pub fn pid(&self, process: Process) -> Result<Option<i32>, Error> {
         let path = self.lock_file(process);
-        process::holder(&path).map_err(Error::io(format!("read {}", path.display())))
+        process::holder(&path).map_err(Error::file("read", &path.display()))
     }
 
     /// Ends another process, and waits for it. False if it was not running.

@@ -9,7 +9,9 @@ use crate::health::{HealthCheck, Notice};
 
 impl HealthCheck for LocalSwitch {
     fn on_node(&self, _: &str) -> Vec<Notice> {
-        let notice = |Problem { key, is_critical, title, effect, remedy, codes }| {
+        let notice = |problem: Problem| {
+            let codes = problem.codes();
+            let Problem { key, is_critical, title, effect, remedy, .. } = problem;
             // The title brings the codes of all three.
             let title = Message { value: title, codes };
             let notice =

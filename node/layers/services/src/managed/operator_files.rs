@@ -52,6 +52,6 @@ impl OperatorFiles {
 pub fn restore(folder: &Folder, path: &str, text: &str) -> Result<(), Error> {
     let foreign = || Error::Usage(format!("{path} is not a place for an operator's file"));
     let created = folder.create("")?.create_folder(parent(path).ok_or_else(foreign)?);
-    created.map_err(Error::io(format!("write {}", folder.path().join(path).display())))?;
+    created.map_err(Error::file("write", &folder.path().join(path).display()))?;
     folder.put(path, text)
 }

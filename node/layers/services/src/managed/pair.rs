@@ -110,7 +110,7 @@ impl From<PairReport> for PairStatus {
 const NO_FAILOVER: &str = "If the active machine fails, its calls end and the phones stop working.";
 
 impl Problem {
-    pub fn no_standby(standby: Readiness, link_failure: Option<&String>) -> Self {
+    pub fn no_standby(standby: Readiness, link_failure: Option<&Message>) -> Self {
         let (title, remedy) = match (standby, link_failure) {
             (Readiness::Missing, None) => (
                 "The pair has no standby".into(),
@@ -119,7 +119,7 @@ impl Problem {
                     .into(),
             ),
             (Readiness::Missing, Some(why)) => (
-                message!("The pair's standby is missing ({0})", Message::uncoded(&why)),
+                message!("The pair's standby is missing ({0})", why),
                 message!(
                     "Run `sudo fipple up` on it, and open TCP port {0} between the two.",
                     PORT
@@ -138,7 +138,7 @@ impl Problem {
     pub fn vrrp_fails(why: impl Display) -> Self {
         Self::new(
             "vrrp",
-            message!("VRRP does not work: {0}", Message::uncoded(&why)),
+            message!("VRRP does not work: {0}", Message::plain(&why)),
             "This machine cannot take the pair's address.",
             "Run `sudo fipple up` on it.",
         )

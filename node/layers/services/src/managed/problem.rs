@@ -20,8 +20,7 @@ pub struct Problem {
     pub effect: String,
     pub remedy: String,
     /// A keeper of an earlier release reports none.
-    #[serde(default)]
-    pub codes: Codes,
+    pub codes: Option<Codes>,
 }
 
 const NO_CALLS: &str = "No calls work on this switch, including emergency calls.";
@@ -52,12 +51,17 @@ impl Problem {
             title: title.into().into_part(&mut codes),
             effect: effect.into(),
             remedy: remedy.into().into_part(&mut codes),
-            codes,
+            codes: Some(codes),
         }
     }
 
+    /// Those of its sentences.
+    pub fn codes(&self) -> Codes {
+        Codes::stored(self.codes.clone(), &[&self.title, &self.effect, &self.remedy])
+    }
+
     fn titled(mut self, title: Message) -> Self {
-        self.title = title.into_part(&mut self.codes);
+        self.title = title.into_part(self.codes.get_or_insert_default());
         self
     }
 
@@ -89,7 +93,7 @@ impl Problem {
     pub fn not_applied(why: impl Display) -> Self {
         Self::new(
             "settings",
-            message!("The settings cannot be applied: {0}", Message::uncoded(&why)),
+            message!("The settings cannot be applied: {0}", Message::plain(&why)),
             "The switch keeps its previous settings.",
             "Fix the cause. fipple retries automatically.",
         )
@@ -99,7 +103,7 @@ impl Problem {
         let remedy = message!("fipple keeps restarting it. Check the logs in {0}.", logs.display());
         Self::new(
             "process",
-            message!("FreeSWITCH is down: {0}", Message::uncoded(&why)),
+            message!("FreeSWITCH is down: {0}", Message::plain(&why)),
             NO_CALLS,
             remedy,
         )
@@ -111,7 +115,7 @@ impl Problem {
         let remedy = "Fix the cause. fipple retries automatically.";
         Self::new(
             "node",
-            message!("The node does not start: {0}", Message::uncoded(&why)),
+            message!("The node does not start: {0}", Message::plain(&why)),
             effect,
             remedy,
         )

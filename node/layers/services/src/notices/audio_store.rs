@@ -19,7 +19,7 @@ impl HealthCheck for Sounds {
             )
         });
         let failed = |error| {
-            message!("Node {0} cannot move its audio to files: {1}", node, Message::uncoded(&error))
+            message!("Node {0} cannot move its audio to files: {1}", node, Message::plain(&error))
         };
         let mut found = Vec::from_iter(room.or(migration.error.map(failed)).map(|title| {
             Notice::new(

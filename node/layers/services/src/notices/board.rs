@@ -17,11 +17,6 @@ pub(super) const RENEWAL_MS: u64 = 86_400_000;
 /// notice that is critical, or whose title names something else, does not wait that long.
 const REWORDING_MS: u64 = 600_000;
 
-/// The words of a title, without counts and measurements.
-fn subject(notice: &Notice) -> impl Iterator<Item = &str> {
-    notice.title.split(' ').filter(|word| !word.starts_with(|it: char| it.is_ascii_digit()))
-}
-
 /// What is to be done with a notice.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Update {
@@ -69,7 +64,7 @@ impl Board {
             let notice = finding.since(open.since_ms);
             let wait_ms = if notice == *open {
                 RENEWAL_MS
-            } else if notice.severity == Severity::Critical || !subject(&notice).eq(subject(open)) {
+            } else if notice.severity == Severity::Critical || notice.subject() != open.subject() {
                 HOLD_MS
             } else {
                 REWORDING_MS
@@ -115,7 +110,7 @@ mod tests {
     }
 
     fn disk(title: &str) -> Option<Notice> {
-        Some(Notice::new("disk", title, "", ""))
+        Some(Notice::new("disk", fipple_base::message!("Disk: {0}", title), "", ""))
     }
 
     #[test]

@@ -21,7 +21,7 @@ impl Notices {
             if id == MAIL {
                 found.push(Notice::new(
                     "email",
-                    message!("Emails do not arrive: {0}", Message::uncoded(&problem)),
+                    message!("Emails do not arrive: {0}", Message::plain(&problem)),
                     "Nobody gets voicemail or links for new passwords by email. They wait for \
                      seven days.",
                     "Check the mail server and its settings: `fipple docs get cluster email`.",
@@ -29,7 +29,7 @@ impl Notices {
             } else if let Some(name) = self.name_of(account, id).await {
                 let failing = Notice::new(
                     format!("webhook/{account}/{id}"),
-                    message!("The webhook {0} fails: {1}", name, Message::uncoded(&problem)),
+                    message!("The webhook {0} fails: {1}", name, Message::plain(&problem)),
                     "Its application gets nothing. Events wait for seven days, and after three the \
                      webhook is disabled.",
                     "Mend the server or the webhook's `uri`, and enable it; or delete it.",

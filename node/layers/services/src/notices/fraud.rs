@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::message::Message;
+use fipple_base::message::{CODES, Message, take_codes};
 use fipple_base::{Error, message};
 use fipple_callflow::FRAUD_ALARM;
 use fipple_callflow::number::country_code;
@@ -59,14 +59,14 @@ fn destination(number: &str) -> &str {
 }
 
 /// Why running calls are too many, and which calls that stops.
-fn too_many(legs: &[Leg], limits: FraudLimits<'_>) -> Option<(String, Stop)> {
+fn too_many(legs: &[Leg], limits: FraudLimits<'_>) -> Option<(Message, Stop)> {
     let running = legs.iter().filter(|leg| leg.is_running);
     let (all, abroad) = (running.clone().count(), running.filter(|it| it.abroad.is_some()).count());
     let exceeds = |count: usize, limit: u64| limit > 0 && count as u64 > limit;
     if exceeds(all, limits.calls()) {
-        Some((format!("{all} outside calls at once"), Stop::All))
+        Some((message!("{0} outside calls at once", all), Stop::All))
     } else if exceeds(abroad, limits.calls_abroad()) {
-        Some((format!("{abroad} calls abroad at once"), Stop::Abroad))
+        Some((message!("{0} calls abroad at once", abroad), Stop::Abroad))
     } else {
         None
     }
@@ -96,7 +96,8 @@ impl HealthCheck for Fraud {
         let (alarmed, mut found) = (self.alarmed.locked().clone(), Vec::new());
         for account in &alarmed {
             let database = database_of(account);
-            let alarm = fields(&self.documents, &database, FRAUD_ALARM).await;
+            let mut alarm = fields(&self.documents, &database, FRAUD_ALARM).await;
+            let codes = take_codes(&mut alarm);
             let Some(reason) = FraudAlarm(&alarm).reason() else { continue };
             let fields = fields(&self.documents, &database, account).await;
             let name = Some(Account::new(account, &fields).name()).filter(|name| !name.is_empty());
@@ -112,7 +113,7 @@ impl HealthCheck for Fraud {
                 message!(
                     "Possible fraud in {0}: {1}",
                     name.unwrap_or(account),
-                    Message::uncoded(&reason)
+                    Message::stored(reason, codes)
                 ),
                 effect,
                 "Look at the calls. If nobody knows them, change the phone's password and check \
@@ -198,13 +199,14 @@ impl Fraud {
             found => found,
         };
         let (stands, mut stops) = (alarm.reason().is_some(), alarm.stops());
-        if let Some((reason, calls)) = found {
+        if let Some((Message { value: reason, codes }, calls)) = found {
             let wanted = limits.stops_calls().then_some(calls);
             if !stands || wanted.is_some() && stops != wanted && stops != Some(Stop::All) {
                 let word = wanted.map(Stop::word);
                 tracing::warn!(account, reason, stops = word, "calls look like fraud");
                 let alarm = json!({
                     TYPE_INDEX: ALARM, "reason": reason, "stops": word, "since_ms": now_ms,
+                    CODES: codes,
                 });
                 self.documents.put(&database, FRAUD_ALARM, alarm).await?;
                 stops = wanted;
@@ -228,7 +230,7 @@ impl Fraud {
         &self,
         legs: &[Leg],
         limits: FraudLimits<'_>,
-    ) -> Result<Option<String>, Error> {
+    ) -> Result<Option<Message>, Error> {
         let most = usize::try_from(limits.calls_to_new_destinations()).unwrap_or(usize::MAX);
         let is_listed = |number: &&str| {
             let mut listed = limits.usual_destinations();
@@ -252,7 +254,11 @@ impl Fraud {
         let places: BTreeSet<_> = counts.keys().map(|(place, _)| *place).collect();
         let places = places.into_iter().take(5).collect::<Vec<_>>().join(", ");
         Ok((count > most).then(|| {
-            format!("{count} calls within 15 minutes to {places}, which it has not called before")
+            message!(
+                "{0} calls within 15 minutes to {1}, which it has not called before",
+                count,
+                places
+            )
         }))
     }
 

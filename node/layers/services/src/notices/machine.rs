@@ -73,7 +73,7 @@ impl Notices {
                     "Node {0} cannot collect the records of switch {1}: {2}",
                     name,
                     switch,
-                    Message::uncoded(&problem)
+                    Message::plain(&problem)
                 ),
                 "Call records, stories and new voicemail wait on the switch, and fill its disk.",
                 message!("Mend the cause. `fipple switch check {0}` examines the switch.", switch),

@@ -12,42 +12,42 @@ impl HealthCheck for Outages {
     }
 }
 
-fn notice((Service { kind, account, name }, problem): (Service, String)) -> Notice {
+fn notice((Service { kind, account, name }, problem): (Service, Message)) -> Notice {
     let key = |prefix: &str| format!("{prefix}/{:x}", md5::compute(format!("{account} {name}")));
     let notice = match kind {
         Kind::Store => Notice::new(
             "audio_store",
-            message!("The S3 store for recordings fails: {0}", Message::uncoded(&problem)),
+            message!("The S3 store for recordings fails: {0}", problem),
             "New audio stays on the nodes' disks. What has moved to the store may not play.",
             "Check the bucket and its settings: `fipple docs get cluster recordings`.",
         ),
         Kind::Program => Notice::new(
             key("stream"),
-            message!("The application at {0} fails: {1}", name, Message::uncoded(&problem)),
+            message!("The application at {0} fails: {1}", name, problem),
             "Its callers take the branch `failed`, and nothing is transcribed.",
             "Start the application, or correct its URL.",
         ),
         Kind::Pivot => Notice::new(
             key("pivot"),
-            message!("The pivot server at {0} fails: {1}", name, Message::uncoded(&problem)),
+            message!("The pivot server at {0} fails: {1}", name, problem),
             "Its calls go on without its answer.",
             "Repair the server, or correct its URL in the callflow.",
         ),
         Kind::Smsc => Notice::new(
             key("smsc_refusing"),
-            message!("The SMSC of {0} refuses messages: {1}", name, Message::uncoded(&problem)),
+            message!("The SMSC of {0} refuses messages: {1}", name, problem),
             "They use another carrier, wait for up to a day, or fail.",
             "Check your balance and your sender numbers with the carrier.",
         ),
         Kind::Pdu => Notice::new(
             key("smsc_pdu"),
-            message!("An SMSC sends what fipple cannot take: {0}", Message::uncoded(&problem)),
+            message!("An SMSC sends what fipple cannot take: {0}", problem),
             "A message or a receipt may be lost.",
             "Give each of your numbers a callflow. For other causes, ask the carrier.",
         ),
         Kind::Sink => Notice::new(
             key("sink"),
-            message!("The export to {0} fails: {1}", name, Message::uncoded(&problem)),
+            message!("The export to {0} fails: {1}", name, problem),
             "It gets nothing new. Call records wait on the nodes.",
             "Check that server, and the output of the command that feeds it.",
         ),

@@ -13,7 +13,7 @@ impl HealthCheck for Probes {
         let mut found = Vec::new();
         let paths = self.paths(&self.list(None).await?).await?;
         for path in paths.iter().filter(|path| !path.is_paused) {
-            if let Some(outage) = self.history.last(path).await?.and_then(|last| last.outage) {
+            if let Some(outage) = self.history.last(path).await?.and_then(|last| last.outage()) {
                 found.push(self.about_path(path, &outage).await);
             }
         }
@@ -22,23 +22,17 @@ impl HealthCheck for Probes {
 }
 
 impl Probes {
-    async fn about_path(&self, path: &Path, outage: &str) -> Notice {
+    async fn about_path(&self, path: &Path, outage: &Message) -> Notice {
         let (key, Stored { account, probe, .. }) = (format!("probe/{}", path.key()), &path.of);
         if let Some([one, other]) = &path.switches {
             return Notice::new(
                 key,
-                message!(
-                    "Test calls between {0} and {1} fail: {2}",
-                    one,
-                    other,
-                    Message::uncoded(&outage)
-                ),
+                message!("Test calls between {0} and {1} fail: {2}", one, other, outage),
                 "Calls between the phones of these switches fail, or sound bad.",
                 "Check both switches, and that the network lets SIP and RTP pass between them.",
             )
             .critical();
         }
-        let outage = Message::from(outage);
         let title = match name_of(&self.documents, account, &probe.through).await {
             Some(carrier) => {
                 message!("Test calls to {0} through {1} fail: {2}", probe.to, carrier, outage)

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use fipple_base::Error;
+use fipple_base::message::{Coded, Codes};
 use fipple_protocol::NodeId;
 use fipple_rest::account::{self as rest, ProbePath, ProbePeriod};
 use fipple_store::journal::{Entry, Key, Kind, Log, Search, Term};
@@ -127,7 +128,7 @@ impl History {
         &self,
         path: &Path,
         search: Search,
-    ) -> Result<Page<rest::ProbeResult>, Error> {
+    ) -> Result<Page<Coded<rest::ProbeResult>>, Error> {
         let (found, next, unanswered) = self.find(path, Period::Call, search).await?;
         Ok((found.iter().map(ProbeResult::shown).collect(), next, unanswered))
     }
@@ -174,18 +175,20 @@ impl History {
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub async fn summary(&self, path: &Path) -> Result<ProbePath, Error> {
+    pub async fn summary(&self, path: &Path) -> Result<Coded<ProbePath>, Error> {
         let last = self.last(path).await?;
         let days = self.days(path, last.as_ref()).await?;
         let state = last.as_ref().map_or("unknown", ProbeResult::state);
-        Ok(ProbePath {
+        let mut codes = Codes::default();
+        let value = ProbePath {
             path: path.name(),
             switches: path.switches.clone(),
             state: if path.is_paused { "paused" } else { state }.to_owned(),
-            last: last.as_ref().map(ProbeResult::shown),
+            last: last.map(|last| last.shown().into_part(&mut codes)),
             uptime_percent: uptime(days.values().copied()),
             days: days.iter().map(|(start_ms, sums)| sums.shown(*start_ms)).collect(),
-        })
+        };
+        Ok(Coded { value, codes })
     }
 }
 
@@ -241,7 +244,7 @@ mod tests {
                 .map(|it| [it.start_ms, it.calls, it.good_calls, it.delay_ms.unwrap()])
                 .collect()
         };
-        let summary = history.summary(&path).await.unwrap();
+        let summary = history.summary(&path).await.unwrap().value;
         let days = [[today - 89 * DAY_MS, 1, 1, 20], [yesterday, 2, 1, 460], [today, 3, 3, 46]];
         assert_eq!(figures(&summary.days), days);
         assert_eq!(summary.uptime_percent, Some(83.333));

@@ -1,5 +1,7 @@
 //! The result of one call, and what it means for its path.
 
+use fipple_base::message;
+use fipple_base::message::{Coded, Codes, Message};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::routing::outside::reason_for;
 use fipple_rest::account as rest;
@@ -45,23 +47,23 @@ impl Measured {
     }
 
     /// Why the call was not good enough.
-    fn fault(&self, limits: &Limits) -> Option<String> {
+    fn fault(&self, limits: &Limits) -> Option<Message> {
         if let Some(cause) = &self.cause {
-            return Some(reason_for(cause));
+            return Some(reason_for(cause).into());
         }
         let (Some(delay_ms), Some(lost)) = (self.delay_ms, self.lost_percent) else {
-            return Some("the call is answered, but its audio does not come back".to_owned());
+            return Some("the call is answered, but its audio does not come back".into());
         };
         let quieter_db = self.level_db.unwrap_or(0).min(0).unsigned_abs();
         let ring_ms = self.ring_ms.or(self.answer_ms).unwrap_or(0);
         if lost > limits.lost_percent {
-            Some(format!("{lost} % of the audio is lost"))
+            Some(message!("{0} % of the audio is lost", lost))
         } else if delay_ms > limits.delay_ms {
-            Some(format!("the audio comes back after {delay_ms} ms"))
+            Some(message!("the audio comes back after {0} ms", delay_ms))
         } else if quieter_db > limits.quieter_db {
-            Some(format!("the audio comes back {quieter_db} dB quieter"))
+            Some(message!("the audio comes back {0} dB quieter", quieter_db))
         } else {
-            (ring_ms > limits.ring_ms).then(|| format!("it rings only after {ring_ms} ms"))
+            (ring_ms > limits.ring_ms).then(|| message!("it rings only after {0} ms", ring_ms))
         }
     }
 }
@@ -78,8 +80,12 @@ pub(crate) struct ProbeResult {
     pub(super) verdict: Verdict,
     /// Why it has failed or was not tried.
     reason: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason_codes: Option<Codes>,
     /// Why the path is down. Two failures in a row set it, and two successes clear it.
     pub(crate) outage: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    outage_codes: Option<Codes>,
     /// Whether the next call is to confirm this one, which contradicts the state of the path.
     is_unconfirmed: bool,
     /// When the schedule has the next call.
@@ -132,9 +138,15 @@ impl ProbeResult {
             ..self.clone()
         };
         if let Some(obstacle) = &next.measured.obstacle {
-            return Self { verdict: Verdict::NotTried, reason: reason_for(obstacle), ..next };
+            return Self {
+                verdict: Verdict::NotTried,
+                reason: reason_for(obstacle),
+                reason_codes: Some(Codes::default()),
+                ..next
+            };
         }
         let fault = next.measured.fault(&probe.limits);
+        let (fault, codes) = fault.map(|it| (it.value, it.codes)).unzip();
         if is_scheduled {
             let sound = next.measured.delay_ms.zip(next.measured.lost_percent);
             next.hour.add(fault.is_none(), sound);
@@ -142,12 +154,17 @@ impl ProbeResult {
             next.next_ms = at_ms + probe.every_minutes * MINUTE_MS;
         }
         next.verdict = if fault.is_some() { Verdict::Failed } else { Verdict::Good };
-        next.reason = fault.clone().unwrap_or_default();
+        (next.reason, next.reason_codes) = (fault.clone().unwrap_or_default(), codes.clone());
         next.is_unconfirmed = fault.is_some() != self.outage.is_some() && !self.is_unconfirmed;
         if !next.is_unconfirmed {
-            next.outage = fault;
+            (next.outage, next.outage_codes) = (fault, codes);
         }
         next
+    }
+
+    /// Why the path is down.
+    pub(super) fn outage(&self) -> Option<Message> {
+        Some(Message::stored(self.outage.as_ref()?, self.outage_codes.clone()))
     }
 
     /// `up`, `down`, or `unknown` if the call was not tried.
@@ -160,7 +177,7 @@ impl ProbeResult {
     }
 
     /// As REST shows it.
-    pub(crate) fn shown(&self) -> rest::ProbeResult {
+    pub(crate) fn shown(&self) -> Coded<rest::ProbeResult> {
         let Measured { cause, ring_ms, answer_ms, codec, delay_ms, lost_percent, level_db, .. } =
             self.measured.clone();
         let verdict = match self.verdict {
@@ -168,12 +185,12 @@ impl ProbeResult {
             Verdict::Failed => "failed",
             Verdict::NotTried => "not_tried",
         };
-        rest::ProbeResult {
+        Message::stored(&self.reason, self.reason_codes.clone()).map(|reason| rest::ProbeResult {
             at_ms: self.at_ms,
             created: self.at_ms / 1_000 + GREGORIAN_1970_S,
             from: self.from.clone(),
             verdict: verdict.to_owned(),
-            reason: self.reason.clone(),
+            reason,
             cause,
             ring_ms,
             answer_ms,
@@ -181,7 +198,7 @@ impl ProbeResult {
             delay_ms,
             lost_percent,
             level_db,
-        }
+        })
     }
 }
 
@@ -250,7 +267,7 @@ mod tests {
             (r#""ring_ms":9,"cause":"NO_ANSWER""#, "nobody answers"),
         ] {
             let fault = measured(&format!("{{{json}}}")).fault(&Limits::default());
-            assert_eq!(fault.unwrap_or_default(), reason);
+            assert_eq!(fault.unwrap_or_default().value, reason);
         }
     }
 }

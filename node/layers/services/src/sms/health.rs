@@ -12,7 +12,7 @@ impl HealthCheck for Inbox {
         for ((account, carrier), (label, problem)) in self.problems() {
             let lost = Notice::new(
                 format!("smsc/{account}/{carrier}"),
-                message!("A carrier's SMSC is not connected: {0}", Message::uncoded(&problem)),
+                message!("A carrier's SMSC is not connected: {0}", Message::plain(&problem)),
                 "No SMS arrive through it. Those to be sent wait for a day, or use another \
                  carrier.",
                 message!("Check `smpp` of the carrier {0}, or ask the carrier.", label),

@@ -10,7 +10,6 @@ use fipple_base::http_client::{Connection, Request, Response};
 use fipple_cluster::net::Locked;
 use fipple_model::{Fields, Webhook};
 use fipple_pbx::routing::pivot::PivotClient;
-use fipple_pbx::webhook_events::ANSWERS;
 use fipple_store::documents::database_of;
 use hyper::StatusCode;
 use hyper::body::Bytes;
@@ -94,11 +93,7 @@ impl WebClient {
             }
             return Ok(());
         }
-        let problem = format!("{ANSWERS}{status}");
-        Err(match pause {
-            Some(pause) => Problem::After(problem, pause),
-            None => Problem::Later(problem),
-        })
+        Err(Problem::Answered(status, pause))
     }
 
     /// Sends a request over a connection that was kept, or over a new one.
@@ -193,7 +188,7 @@ impl PivotClient for WebClient {
         let ServerResponse { status, body, .. } =
             self.exchange(server, request, READ_MAX_BYTES).await?;
         if !status.is_success() {
-            return Err(Problem::Later(format!("{ANSWERS}{status}")));
+            return Err(Problem::Answered(status, None));
         }
         body.ok_or_else(|| {
             Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))

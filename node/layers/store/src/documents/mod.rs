@@ -156,8 +156,14 @@ impl Documents {
                 | fipple_crdt::Error::DamagedRecord { .. }),
             ) => {
                 let renamed = set_aside(host, &error.to_string());
-                renamed.map_err(Error::io(format!("rename {STORE_FILE}")))?;
+                renamed.map_err(Error::file("rename", &STORE_FILE))?;
                 open()?
+            }
+            // The store keeps only the text of the system's error.
+            Err(error @ fipple_crdt::Error::Storage { .. }) => {
+                let cause = host.disk.open_storage(STORE_FILE).err();
+                let denied = cause.filter(|it| it.kind() == std::io::ErrorKind::PermissionDenied);
+                return Err(denied.map_or(error.into(), Error::file("open", &STORE_FILE)));
             }
             opened => opened?,
         };

@@ -9,6 +9,7 @@ mod report;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use caller::Caller;
+use fipple_base::message::{Coded, Message};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::routing::Trial;
 use fipple_rest::account::RouteRefusal;
@@ -17,7 +18,6 @@ use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
-use crate::http::refusal::sentence;
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
@@ -58,7 +58,7 @@ async fn show(request: AccountRequest) -> Result<Response, Failure> {
     }
     let caller = Caller::named(state, account, &parameter(&request, "from")?).await?;
     let number = parameter(&request, "number")?;
-    Ok(Success::ok(&report::report(&request, &caller, &number).await?)?.into_response())
+    Ok(Success::coded(report::report(&request, &caller, &number).await?)?.into_response())
 }
 
 /// Fails if the outbound policy would refuse a new call.
@@ -81,7 +81,7 @@ async fn refusal_of(
     state: &ApiState,
     call: Trial<'_>,
     switch: Option<&str>,
-) -> Option<RouteRefusal> {
+) -> Option<Coded<RouteRefusal>> {
     let country = state.accounts.country(call.account).await.ok()?;
     if fipple_pbx::emergency_numbers::may_be_emergency(call.number, &country)
         || !state.documents.keeps_whole(&database_of(call.account))
@@ -95,13 +95,14 @@ async fn refusal_of(
     let site = emergency::site(state, call.account, &caller, switch).await.map(|(_, site)| site);
     let is_urgent =
         emergency::is_intercepted(state, call.account, &caller, site.as_ref(), call.number);
-    (!is_urgent.await.ok()?).then_some(refusal)
+    (!is_urgent.await.ok()?).then(|| refusal::coded(refusal, &run))
 }
 
-impl From<RouteRefusal> for Failure {
-    fn from(refusal: RouteRefusal) -> Self {
-        let message = sentence(&refusal.message);
-        let data = json!({ "reason": refusal.code, "message": message });
-        Self::new(StatusCode::FORBIDDEN, "call_refused", message).with(data)
+impl From<Coded<RouteRefusal>> for Failure {
+    fn from(Coded { value: refusal, codes }: Coded<RouteRefusal>) -> Self {
+        let message = Message { value: refusal.message, codes };
+        let failure = Self::coded(StatusCode::FORBIDDEN, "call_refused", message);
+        let data = json!({ "reason": refusal.code, "message": failure.message });
+        failure.with(data)
     }
 }

@@ -1,5 +1,6 @@
 //! Why the call of a dry run would fail.
 
+use fipple_base::message::Coded;
 use fipple_callflow::policy::Denial;
 use fipple_pbx::routing::{DryRun, End, Rule, Trial};
 use fipple_rest::account::RouteRefusal;
@@ -8,6 +9,12 @@ use crate::state::ApiState;
 
 /// The code for a number that nothing matches.
 pub(super) const UNASSIGNED: &str = "unassigned";
+
+/// Adds the codes of a run's denials to what is reported about it.
+pub(super) fn coded<T>(value: T, run: &DryRun) -> Coded<T> {
+    let denials = run.verdicts.iter().filter_map(|verdict| verdict.as_ref().err());
+    Coded::<Vec<_>>::from_iter(denials.map(|denial| denial.reason.message())).map(|_| value)
+}
 
 pub(super) fn of_denial(denial: &Denial) -> RouteRefusal {
     RouteRefusal {

@@ -1,5 +1,6 @@
 //! The result of a dry run, as far as the client may see it.
 
+use fipple_base::message::Coded;
 use fipple_callflow::number::{Class, Dialed, normalized, read};
 use fipple_callflow::policy::{Permit, TrunkRoute, Verdict};
 use fipple_model::{Account, Party};
@@ -12,7 +13,7 @@ use fipple_services::emergency_alerts::Office;
 
 use super::caller::{Caller, document, name_of};
 use super::emergency;
-use super::refusal::{of_denial, of_inbound, of_run};
+use super::refusal::{coded, of_denial, of_inbound, of_run};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::refusal::try_again;
@@ -21,7 +22,7 @@ pub(super) async fn report(
     request: &AccountRequest,
     caller: &Caller,
     number: &str,
-) -> Result<CallRoute, Failure> {
+) -> Result<Coded<CallRoute>, Failure> {
     let (state, account, device) = (&request.state, request.account(), caller.device_id.as_deref());
     let call = Trial { account, device, caller_number: &caller.number, number };
     let run = state.router.dry_run(call).await?;
@@ -36,7 +37,7 @@ pub(super) async fn report(
         let number = permit.map_or(&dialed, |permit| &permit.number);
         let message = "No switch answers, so the emergency route is unknown.".to_owned();
         let site = site.ok_or_else(|| try_again("switch_unavailable", message))?;
-        return emergency_report(request, caller, number, site, permit).await;
+        return emergency_report(request, caller, number, site, permit).await.map(Coded::from);
     }
     let mut legs = Vec::new();
     for verdict in &run.verdicts {
@@ -68,16 +69,17 @@ pub(super) async fn report(
         None if run.verdicts.iter().any(Result::is_ok) => "outside",
         None => "internal",
     };
-    Ok(CallRoute {
+    let route = CallRoute {
         outcome: outcome.to_owned(),
         from: label(caller),
         device_id: caller.device_id.clone(),
         class: own.map_or(class.name(), |leg| &leg.class).to_owned(),
         rule: matched(request, &run).await?,
-        number: own.map_or(run.number, |leg| leg.number.clone()),
+        number: own.map_or(&run.number, |leg| &leg.number).clone(),
         refusal,
         legs,
-    })
+    };
+    Ok(coded(route, &run))
 }
 
 /// The name of a device, user or account. Only its own admins see that of a parent account.

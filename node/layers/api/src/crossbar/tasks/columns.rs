@@ -1,8 +1,10 @@
 //! Finds the fields that the headings of a file mean, and turns a row into a document.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_crdt::limits::MAX_DEPTH;
 use fipple_pbx::accounts::types::Type;
-use fipple_sheet::{flag, plain};
+use fipple_sheet::{flag, plain, quoted};
 use serde_json::{Map, Value, json};
 
 /// Kazoo's programs keep these in every kind of document.
@@ -12,7 +14,7 @@ const COMMON: [&str; 2] = ["id", "flags"];
 ///
 /// # Errors
 /// Names a heading that means no field, or the same one as another.
-pub(super) fn fields_of(kind: &Type, headings: &[String]) -> Result<Vec<String>, String> {
+pub(super) fn fields_of(kind: &Type, headings: &[String]) -> Result<Vec<String>, Message> {
     let known: Vec<String> = kind.paths().into_iter().chain(COMMON.map(Into::into)).collect();
     let mut fields: Vec<String> = Vec::new();
     for heading in headings {
@@ -25,11 +27,15 @@ pub(super) fn fields_of(kind: &Type, headings: &[String]) -> Result<Vec<String>,
                 let names = known.iter().map(String::as_str);
                 let names: Vec<_> = names.filter(|path| path.matches('.').count() < 2).collect();
                 let names = names.join(", ");
-                return Err(format!("rename or remove the column {heading:?}. Known are: {names}"));
+                return Err(message!(
+                    "rename or remove the column {0}. Known are: {1}",
+                    quoted(heading),
+                    names
+                ));
             }
         };
         if !field.is_empty() && fields.contains(&field) {
-            return Err(format!("two columns mean {field}: remove one"));
+            return Err(message!("two columns mean {0}: remove one", field));
         }
         fields.push(field);
     }
@@ -91,8 +97,9 @@ mod tests {
 
     #[test]
     fn a_column_that_would_have_no_effect_is_refused() {
-        let refusal =
-            |line| fields_of(type_of_collection("devices").unwrap(), &texts(line)).unwrap_err();
+        let refusal = |line| {
+            fields_of(type_of_collection("devices").unwrap(), &texts(line)).unwrap_err().value
+        };
         let unknown = refusal("name|Remarks");
         assert!(unknown.contains("\"Remarks\"") && unknown.contains("sip.username"), "{unknown}");
         assert!(refusal("name|sip.usrname").contains("sip.usrname"));

@@ -14,6 +14,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use csv::Writer;
+use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Fields, Task, TaskStatus};
 use fipple_pbx::accounts::types::{Naming, TYPES, Type};
@@ -138,8 +139,8 @@ async fn catalogue(_: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&json!({ "tasks": tasks }))?.into_response())
 }
 
-fn invalid(path: &str, why: impl Into<String>) -> Failure {
-    Rejection::Invalid(Problems::one(path, "invalid", why)).into()
+fn invalid(path: &str, why: impl Into<Message>) -> Failure {
+    Rejection::Invalid(Problems::coded(path, "invalid", why.into())).into()
 }
 
 /// The field of each column of a file, and its rows.
@@ -196,8 +197,10 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
         let file = sent(&request, fipple_sheet::FILE_MAX_BYTES).await?;
         let (shown, input) = people::read(&request, file).await?;
         let mut task = create(&request, (PEOPLE, CREATE), input?).await?;
-        task["import"] = json!(shown);
-        return Ok(Success::ok(&task)?.status(StatusCode::CREATED).into_response());
+        task["import"] = json!(shown.value);
+        return Ok(Success::coded(shown.map(|_| task))?
+            .status(StatusCode::CREATED)
+            .into_response());
     }
     let unknown = || Rejection::Unknown(format!("task category {category:?}: see GET /v2/tasks"));
     let kind = kinds().find(|kind| kind.collection == category).ok_or_else(unknown)?;

@@ -2,6 +2,8 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message;
+use fipple_base::message::{Coded, Message};
 use fipple_model::Document;
 use fipple_pbx::accounts::people::Roster;
 use fipple_pbx::accounts::people::list::{Entry, List, wanted};
@@ -38,34 +40,37 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
         let task = create(&request, (PEOPLE, CREATE), input?).await?;
         let id = Document::of(&task).id();
         begin(&request, id).await?;
-        shown.task_id = Some(id.to_owned());
+        shown.value.task_id = Some(id.to_owned());
     }
-    Ok(Success::ok(&shown)?.into_response())
+    Ok(Success::coded(shown)?.into_response())
 }
 
 /// How a file is read, and what a task keeps of it: only the columns that are used.
 pub(super) async fn read(
     request: &AccountRequest,
     file: Vec<u8>,
-) -> Result<(PeopleImport, Result<Input, Failure>), Failure> {
+) -> Result<(Coded<PeopleImport>, Result<Input, Failure>), Failure> {
     let choices = choices(request)?;
     let read = move |layout: &mut Layout| {
         let list = List::read(&file, &choices, layout)?;
         Ok((written(&list.entries)?, list))
     };
     let (layout, read) = request.state.rates.read_in_turn(request.account(), read).await?;
-    let layout = spreadsheets::shown(layout, &MEANINGS, read.as_ref().err().cloned());
+    let Coded { value: layout, mut codes } =
+        spreadsheets::shown(layout, &MEANINGS, read.as_ref().err().cloned());
     let shown = PeopleImport { layout, ..PeopleImport::default() };
     Ok(match read {
         Ok((file, List { entries, notes })) => {
             let input = Input { file, rows: entries.len(), has_secrets: true };
-            (PeopleImport { people: entries.len(), notes, ..shown }, Ok(input))
+            let notes = notes.into_iter().map(|note| note.into_part(&mut codes)).collect();
+            let value = PeopleImport { people: entries.len(), notes, ..shown };
+            (Coded { value, codes }, Ok(input))
         }
-        Err(why) => (shown, Err(invalid("csv", why))),
+        Err(why) => (Coded { value: shown, codes }, Err(invalid("csv", why))),
     })
 }
 
-fn written(entries: &[Entry]) -> Result<Vec<u8>, String> {
+fn written(entries: &[Entry]) -> Result<Vec<u8>, Message> {
     let is_used = |meaning: &&str| entries.iter().any(|entry| entry.contains_key(meaning));
     // The row comes first, so that nobody named Total is taken for a sum.
     let mut meanings: Vec<_> = MEANINGS.into_iter().filter(is_used).collect();
@@ -75,7 +80,8 @@ fn written(entries: &[Entry]) -> Result<Vec<u8>, String> {
     };
     let headings = meanings.iter().map(|meaning| (*meaning).to_owned()).collect();
     let file = lines([headings].into_iter().chain(entries.iter().map(cells)).collect());
-    let too_large = || format!("its used columns have over {} KB: split it", INPUT_MAX_BYTES >> 10);
+    let too_large =
+        || message!("its used columns have over {0} KB: split it", INPUT_MAX_BYTES >> 10);
     file.ok().filter(|file| file.len() <= INPUT_MAX_BYTES).ok_or_else(too_large)
 }
 
@@ -110,7 +116,7 @@ impl People {
         let (entry, roster) = (&self.entries[index], &mut self.roster);
         let outcome = async {
             run.rights().await?;
-            let mut wanted = wanted(entry)?;
+            let mut wanted = wanted(entry).map_err(|why| why.value)?;
             wanted.zone = default_zone(&run.state, &run.account);
             let who = (&*run.account, None);
             let saved = run.state.accounts.save_in(roster, &run.requester, who, wanted).await;

@@ -1,5 +1,7 @@
 //! The headings and rows of a task's file.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 pub(super) use fipple_sheet::Row;
 
 use super::{ROWS_MAX, too_long};
@@ -16,12 +18,12 @@ pub(super) struct Sheet {
 impl Sheet {
     /// # Errors
     /// What is wrong with the file, and what to do.
-    pub(super) fn read(file: &[u8]) -> Result<Self, String> {
+    pub(super) fn read(file: &[u8]) -> Result<Self, Message> {
         let mut rows = Vec::new();
-        fipple_sheet::read(file, |row| {
+        fipple_sheet::read_coded(file, |row| {
             // A small workbook can have millions. The headings and a total are rows too.
             if rows.len() == ROWS_MAX + 2 {
-                return Err(too_long());
+                return Err(too_long().into());
             }
             rows.push(row);
             Ok(())
@@ -32,7 +34,7 @@ impl Sheet {
         };
         rows.pop_if(is_total);
         if rows.len() < 2 {
-            return Err("needs a line with the names of the fields, and others below".to_owned());
+            return Err("needs a line with the names of the fields, and others below".into());
         }
         let headings = rows.remove(0).cells;
         let lacks_heading = |row: &&Row| {
@@ -42,7 +44,7 @@ impl Sheet {
         };
         match rows.iter().find(lacks_heading) {
             Some(Row { number, .. }) => {
-                Err(format!("row {number} has a value in a column without a heading"))
+                Err(message!("row {0} has a value in a column without a heading", number))
             }
             None => Ok(Self { headings, rows }),
         }

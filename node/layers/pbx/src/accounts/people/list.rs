@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use fipple_base::email_address::is_address;
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_sheet::{Choices, Importer, Layout, Row, flag, plain};
 use serde_json::{Map, Value, json};
 
@@ -29,23 +31,29 @@ pub type Entry = BTreeMap<&'static str, String>;
 pub struct List {
     pub entries: Vec<Entry>,
     /// What the import has decided by itself, in sentences.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 impl List {
     /// # Errors
     /// What is wrong with the file, and what to do. `layout` is filled in then too.
-    pub fn read(file: &[u8], choices: &Choices, layout: &mut Layout) -> Result<Self, String> {
+    pub fn read(file: &[u8], choices: &Choices, layout: &mut Layout) -> Result<Self, Message> {
         let mut reader = Reader::default();
-        fipple_sheet::import(file, choices, &mut reader, layout)?;
+        fipple_sheet::import_coded(file, choices, &mut reader, layout)?;
         let Reader { mut list, left_out, .. } = reader;
         for (what, rows) in left_out {
             let more = if rows.len() > NAMED_MAX { ", …" } else { "" };
             let named = rows[..rows.len().min(NAMED_MAX)].join(", ");
-            list.notes.push(format!("{what}: {} (rows {named}{more}).", rows.len()));
+            list.notes.push(message!(
+                "{0}: {1} (rows {2}{3}).",
+                Message::from(what),
+                rows.len(),
+                named,
+                more
+            ));
         }
         match list.entries.is_empty() {
-            true => Err("the list has no people below its headings".to_owned()),
+            true => Err("the list has no people below its headings".into()),
             false => Ok(list),
         }
     }
@@ -69,10 +77,10 @@ struct Reader {
     left_out: BTreeMap<&'static str, Vec<String>>,
 }
 
-impl Importer for Reader {
+impl Importer<Message> for Reader {
     const MEANINGS: &'static [&'static str] = &MEANINGS;
 
-    fn no_headings(&self) -> String {
+    fn no_headings(&self) -> Message {
         "no row has headings such as Name and Extension: say what the columns are with --column"
             .into()
     }
@@ -82,7 +90,7 @@ impl Importer for Reader {
         sheet: &str,
         headings: &[String],
         chosen: &[Option<&'static str>],
-    ) -> Result<bool, String> {
+    ) -> Result<bool, Message> {
         let headings: Vec<_> = headings.iter().map(|heading| plain(heading)).collect();
         let system = System::of(&headings);
         let column = |(heading, own): (&String, &Option<&'static str>)| {
@@ -104,7 +112,7 @@ impl Importer for Reader {
         }
         self.is_foreign = system.is_foreign();
         self.sheet = Some(self.sheet.take().map_or(String::new(), |_| format!("{sheet}!")));
-        let note = format!("The list is an export of {}.", system.name);
+        let note = message!("The list is an export of {0}.", system.name);
         if self.is_foreign && !self.list.notes.contains(&note) {
             self.list.notes.push(note);
         }
@@ -115,18 +123,18 @@ impl Importer for Reader {
         self.columns.iter().map(|column| column.meaning).collect()
     }
 
-    fn remark(&mut self, _: &Row) -> Result<(), String> {
+    fn remark(&mut self, _: &Row) -> Result<(), Message> {
         Ok(())
     }
 
-    fn take(&mut self, row: &Row) -> Result<(), String> {
+    fn take(&mut self, row: &Row) -> Result<(), Message> {
         let first = row.cells.iter().find(|cell| !cell.is_empty()).map(|it| it.to_lowercase());
         let place = format!("{}{}", self.sheet.as_deref().unwrap_or_default(), row.number);
         if first.is_some_and(|first| TOTALS.contains(&first.trim_end_matches(':'))) {
             return self.leave_out("Rows with a total are left out", place);
         }
         if row.cells.iter().skip(self.columns.len()).any(|cell| !cell.is_empty()) {
-            return Err("it has a value in a column without a heading".to_owned());
+            return Err("it has a value in a column without a heading".into());
         }
         self.settle(row);
         let mut entry = self.entry(row)?;
@@ -138,7 +146,7 @@ impl Importer for Reader {
         } else if entry.is_empty() {
             return self.leave_out("Rows with only unused columns are left out", place);
         } else if self.list.entries.len() == ROWS_MAX {
-            return Err(format!("a list can have {ROWS_MAX} people: split the file"));
+            return Err(message!("a list can have {0} people: split the file", ROWS_MAX));
         }
         entry.retain(|meaning, _| !["enabled", "disabled"].contains(meaning));
         self.name(&mut entry);
@@ -156,7 +164,7 @@ impl Reader {
         self.columns.iter().any(|column| column.meaning == meaning)
     }
 
-    fn leave_out(&mut self, what: &'static str, place: String) -> Result<(), String> {
+    fn leave_out(&mut self, what: &'static str, place: String) -> Result<(), Message> {
         let rows = self.left_out.entry(what).or_default();
         rows.push(place);
         (rows.len() <= 100 * ROWS_MAX).then_some(()).ok_or_else(|| "the list is too long".into())
@@ -178,7 +186,7 @@ impl Reader {
         }
     }
 
-    fn entry(&self, row: &Row) -> Result<Entry, String> {
+    fn entry(&self, row: &Row) -> Result<Entry, Message> {
         let cells = self.columns.iter().zip(&row.cells);
         let mut cells: Vec<_> =
             cells.filter(|(it, cell)| it.meaning != UNUSED && !cell.is_empty()).collect();
@@ -186,14 +194,21 @@ impl Reader {
         let mut entry = Entry::new();
         for (Column { meaning, .. }, cell) in cells {
             if cell.len() > CELL_MAX_BYTES {
-                return Err(format!("its {meaning} is longer than {CELL_MAX_BYTES} bytes"));
+                return Err(message!(
+                    "its {0} is longer than {1} bytes",
+                    Message::from(*meaning),
+                    CELL_MAX_BYTES
+                ));
             }
             match entry.get_mut(meaning) {
                 None => drop(entry.insert(meaning, cell.clone())),
                 Some(numbers) if *meaning == "numbers" => *numbers = format!("{numbers},{cell}"),
                 Some(first) if self.is_foreign || first == cell => {}
                 Some(_) => {
-                    return Err(format!("two columns mean {meaning}: choose one with --column"));
+                    return Err(message!(
+                        "two columns mean {0}: choose one with --column",
+                        Message::from(*meaning)
+                    ));
                 }
             }
         }
@@ -219,7 +234,7 @@ impl Reader {
     }
 
     /// Turns what other systems allow into what fipple does.
-    fn adapt(&mut self, entry: &mut Entry, place: &str) -> Result<(), String> {
+    fn adapt(&mut self, entry: &mut Entry, place: &str) -> Result<(), Message> {
         // FreePBX has the name of the voicemail context there.
         let is_on = |text: &str| flag(text).unwrap_or(!["novm", "disabled"].contains(&text));
         let voicemail = entry.remove("voicemail").map(|text| is_on(&text));
@@ -258,7 +273,7 @@ impl Reader {
 ///
 /// # Errors
 /// What is wrong with it.
-pub fn wanted(entry: &Entry) -> Result<PersonChange, String> {
+pub fn wanted(entry: &Entry) -> Result<PersonChange, Message> {
     let mut entry = entry.clone();
     entry.remove("source row");
     let (extension, alias) = (entry.remove("extension"), entry.remove("extension alias"));
@@ -275,23 +290,25 @@ pub fn wanted(entry: &Entry) -> Result<PersonChange, String> {
         let value: Value = match meaning {
             "numbers" => json!(text.split([',', ';']).collect::<Vec<_>>()),
             "may call" => text.to_lowercase().into(),
-            "voicemail" | "is admin" | "phone" => {
-                flag(&text).ok_or_else(|| format!("{meaning}: write yes or no"))?.into()
-            }
+            "voicemail" | "is admin" | "phone" => flag(&text)
+                .ok_or_else(|| message!("{0}: write yes or no", Message::from(meaning)))?
+                .into(),
             _ => text.into(),
         };
         fields.insert(meaning.to_lowercase().replace(' ', "_"), value);
     }
-    serde_json::from_value(fields.into()).map_err(|error| error.to_string())
+    serde_json::from_value(fields.into()).map_err(|error| Message::plain(&error))
 }
 
 #[cfg(test)]
 mod tests {
+    use fipple_base::message::Coded;
+
     use super::*;
 
     /// The entries of a list whose lines are separated by `|`, each as its values in the order of
     /// their meanings, and the notes.
-    fn read(text: &str) -> Result<(Vec<String>, String), String> {
+    fn read(text: &str) -> Result<(Vec<String>, String), Message> {
         let file = text.replace('|', "\n");
         let list = List::read(file.as_bytes(), &Choices::default(), &mut Layout::default())?;
         let shown = |entry: &Entry| {
@@ -301,7 +318,10 @@ mod tests {
                 .filter_map(|meaning| Some(format!("{meaning}={}", entry.get(meaning)?)));
             values.filter(|it| !it.starts_with("source")).collect::<Vec<_>>().join(" ")
         };
-        Ok((list.entries.iter().map(shown).collect(), list.notes.join(" ")))
+        Ok((
+            list.entries.iter().map(shown).collect(),
+            Coded::<Vec<_>>::from_iter(list.notes).join(" "),
+        ))
     }
 
     #[test]

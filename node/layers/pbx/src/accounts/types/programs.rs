@@ -1,5 +1,7 @@
 //! What programs use, and what the node keeps for them.
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use serde_json::Value;
 
 use super::shared::{ANY_TEXT, ENABLED, INTEGER_MAX, name};
@@ -48,14 +50,14 @@ pub(crate) const HOOK_NAMES: [&str; 11] = [
 pub(in crate::accounts) fn webhook_problem(
     before: &Value,
     after: &Value,
-) -> Option<(&'static str, String)> {
+) -> Option<(&'static str, Message)> {
     let is_new = |name: &str| before[name] != after[name];
     if is_new("hook") && !HOOK_NAMES.iter().any(|hook| after["hook"] == *hook) {
-        return Some(("hook", format!("must be one of {}", HOOK_NAMES.join(", "))));
+        return Some(("hook", message!("must be one of {0}", HOOK_NAMES.join(", "))));
     }
     let why = "a webhook gets the events of its own account only: create one in each account";
     let field = "include_subaccounts";
-    (is_new(field) && after[field] == true).then(|| (field, why.to_owned()))
+    (is_new(field) && after[field] == true).then(|| (field, why.into()))
 }
 
 static CLICK_TO_CALL_FIELDS: [Field; 8] = [

@@ -334,6 +334,6 @@ impl Legacy {
 
     pub(super) fn delete(&self) -> Result<(), Error> {
         self.close();
-        self.disk.remove(FILE).map_err(Error::io(format!("remove {FILE}")))
+        self.disk.remove(FILE).map_err(Error::file("remove", &FILE))
     }
 }

@@ -73,7 +73,7 @@ impl Bucket {
                 result = request().await;
             }
         }
-        result.map_err(Error::io(format!("use {}", self.name)))
+        result.map_err(|error| fipple_base::s3::failed(&self.name, error))
     }
 }
 

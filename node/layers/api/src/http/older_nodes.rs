@@ -1,5 +1,4 @@
-//! Finds the code of a sentence that arrives as plain text: from an earlier release, a router, or
-//! an error whose public type is a string.
+//! Finds the code of a sentence from an older node, which stores and sends only the English text.
 //!
 //! An argument is a literal, unless `nested_messages.json` lists the codes that its hole can hold.
 
@@ -8,20 +7,32 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use fipple_base::message::{CATALOG, Parts};
 use fipple_base::packed;
+
+use super::catalog::{CODES, Entry};
 
 /// Allows all codes except the [`FRAGMENTS`].
 pub(super) const ANY: &str = "*";
 
 /// These fit many names, so they are tried only in holes that list them.
-const FRAGMENTS: [&str; 8] =
-    ["and", "and_more", "calls", "of", "on", "operator", "switch", "verbatim"];
+const FRAGMENTS: [&str; 11] = [
+    "and",
+    "and_more",
+    "calls",
+    "number_and_reason",
+    "of",
+    "on",
+    "operator",
+    "switch",
+    "two_sentences",
+    "verbatim",
+    "with_response",
+];
 
 /// The longest come first, because a short one fits many sentences.
 static TEMPLATES: LazyLock<Vec<Template>> = LazyLock::new(|| {
     let mut all: Vec<_> =
-        CATALOG.iter().map(|(text, code)| Template { code, pieces: pieces_of(text) }).collect();
+        CODES.iter().map(|(text, code)| Template { code, pieces: pieces_of(text) }).collect();
     all.sort_by_cached_key(|it| (Reverse(it.pieces.concat().len()), it.code));
     all
 });
@@ -52,14 +63,14 @@ pub(super) fn allowed_in(code: &str, place: usize) -> Option<&'static str> {
     NESTED.get(&format!("{code}.{place}")).map(String::as_str)
 }
 
-pub(super) fn parts_of(text: &str, allowed: &str) -> Option<Parts> {
+pub(super) fn parts_of(text: &str, allowed: &str) -> Option<Entry> {
     let (code, places) = find(text, allowed)?;
     let arguments: Vec<_> = places.into_iter().map(|place| text[place].to_owned()).collect();
     let is_literal = |place: &usize| {
         allowed_in(code, *place).and_then(|allowed| find(&arguments[*place], allowed)).is_none()
     };
     let literals = (0..arguments.len()).filter(is_literal).collect();
-    Some(Parts { code: code.to_owned(), arguments, literals })
+    Some(Entry { code, arguments, literals })
 }
 
 fn find(text: &str, allowed: &str) -> Option<(&'static str, Vec<Range<usize>>)> {
