@@ -72,6 +72,7 @@ use async_trait::async_trait;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::CALLFLOW_FORMAT;
 use fipple_protocol::peer::{CallEvent, Refusal, Request, Response};
+use futures_util::future::BoxFuture;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
@@ -213,7 +214,18 @@ impl Cluster {
     /// # Errors
     /// If a setting is wrong, the address is taken, or the data directory cannot be written.
     /// Nothing runs then.
-    pub async fn start(
+    pub fn start(
+        host: Host,
+        config: ClusterConfig,
+        identity: Identity,
+        handler: Arc<dyn Handler>,
+    ) -> BoxFuture<'static, Result<Self, Error>> {
+        // An `async fn` is compiled by the crate that awaits it, and so are the tasks that it
+        // spawns. These must be optimized, and `fipple` is not.
+        boxed(Self::start_tasks(host, config, identity, handler))
+    }
+
+    async fn start_tasks(
         host: Host,
         config: ClusterConfig,
         identity: Identity,

@@ -146,13 +146,7 @@ fn exit_status(error: &Error) -> u8 {
 
 fn run(arguments: Arguments) -> Result<(), Error> {
     check_environment()?;
-    // One thread: a node's work is many small tasks, and handing them between threads costs more
-    // than it gains.
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(Error::io("start the runtime"))?;
-    runtime.block_on(dispatch(arguments))
+    fipple_base::tasks::run_main(Box::pin(dispatch(arguments)))
 }
 
 async fn dispatch(arguments: Arguments) -> Result<(), Error> {

@@ -1,9 +1,20 @@
-//! Starts the background tasks of every layer: those that calls do not wait for.
+//! Starts the main task, and every layer's background tasks: those that calls do not wait for.
 
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, boxed};
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, LocalBoxFuture};
 use tokio::sync::watch;
+
+use crate::Error;
+
+/// Runs the process's main task. tokio's scheduler is compiled by the crate that calls `block_on`,
+/// and `fipple` is not optimized.
+pub fn run_main(main: LocalBoxFuture<'_, Result<(), Error>>) -> Result<(), Error> {
+    // One thread: a node's work is many small tasks, and handing them between threads costs more
+    // than it gains.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(Error::io("start the runtime"))?.block_on(main)
+}
 
 /// What a layer needs to start, once the node has joined its cluster.
 pub struct Tasks {
