@@ -12,7 +12,7 @@ from phones.account import MOBILE, Account
 from phones.trunks import changed
 from rig.launcher import missing
 from rig.media import STUDIO
-from rig.peer import Peer, answers, refuses
+from rig.peer import Answer, Peer, answers, refuses
 from rig.waiting import wait_for
 
 pytestmark = [pytest.mark.freeswitch, pytest.mark.group("probes")]
@@ -178,10 +178,17 @@ def test_failover_codes(lab):
     lab.carrier.script = refuses(486)
     try:
         with changed(lab, "backup", next_codes=[404], final_codes=[502]):
-            for status, is_passed_on in [(404, True), (502, False), (503, True), (603, False)]:
-                lab.backup.script, lab.backup.treat = refuses(status), lambda _: None
+            for script, is_passed_on in [
+                ([Answer(0.1, 404)], True),
+                ([Answer(0.1, 502)], False),
+                ([Answer(0.1, 603)], False),
+                # After ringing, only a carrier's own failure counts.
+                (refuses(503), True),
+                (refuses(404), False),
+            ]:
+                lab.backup.script, lab.backup.treat = script, lambda _: None
                 result = lab.call(lambda _: None, to=MOBILE, through="")
-                assert bool(lab.carrier.received) == is_passed_on, (status, result)
+                assert bool(lab.carrier.received) == is_passed_on, (script, result)
     finally:
         lab.carrier.script = lab.backup.script = answers()
 
