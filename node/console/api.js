@@ -1,6 +1,6 @@
 // Sends requests to the node, and notices when it falls silent.
 import { announce } from "./changes.js";
-import { capital, language, learn, t, told } from "./words.js";
+import { language, learn, stated, t } from "./words.js";
 
 /** After this time without an answer, a node counts as silent. */
 const PATIENCE_S = 8;
@@ -33,13 +33,13 @@ function refusal(status, answer) {
   const details = Object.entries(answer.data ?? {}).filter(([, rules]) => rules instanceof Object);
   const fields = (status === 400 ? details : []).map(([field, rules]) => {
     const messages = Object.values(rules).map(
-      (rule) => capital(told(rule.message ?? "")) + (rule.cause ? `: ${rule.cause}` : ""),
+      (rule) => stated(rule.message ?? "") + (rule.cause ? `: ${rule.cause}` : ""),
     );
     // An entry of a list is wrong in the field with the whole list.
     return [field.replace(/\.\d+$/, ""), messages.join(" ")];
   });
   const text = answer.data?.message ?? answer.message ?? t`The node has refused this.`;
-  const message = fields.map(([, why]) => why).join(" ") || capital(told(text));
+  const message = fields.map(([, why]) => why).join(" ") || stated(text);
   const code = answer.error === `${status}` ? answer.message : answer.error;
   return Object.assign(new Refusal(message, status, Object.fromEntries(fields)), { code });
 }

@@ -1,7 +1,7 @@
 // What needs attention: the node's notices, and what the page sees for itself.
 import { isDemo } from "./demo/mode.js";
 import { nameOf } from "./lists.js";
-import { capital, list, t, told } from "./words.js";
+import { list, stated, t, told } from "./words.js";
 
 /** How many people are named one by one whose phones are not connected. */
 const NAMED_MAX = 5;
@@ -65,7 +65,7 @@ export const ofNotice = ({ key, severity, title, effect, remedy }) => ({
   tone: severity === "critical" ? "bad" : "warn",
   title: told(title),
   effect: told(effect),
-  remedy: capital(told(remedy)),
+  remedy: stated(remedy),
   button: buttons()[key.split("/")[0]],
 });
 

@@ -57,6 +57,18 @@ export function told(text) {
 /** @param {string} text */
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
+/** Whether its translation begins with a literal. @param {string} text @returns {boolean} */
+function beginsWithValue(text) {
+  const message = sentences.get(text);
+  const hole = message && /^\{(\d+)\}/.exec(messages[message.code] ?? "");
+  if (!hole) return false;
+  const place = Number(hole[1]);
+  return message.literals?.includes(place) || beginsWithValue(message.arguments[place]);
+}
+
+/** Like `told`, with a capital. What people have typed stays as it is. @param {string} text */
+export const stated = (text) => (beginsWithValue(text) ? told(text) : capital(told(text)));
+
 /** Compares names as a phone book does. */
 export const { compare } = new Intl.Collator(locale, { numeric: true });
 

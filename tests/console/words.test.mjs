@@ -24,7 +24,8 @@ const OF_OLDER_NODES = `
   earlier_prefixes_begin_with_country is_workbook_save_it_as no_row_has_headings_such_as_prefix on
   rows_with_only_remark server_does_not_answer_check write_first_and_last_name`;
 
-const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text);
+const isXml = (text) => /^<\S+ name="/.test(text);
+const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);
 const uncoded = (texts) => texts.filter((text) => !TEMPLATES.has(text));
 
 test("every message of the node has one code", () => {
@@ -60,6 +61,39 @@ test("the node builds every template, and those with holes only count in message
   );
   const unused = Object.keys(CODES).filter((code) => !built.has(CODES[code]));
   assert.deepEqual(unused, `${FROM_PIECES}${OF_OLDER_NODES}`.trim().split(/\s+/).sort());
+});
+
+/** The string literals in a part of a Rust file. */
+function literals(file, part) {
+  const [code] = part.exec(readFileSync(new URL(`../../${file}`, FOLDER), "utf8"));
+  const found = [...code.matchAll(/"(.*?)"/g)].map(([, text]) => text);
+  assert.ok(found.length > 10, file);
+  return found;
+}
+
+test("every meaning of an imported column has a code", () => {
+  const people = literals("layers/pbx/src/accounts/people/systems.rs", /const MEANINGS[^]*?\n\];/);
+  const prices = literals("rates/src/import/columns.rs", /const NAMES[^]*?\n\];/);
+  assert.deepEqual(uncoded([...people, ...prices]), []);
+});
+
+test("every form that a field must have has a code", () => {
+  const rules = literals("layers/pbx/src/accounts/field.rs", /fn rule\([^]*?\}/);
+  assert.deepEqual(uncoded(rules), []);
+});
+
+test("German has its own quotation marks", () => {
+  const { words, messages } = read("de.json");
+  for (const own of [words, messages].flatMap(Object.values))
+    assert.doesNotMatch(own.other ?? own, /”/);
+});
+
+test("the trunk form takes only servers that a switch can use", async () => {
+  const code = readFileSync(new URL("../forms/servers.js", FOLDER), "base64");
+  const { isServer } = await import(`data:text/javascript;base64,${code}`);
+  const good = ["sip.example.com", "a_b:5061", "192.0.2.1", "2001:db8::1", "[::1]:5060"];
+  const bad = ["http://127.0.0.1/x", "my server", "a..b", "a:0", "a:70000", "a:b", "me@a"];
+  assert.deepEqual([...good, ...bad].filter(isServer), good);
 });
 
 test("the holes that can hold sentences exist, and so do their codes", () => {

@@ -1,12 +1,14 @@
 """The German console translates the node's sentences, and not the names in them."""
 
 import json
+import socket
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from rig.rest import envelope
+from rig.waiting import wait_for
 
 pytestmark = pytest.mark.needs("node")
 
@@ -19,11 +21,11 @@ globalThis.localStorage = { getItem: () => "de" };
 Object.defineProperty(globalThis, "navigator", { value: { languages: ["de"] } });
 globalThis.fetch = async (path) => ({ json: () => JSON.parse(readFileSync(`.${path}`)) });
 const code = readFileSync("console/words.js").toString("base64");
-const { learn, told } = await import(`data:text/javascript;base64,${code}`);
+const { learn, stated } = await import(`data:text/javascript;base64,${code}`);
 const [messages, text] = JSON.parse(readFileSync(0));
 learn({ "Good Friday": { code: "good_friday", arguments: [] } }); // as the list of holidays does
 learn(messages);
-process.stdout.write(told(text));
+process.stdout.write(stated(text));
 """
 
 
@@ -39,7 +41,7 @@ def ask(office, method, path, body=None):
             cwd=Path(__file__).parents[2] / "node",
             encoding="utf-8",
         )
-        assert shown != text, "it is still English"
+        assert shown.lower() != text.lower(), "it is still English"
         return shown
 
     return answer["data"], german
@@ -99,3 +101,48 @@ def test_import_previews(office):
 def test_rejections(office):
     data, german = ask(office, "GET", "faxes/inbox/lost")
     assert '"lost"' in german(data["message"])
+
+
+def test_a_value_gets_no_capital(office):
+    person = {"first_name": "A", "last_name": "B", "numbers": ["not known"]}
+    data, german = ask(office, "PUT", "people", envelope(person))
+    assert german(data["numbers"]["pattern"]["message"]).startswith("not known ist")
+
+
+def test_failed_rows(office):
+    rows = b"Name;Extension;Numbers\nGood Friday;201;\nBob;201;\nCy;203;4,93E+11\n"
+    task = "tasks/" + ask(office, "POST", "people/raw", rows)[0]["task_id"]
+    wait_for("the import", lambda: office.ask("GET", task).get("end_timestamp"))
+    assert "pvt_reasons" not in office.ask("GET", task)
+    (taken, rounded), german = ask(office, "GET", f"{task}/failures")
+    assert taken == {"row": "3", "error": "Invalid data: extension: 201 belongs to Good Friday."}
+    assert "Durchwahl: 201 gehört schon zu Good Friday" in german(taken["error"])
+    assert german(rounded["error"]).startswith("4,93E+11 ist")
+
+
+def test_unreadable_files(office):
+    data, german = ask(office, "POST", "people/raw?preview=true", b"%PDF-1.7")
+    assert "ein PDF" in german(data["layout"]["problem"])
+    assert german("extension") == "Durchwahl"
+
+
+def test_webhooks(office):
+    hook = {"name": "CRM", "hook": "channel_create", "uri": "ftp://127.0.0.1/"}
+    data, german = ask(office, "PUT", "webhooks", envelope(hook))
+    (problem,) = data["uri"].values()
+    assert "eine URL" in german(problem["message"])
+    data, german = ask(office, "POST", "allowed_addresses", envelope({"addresses": ["my server"]}))
+    assert '"my server" ist' in german(data["addresses"]["format"]["message"])
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{closed.getsockname()[1]}"
+        ask(office, "POST", "allowed_addresses", envelope({"addresses": [address]}))
+        saved = office.ask("PUT", "webhooks", hook | {"uri": f"http://{address}/"})
+        data, german = ask(office, "POST", f"webhooks/{saved['id']}/test", envelope({}))
+    assert german(data["problem"]).startswith("Der Server ist nicht erreichbar: ")
+
+
+def test_unusable_trunks(office):
+    office.ask("PUT", "resources", {"name": "T", "gateways": [{"server": "http://127.0.0.1/x"}]})
+    (gateway,), german = ask(office, "GET", "resources/status")
+    assert '"http://127.0.0.1/x" ist' in german(gateway["why"])

@@ -180,7 +180,7 @@ export const kinds = () => ({
     name: t`Menu (IVR)`,
     about: t`Press 1 for this, 2 for that`,
     title: () => t`Menu (IVR)`,
-    detail: (step, things) => `“${things.name(greetingOf(step, things))}”`,
+    detail: (step, things) => t`“${things.name(greetingOf(step, things))}”`,
     arms: armsOfMenu,
     wrong(step, things) {
       if (!things.get(greetingOf(step, things))) return t`Choose a greeting.`;

@@ -10,6 +10,8 @@ const ALPHABETS = [
 
 /** A host and its port, as people write them. @param {string} text */
 export function hostAndPort(text) {
+  // The end of an IPv6 address is not a port.
+  if (/^[\da-f]*(:[\da-f.]*){2,}$/i.test(text.trim())) return { server: text.trim() };
   const [, server, port] = /^(?:sips?:)?\[?(.*?)\]?(?::(\d+))?$/.exec(text.trim());
   return { server, port };
 }

@@ -1,6 +1,7 @@
 // Who connects the office with the public telephone network.
-import { ask } from "../api.js";
+import { Refusal, ask } from "../api.js";
 import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { isServer } from "../forms/servers.js";
 import { PresetField, SignalingFields, signalingIn } from "../forms/signaling.js";
 import { SmscFields, hostAndPort, smscIn } from "../forms/smsc.js";
 import { Collection, Deletion } from "../parts/collection.js";
@@ -11,7 +12,7 @@ import { TrunkTest } from "../parts/trunk-test.js";
 import { account, below, isOperator } from "../session.js";
 import { useData } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 
 /** The fields of a gateway with the format of a number. */
 const FORMATS = ["invite_format", "caller_id_format"];
@@ -66,7 +67,7 @@ function Details({ document: carrier, saved }) {
       <p class="connection">
         <span class="dot" /><strong>${stateOf(gateway)[1]}</strong>${gateway.switch}
       </p>
-      ${gateway.why && html`<p>${capital(told(gateway.why))}</p>`}
+      ${gateway.why && html`<p>${stated(gateway.why)}</p>`}
     </li>`;
   const typed = async () => {
     if (!number.current.value.trim()) throw new Error(t`Enter a number.`);
@@ -107,6 +108,15 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
   const submit = async (/** @type {Record<string, any>} */ values) => {
     const [{ server, port }, smpp] = [hostAndPort(values.server), smscIn(values)];
     if (!server && !smpp) throw new Error(t`Enter a server for calls, or a host for SMS.`);
+    for (const [name, text] of [
+      ["server", values.server.trim().replace(/^sips?:/, "")],
+      ["outbound_proxy", values.outbound_proxy.trim()],
+    ]) {
+      const why = t`“${text}” is not the name or the address of a server.`;
+      // The proxy's field may be folded away.
+      if (text && !isServer(text))
+        throw new Refusal(why, 0, name === "server" ? { server: why } : {});
+    }
     if (server && values.emergencies === "")
       throw new Error(t`Choose whether this trunk takes emergency calls.`);
     const username = values.username.trim() || undefined;
@@ -149,7 +159,8 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
   const deletion = html`<${Deletion} collection="resources" document=${carrier} back="/carriers"
     about=${about}
     afterwards=${isPinned && isOperator() ? () => pin(null) : undefined} />`;
-  const present = gateway.server && [gateway.server, gateway.port].filter(Boolean).join(":");
+  const host = /^[^[]*:/.test(gateway.server) ? `[${gateway.server}]` : gateway.server;
+  const present = host && [host, gateway.port].filter(Boolean).join(":");
   return html`
     <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${(carrier ?? preset)?.name} required

@@ -11,7 +11,7 @@ import { dialled } from "../parts/sender.js";
 import { account, below, openAccount } from "../session.js";
 import { refresh, useAnswer, useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 import { PersonLogin } from "./person-login.js";
 
 /** Adding one writes some forty documents. In seconds. */
@@ -147,7 +147,7 @@ function Calling({ path }) {
     [useRoute(phone?.id, outside), t`Outbound calls are routed`, t`Outbound calls fail`],
   ];
   return tests.map(([{ data, refusal }, works, fails]) => {
-    const why = refusal?.message ?? (data?.refusal && capital(told(data.refusal.message)));
+    const why = refusal?.message ?? (data?.refusal && stated(data.refusal.message));
     return (
       (data || why) &&
       html`<p class="connection tone-${why ? "bad" : "good"}">

@@ -4,14 +4,14 @@ import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { refresh, useAnswer } from "../store.js";
 import { html } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 
 const PATH = "/v2/databases/cluster/documents/email";
 
 /** @param {Record<string, string>} values */
 async function test({ to }) {
   const { problem } = await ask("POST", "/v2/email/test", { to });
-  if (problem) throw new Error(capital(told(problem)));
+  if (problem) throw new Error(stated(problem));
 }
 
 export function Email() {

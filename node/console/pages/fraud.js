@@ -6,7 +6,7 @@ import { Waiting } from "../parts/layers.js";
 import { below, isAbove } from "../session.js";
 import { refresh, useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 
 /** The limits, with what counts without them. Keep in line with services/notices/fraud.rs. */
 const limits = () => [
@@ -25,7 +25,7 @@ export function Fraud() {
       <header class="head">
         <div>
           <h1>${t`Fraud`}</h1>
-          <p>${alarm.is_raised ? capital(told(alarm.reason)) : t`There is no alarm.`}</p>
+          <p>${alarm.is_raised ? stated(alarm.reason) : t`There is no alarm.`}</p>
         </div>
       </header>
       ${

@@ -5,7 +5,7 @@ import { Confirm, Waiting } from "../parts/layers.js";
 import { refresh, useAnswer } from "../store.js";
 import { date } from "../times.js";
 import { html, useState } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 
 const PATH = "/v2/https";
 
@@ -81,7 +81,7 @@ function State({ https: { state, url, name, directory, expires_at_ms, problem, l
         }</p>
       </div>`
     }
-    ${problems.map((text) => html`<p class="refused">${capital(told(text))}</p>`)}`;
+    ${problems.map((text) => html`<p class="refused">${stated(text)}</p>`)}`;
 }
 
 const Files = () => html`

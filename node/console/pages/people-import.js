@@ -72,18 +72,16 @@ function Choice({ started }) {
 
 /** @param {{ path: string }} properties */
 function Progress({ path }) {
-  const [task, [failures, setFailures]] = [useData(path, 1), useState([])];
+  const [task, { run, result: failures = [], refusal }] = [useData(path, 1), useAction()];
   const hasEnded = Boolean(task?.end_timestamp);
   useEffect(() => {
     if (!hasEnded) return;
     reread("people");
-    fetch(`${path}/output`).then(async (response) => {
-      // The rows without an ID have failed.
-      const rows = [...(await response.text()).matchAll(/^"?((?:.*!)?\d+)"?,,"?(.*?)"?$/gm)];
-      setFailures(rows.map(([, row, why]) => [row, why.replaceAll('""', '"')]));
-    });
+    run(() => ask("GET", `${path}/failures`));
   }, [hasEnded]);
   const [added, all] = [task?.success_count ?? 0, task?.total_count ?? 0];
+  /** @param {Doc} failure */
+  const item = ({ row, error }) => html`<li>${t`Row ${row}: ${told(error)}`}</li>`;
   const done = added + (task?.failure_count ?? 0);
   return html`
     <p role="status">
@@ -91,8 +89,9 @@ function Progress({ path }) {
     </p>
     ${!hasEnded && html`<progress value=${done} max=${all} aria-label=${t`Adding people…`} />`}
     <ul class="bullets">
-      ${failures.map(([row, why]) => html`<li>${t`Row ${row}: ${told(why)}`}</li>`)}
+      ${failures.map(item)}
     </ul>
+    <${Refused} refusal=${refusal} />
     ${
       hasEnded &&
       html`<p class="hint">${t`Desk phones with a MAC address set themselves up. For other phones,

@@ -9,7 +9,7 @@ import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, toGregorian } from "../times.js";
 import { html, useState } from "../ui.js";
-import { capital, locale, t, told } from "../words.js";
+import { locale, stated, t } from "../words.js";
 
 const DAYS = 90;
 const DAY_MS = 86_400_000;
@@ -38,8 +38,7 @@ const stateOf = ({ state, last }) =>
   })[state] ?? ["", last ? t`Not tried` : t`No call yet`];
 
 /** @param {Doc} call */
-const findingOf = ({ reason, delay_ms }) =>
-  reason ? capital(told(reason)) : figure(delay_ms, "ms");
+const findingOf = ({ reason, delay_ms }) => (reason ? stated(reason) : figure(delay_ms, "ms"));
 
 /** @param {{ days: Doc[], choose?: (ms: number) => void }} properties */
 function Bars({ days, choose }) {
@@ -147,7 +146,7 @@ function Details({ probe, path }) {
     figure(one.lost_percent, "%"),
   ];
   const call = (/** @type {Doc} */ one) => [
-    one.reason ? capital(told(one.reason)) : t`Good`,
+    one.reason ? stated(one.reason) : t`Good`,
     figure(one.delay_ms, "ms"),
   ];
   const option = (/** @type {Doc} */ { start_ms }) =>

@@ -7,7 +7,7 @@ import { Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { below } from "../session.js";
 import { html, useState } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 
 /** @returns {Record<string, string>} */
 const outcomes = () => ({
@@ -87,7 +87,7 @@ function Result({ route }) {
       <h2 class="connection tone-${refusal ? "bad" : "good"}">
         <span class="dot" />${refusal ? t`The call would fail` : outcomes()[outcome]}
       </h2>
-      ${refusal && html`<p>${capital(told(refusal.message))}.</p>`}
+      ${refusal && html`<p>${stated(refusal.message)}.</p>`}
       <dl>
         ${fact(t`From`, route.from)} ${fact(t`Number`, route.number)}
         ${fact(t`Class`, classText(route.class))} ${fact(t`Rule`, ruleText(route.rule))}
@@ -104,7 +104,7 @@ function Leg({ leg, route }) {
     html`<h3>${t`Forwarded to ${leg.number}`} (${classText(leg.class)})</h3>`;
   if (leg.refusal)
     return html`${title}
-      ${!route.refusal && html`<p class="refused">${capital(told(leg.refusal.message))}.</p>`}`;
+      ${!route.refusal && html`<p class="refused">${stated(leg.refusal.message)}.</p>`}`;
   const columns = leg.trunks.some((/** @type {Doc} */ trunk) => trunk.name) ? 4 : 2;
   const headings = [t`Carrier`, t`Caller ID`, t`Number sent`, t`Cost per minute`];
   const row = (/** @type {Doc} */ trunk, /** @type {number} */ index) =>

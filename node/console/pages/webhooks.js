@@ -7,7 +7,7 @@ import { Field, Form, useAction } from "../parts/form.js";
 import { useData } from "../store.js";
 import { clock, day, fromGregorian } from "../times.js";
 import { html } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t, told } from "../words.js";
 
 /** How many failures are listed. */
 const FAILURES_MAX = 5;
@@ -81,10 +81,10 @@ function Deliveries({ path }) {
     useData(`${path}/attempts`, 10),
   ];
   const { run, result, refusal } = useAction();
-  const outcome = result?.delivered ? t`The example has arrived.` : told(result?.problem ?? "");
+  const outcome = result?.delivered ? t`The example has arrived.` : stated(result?.problem ?? "");
   const row = (/** @type {Doc} */ { timestamp, reason }) => {
     const at = fromGregorian(timestamp);
-    return html`<li>${capital(told(reason))} <small>${day(at)}, ${clock(at)}</small></li>`;
+    return html`<li>${stated(reason)} <small>${day(at)}, ${clock(at)}</small></li>`;
   };
   return html`
     ${problem && html`<p class="refused">${t`Events do not arrive: ${told(problem)}`}</p>`}
@@ -92,7 +92,7 @@ function Deliveries({ path }) {
       <button onClick=${() => run(() => ask("POST", `${path}/test`, {}, TEST_S))}>
         ${t`Send an example`}
       </button>
-      <span role="status">${refusal?.message ?? capital(outcome)}</span>
+      <span role="status">${refusal?.message ?? outcome}</span>
     </div>
     ${
       failures.length > 0 &&

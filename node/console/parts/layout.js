@@ -1,6 +1,6 @@
 // Shows how a spreadsheet is read, and lets the user change that.
 import { html } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t, told } from "../words.js";
 import { Table } from "./table.js";
 
 /** How long the node may take for a file, with its upload, in seconds. */
@@ -26,7 +26,7 @@ export const queryOf = ({ sheets, columns }) => ({
 export function withLabels(problem, labels = {}) {
   /** @type {Record<string, string>} */
   const all = { column: t`Read as`, sheet: t`Read this sheet`, ...labels };
-  return capital(told(problem)).replace(/--([\w-]+)/g, (flag, name) => `“${all[name] ?? flag}”`);
+  return stated(problem).replace(/--([\w-]+)/g, (flag, name) => t`“${all[name] ?? flag}”`);
 }
 
 /** @param {{ layout: Doc, choices: Choices, choose: (choices: Choices) => void }} properties */
@@ -44,7 +44,7 @@ export function Layout({ layout: { sheets, meanings }, choices, choose }) {
       choose({ ...choices, columns });
     };
     const option = (/** @type {string} */ one) =>
-      html`<option value=${one} selected=${one === meaning}>${capital(told(one))}</option>`;
+      html`<option value=${one} selected=${one === meaning}>${stated(one)}</option>`;
     const label = t`Read ${heading || letter} as`;
     return [
       heading || letter,

@@ -2,7 +2,7 @@
 import { ask } from "../api.js";
 import { below } from "../session.js";
 import { html, useState } from "../ui.js";
-import { capital, t, told } from "../words.js";
+import { stated, t } from "../words.js";
 import { Field, Form } from "./form.js";
 
 /** @type {Record<string, string>} */
@@ -33,7 +33,7 @@ export function TrunkTest({ id }) {
       <p class="connection">
         <span class="dot" /><strong>${titles()[step]}: ${results()[result]}</strong>${server}
       </p>
-      <p>${capital(told(detail))}</p>
+      <p>${stated(detail)}</p>
     </li>`;
   return html`
     <${Form} submit=${submit} button=${t`Test this trunk`} done="">

@@ -5,7 +5,7 @@ mod importer;
 mod text;
 mod workbook;
 
-use fipple_message::Message;
+use fipple_message::{Message, message};
 
 pub use importer::{
     Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, import_coded, plain, quoted,
@@ -130,5 +130,5 @@ impl<'a> Book<'a> {
 }
 
 fn too_wide(row: usize) -> Message {
-    format!("row {row} has more than {COLUMNS_MAX} columns").into()
+    message!("row {0} has more than {1} columns", row, COLUMNS_MAX)
 }

@@ -243,6 +243,13 @@ impl Error {
         move |source| FileError { verb, path, source }.into()
     }
 
+    /// A folder or a bucket has failed.
+    #[cfg(feature = "server")]
+    pub fn unusable(store: &dyn Display, cause: io::Error) -> Self {
+        let message = crate::message!("cannot use {0}: {1}", store, Message::plain(&cause));
+        Self::io(format!("use {store}"))(io::Error::new(cause.kind(), Worded { cause, message }))
+    }
+
     /// Its text, with the codes for translating it.
     pub fn message(&self) -> Message {
         match self {

@@ -12,7 +12,8 @@ use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-use crate::Error;
+use crate::message::Message;
+use crate::{Error, message};
 
 /// How long the machine's certificates are used before they are read again. Reading them takes some
 /// ten milliseconds, and an administrator may have added one.
@@ -28,11 +29,11 @@ const ADDRESSES_MAX: usize = 4;
 #[derive(Debug, thiserror::Error)]
 pub enum Problem {
     /// It would fail again.
-    #[error("{0}")]
-    Final(String),
+    #[error("{}", .0.value)]
+    Final(Message),
     /// The server is down, busy or wrongly configured.
-    #[error("{0}")]
-    Later(String),
+    #[error("{}", .0.value)]
+    Later(Message),
     /// An HTTP status other than 2xx, and when to try again if the server says so.
     #[error("the server answers {0}")]
     Answered(hyper::StatusCode, Option<Duration>),
@@ -42,9 +43,21 @@ pub enum Problem {
     Node(#[from] Error),
 }
 
+impl Problem {
+    /// Its text, with the codes for translating it.
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Final(why) | Self::Later(why) => why.clone(),
+            Self::Answered(status, _) => message!("the server answers {0}", status),
+            Self::TimedOut => Message::plain(self),
+            Self::Node(error) => error.message(),
+        }
+    }
+}
+
 impl From<io::Error> for Problem {
     fn from(error: io::Error) -> Self {
-        Self::Later(format!("cannot reach the server: {error}"))
+        Self::Later(message!("cannot reach the server: {0}", Message::plain(&error)))
     }
 }
 

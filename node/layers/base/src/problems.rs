@@ -4,10 +4,14 @@ use std::fmt;
 
 use serde_json::{Map, Value, json};
 
+use crate::message;
 use crate::message::{Codes, Message};
 
 /// The rule that a value breaks which could have no effect.
 pub const UNUSABLE: &str = "format";
+
+/// The most errors in a sentence that has a code. The codes of each repeat all before it.
+const JOINED_MAX: usize = 8;
 
 /// The errors in a document, by field (such as `sip.username`) and by the rule that it breaks. The
 /// JSON has the form of Kazoo's Crossbar.
@@ -51,9 +55,26 @@ impl Problems {
         self.add(path, rule, text, target);
     }
 
-    /// The codes of the errors.
-    pub fn codes(&self) -> &Codes {
-        &self.1
+    /// All errors in one sentence.
+    pub(crate) fn message(&self) -> Message {
+        let rules = self.0.iter().flat_map(|(path, rules)| {
+            rules.as_object().into_iter().flatten().map(move |(_, problem)| (path, problem))
+        });
+        let mut all = Message::default();
+        for (place, (path, problem)) in rules.enumerate() {
+            let mut why = Message::from(problem["message"].as_str().unwrap_or_default());
+            if let Some(holder) = problem["holder"].as_str() {
+                why = message!("{0} by the document {1}", why, holder);
+            }
+            let one = message!("{0}: {1}", Message::plain(path), why);
+            match place {
+                0 => all = one,
+                1..JOINED_MAX => all = message!("{0}; {1}", all, one),
+                _ => all.value.extend(["; ", one.as_str()]),
+            }
+        }
+        all.codes.include(&self.1);
+        all
     }
 
     /// Adds the refused value to the error of a field.
@@ -105,16 +126,6 @@ impl Problems {
 
 impl fmt::Display for Problems {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let rules = self.0.iter().flat_map(|(path, rules)| {
-            rules.as_object().into_iter().flatten().map(move |(_, problem)| (path, problem))
-        });
-        for (place, (path, problem)) in rules.enumerate() {
-            let separator = if place == 0 { "" } else { "; " };
-            write!(f, "{separator}{path}: {}", problem["message"].as_str().unwrap_or_default())?;
-            if let Some(holder) = problem["holder"].as_str() {
-                write!(f, " by the document {holder}")?;
-            }
-        }
-        Ok(())
+        f.write_str(&self.message())
     }
 }

@@ -87,9 +87,7 @@ impl Rejection {
     pub fn message(&self) -> Message {
         match self {
             Self::Invalid(problems) => {
-                let mut message = message!("invalid data: {0}", problems);
-                message.codes.include(problems.codes());
-                message
+                message!("invalid data: {0}", problems.message())
             }
             Self::LimitReached { many, most } => message!(
                 "the account may have at most {0} {1}: only the operator, or an admin of the \

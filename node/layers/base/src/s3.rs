@@ -265,7 +265,7 @@ pub fn failed(name: &str, cause: io::Error) -> Error {
         Some(Mistake::Key) => {
             message!("cannot use {0}: the access key or its secret is wrong", name)
         }
-        None => return error(cause),
+        None => return Error::unusable(&name, cause),
     };
     error(io::Error::new(cause.kind(), Worded { cause, message }))
 }

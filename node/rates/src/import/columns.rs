@@ -235,12 +235,11 @@ impl Columns {
         let many = [Price, Name, Status, Comment, Callers, Unused, Unknown];
         let mut single = self.0.iter().filter(|column| !many.contains(&column.meaning));
         match single.find(|column| self.all(column.meaning).count() > 1) {
-            Some(column) => Err(format!(
-                "the columns {} all mean \"{}\": choose one with --column",
+            Some(column) => Err(message!(
+                "the columns {0} all mean \"{1}\": choose one with --column",
                 self.names(column.meaning),
-                column.word()
-            )
-            .into()),
+                Message::from(column.word())
+            )),
             None => Ok(()),
         }
     }

@@ -1,5 +1,6 @@
 //! Whether a row applies, by its status columns.
 
+use fipple_message::{Message, message};
 use fipple_sheet::Row;
 
 use super::amounts::words;
@@ -29,10 +30,10 @@ pub(super) struct Statuses {
 
 impl Statuses {
     /// [`CLOSED`] or [`BLOCKED`]; none if the row's price applies.
-    pub(super) fn of(&mut self, columns: &Columns, row: &Row) -> Result<Option<u32>, String> {
+    pub(super) fn of(&mut self, columns: &Columns, row: &Row) -> Result<Option<u32>, Message> {
         for (meaning, closes) in [(Meaning::Active, false), (Meaning::Inactive, true)] {
             let cell = columns.cell(row, meaning);
-            let wrong = || format!("{cell:?} is neither yes nor no");
+            let wrong = || message!("{0} is neither yes nor no", format!("{cell:?}"));
             if !cell.is_empty() && fipple_sheet::flag(cell).ok_or_else(wrong)? == closes {
                 return Ok(Some(CLOSED));
             }
@@ -52,11 +53,11 @@ impl Statuses {
                 || status.parse::<u8>().is_ok()
                     && *self.code.get_or_insert(status.clone()) == status;
             if !is_known {
-                return Err(format!(
-                    "it is unclear whether the status {:?} leaves a price in force: with --column, \
-                     read {:?} as \"active\", \"inactive\" or \"not used\"",
-                    row.cell(at),
-                    column.heading
+                return Err(message!(
+                    "it is unclear whether the status {0} leaves a price in force: with --column, \
+                     read {1} as \"active\", \"inactive\" or \"not used\"",
+                    format!("{:?}", row.cell(at)),
+                    format!("{:?}", column.heading)
                 ));
             }
         }

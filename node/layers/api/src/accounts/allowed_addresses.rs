@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::AllowedAddresses;
 use fipple_services::webhooks::{allow, allowed};
@@ -45,15 +46,18 @@ async fn replace(mut request: AccountRequest) -> Result<Response, Failure> {
     }
     // This finds an account that does not exist.
     request.authorize(&[]).await?;
-    let wrong = |rule, why: &str| Rejection::Invalid(Problems::one("addresses", rule, why));
+    let wrong = |rule, why| Rejection::Invalid(Problems::coded("addresses", rule, why));
     let read = |text: &String| {
-        let why = format!("{text:?} is not an IP address with a port, such as 127.0.0.1:9300");
-        text.parse().map_err(|_| wrong("format", &why))
+        let why = message!(
+            "{0} is not an IP address with a port, such as 127.0.0.1:9300",
+            format!("{text:?}")
+        );
+        text.parse().map_err(|_| wrong("format", why))
     };
     let Written { addresses } = request.data()?;
     let addresses: BTreeSet<SocketAddr> = addresses.iter().map(read).collect::<Result<_, _>>()?;
     if addresses.len() > ADDRESSES_MAX {
-        return Err(wrong("maxItems", &format!("can have {ADDRESSES_MAX} at most")).into());
+        return Err(wrong("maxItems", message!("can have {0} at most", ADDRESSES_MAX)).into());
     }
     allow(&request.state.documents, request.account(), &addresses).await?;
     show(request).await

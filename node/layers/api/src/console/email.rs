@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::external::Problem;
+use fipple_base::message::{Coded, Codes};
 use fipple_services::notifications::Mailer;
 use serde::Deserialize;
 use serde_json::json;
@@ -35,6 +36,13 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let (Wish { to }, state) = (request.data()?, &request.state);
     let mailer = Mailer::new(state.server.outbox.clone(), state.sounds.clone());
     let sent = timeout(PATIENCE, Box::pin(mailer.test(to.trim(), &state.accounts.new_id()?))).await;
-    let problem = sent.unwrap_or(Err(Problem::TimedOut)).err().map(|problem| problem.to_string());
-    Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())
+    test_result(sent.unwrap_or(Err(Problem::TimedOut)).err())
+}
+
+/// The response to a test delivery.
+pub(super) fn test_result(problem: Option<Problem>) -> Result<Response, Failure> {
+    let mut codes = Codes::default();
+    let problem = problem.map(|problem| problem.message().into_part(&mut codes));
+    let value = json!({ "delivered": problem.is_none(), "problem": problem });
+    Ok(Success::coded(Coded { value, codes })?.into_response())
 }

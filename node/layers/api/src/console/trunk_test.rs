@@ -140,7 +140,7 @@ impl Test<'_> {
         let step = |name, verdict| step(gateway.server(), name, verdict);
         let next_hop = match (problem(self.trunk.fields, place, None), Server::of(gateway)) {
             (Some(problem), _) | (_, Err(problem)) => {
-                return Ok(vec![step("settings", Failed(Message::plain(&problem)))]);
+                return Ok(vec![step("settings", Failed(problem.message()))]);
             }
             (None, Ok((server, proxy))) => proxy.unwrap_or(server),
         };
@@ -292,10 +292,14 @@ impl Test<'_> {
 
 impl Rung {
     fn verdict(self, to: &str) -> Verdict {
-        let response = self.response.map(|it| format!(" ({it})")).unwrap_or_default();
         if let Some(cause) = self.obstacle.or(self.cause) {
-            return Failed(format!("{}{response}", reason_for(&cause)).into());
+            let reason = Message::from(reason_for(&cause));
+            return Failed(match self.response {
+                Some(response) => message!("{0} ({1})", reason, response),
+                None => reason,
+            });
         }
+        let response = self.response.map(|it| format!(" ({it})")).unwrap_or_default();
         let media = if self.srtp.is_some() { "SRTP" } else { "RTP" };
         Passed(message!("{0} has answered{1}, with {2} over {3}", to, response, self.codec, media))
     }

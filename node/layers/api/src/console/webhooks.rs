@@ -1,15 +1,14 @@
 //! Sends an example to a webhook, so that people need not make a call to try it.
 
 use axum::http::Method;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use fipple_model::Webhook;
 use fipple_pbx::webhook_events::{NOTICE, sample};
 use fipple_services::webhooks::WebClient;
-use serde_json::json;
 
 use super::kind;
 use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
+use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
@@ -34,6 +33,5 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let client = WebClient::new(state.server.outbox.clone());
     let id = state.accounts.new_id()?;
     let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
-    let problem = problem.map(|problem| problem.to_string());
-    Ok(Success::ok(&json!({ "delivered": problem.is_none(), "problem": problem }))?.into_response())
+    super::email::test_result(problem)
 }

@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_base::message::{Coded, Codes, take_codes};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled, view};
 use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use super::{below, kind};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{log_page, place};
+use crate::http::paging::{coded_page, place};
 use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
@@ -177,7 +178,12 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
         ..Search::all(Some(request.account().to_owned()))
     };
     let page = request.state.log.page(search).await?;
-    let mut all: Vec<_> = page.entries().filter_map(|entry| shown(&entry)).collect();
+    let coded = |mut entry: Entry| {
+        let value = shown(&entry)?;
+        let codes = Codes::stored(take_codes(&mut entry.content), &[Attempt::of(&value).reason()]);
+        Some(Coded { value, codes })
+    };
+    let Coded::<Vec<_>> { value: mut all, codes } = page.entries().filter_map(coded).collect();
     let is_listed = |id: &String| page.next.is_none() && wanted.is_none_or(|wanted| wanted == id);
     for (id, fields) in webhooks.iter().filter(|(id, _)| is_listed(id)) {
         // What a release without a log has noted is older, so it is on the last page.
@@ -193,7 +199,7 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
         add_request(failure, webhook);
     }
     all.sort_by_key(|failure| std::cmp::Reverse(Attempt::of(failure).timestamp()));
-    log_page(&request, &all, page.next, &page.unanswered)
+    coded_page(&request, Coded { value: all, codes }, page.next, &page.unanswered)
 }
 
 /// Adds what Monster UI shows of a failed request. The webhook may have been deleted.

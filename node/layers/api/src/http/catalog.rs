@@ -22,9 +22,9 @@ static FIXED: LazyLock<BTreeMap<String, Entry>> = LazyLock::new(|| {
     plain.chain(denials).collect()
 });
 
-/// A response may give a sentence a capital and a period.
+/// A response may give a sentence a capital and a period. A field is named like its column.
 fn key(text: &str) -> String {
-    text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase()
+    text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase().replace('_', " ")
 }
 
 /// A sentence, as clients get it.

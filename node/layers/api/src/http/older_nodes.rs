@@ -15,15 +15,18 @@ use super::catalog::{CODES, Entry};
 pub(super) const ANY: &str = "*";
 
 /// These fit many names, so they are tried only in holes that list them.
-const FRAGMENTS: [&str; 11] = [
+const FRAGMENTS: [&str; 14] = [
     "and",
     "and_more",
     "calls",
+    "field_and_error",
+    "held_by_document",
     "number_and_reason",
     "of",
     "on",
     "operator",
     "switch",
+    "two_errors",
     "two_sentences",
     "verbatim",
     "with_response",

@@ -1,6 +1,6 @@
 //! The checks of an emergency address that need the account: its sites and its country.
 
-use fipple_base::Error;
+use fipple_base::{Error, message};
 use fipple_model::{Account, Device};
 use serde_json::{Map, Value};
 
@@ -44,7 +44,8 @@ impl Accounts {
         if Account::new(account, &fields).emergency_sites().get(site).is_some() {
             return Ok(());
         }
-        let why = format!("the account has no site {site:?}: add its address first");
-        Err(Rejection::Invalid(Problems::one(&format!("{LOCATION}.site"), "invalid", &why)).into())
+        let why =
+            message!("the account has no site {0}: add its address first", format!("{site:?}"));
+        Err(Rejection::Invalid(Problems::coded(&format!("{LOCATION}.site"), "invalid", why)).into())
     }
 }

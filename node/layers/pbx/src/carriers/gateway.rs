@@ -6,7 +6,8 @@
 use std::fmt::Write;
 
 use fipple_base::hex::to_hex;
-use fipple_base::percent;
+use fipple_base::message::Message;
+use fipple_base::{message, percent};
 use fipple_callflow::gateway_name;
 use fipple_control::switch::{LIFELINE, PROBE};
 use fipple_model::{Transport, Trunk};
@@ -98,43 +99,62 @@ impl Gateway {
 
 /// Why a switch does not get a gateway.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message().value)]
 pub enum GatewayProblem {
     /// Somebody has disabled it.
-    #[error("disabled")]
     Disabled,
     /// The name of the gateway could be that of another one.
-    #[error(
-        "the IDs of the account and the carrier can only have letters, digits and _, and that of \
-         the carrier also -"
-    )]
     Name,
     /// A carrier has so many gateways that they do not fit one command.
-    #[error("a carrier can have {GATEWAYS_MAX} gateways")]
     TooMany,
     /// The server is neither a name nor an address.
-    #[error("{0:?} is not the name or the address of a server")]
     Server(String),
     /// Nor is the outbound proxy.
-    #[error("{0:?} is not an outbound proxy: write HOST or HOST:PORT")]
     Proxy(String),
     /// It would register without a login.
-    #[error("to register, it needs a username and a password")]
     NoLogin,
     /// FreeSWITCH would misread the username or the password.
-    #[error(
-        "FreeSWITCH cannot use this username or password: together they can have {LOGIN_MAX} \
-         characters, but no colon, no quotation mark and no backslash"
-    )]
     Login,
     /// Only an operator can allow this.
-    #[error("without a registration, it needs the operator: its server is not in {ADDRESSES}")]
     NotAllowed,
     /// The same for the proxy, which gets the calls.
-    #[error("without a registration, it needs the operator: its proxy is not in {ADDRESSES}")]
     ProxyNotAllowed,
 }
 
 impl GatewayProblem {
+    /// Its text, with the codes for translating it.
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Disabled => message!("disabled"),
+            Self::Name => message!(
+                "the IDs of the account and the carrier can only have letters, digits and _, and \
+                 that of the carrier also -"
+            ),
+            Self::TooMany => message!("a carrier can have {0} gateways", GATEWAYS_MAX),
+            Self::Server(text) => {
+                message!("{0} is not the name or the address of a server", format!("{text:?}"))
+            }
+            Self::Proxy(text) => message!(
+                "{0} is not an outbound proxy: write HOST or HOST:PORT",
+                format!("{text:?}")
+            ),
+            Self::NoLogin => message!("to register, it needs a username and a password"),
+            Self::Login => message!(
+                "FreeSWITCH cannot use this username or password: together they can have {0} \
+                 characters, but no colon, no quotation mark and no backslash",
+                LOGIN_MAX
+            ),
+            Self::NotAllowed => message!(
+                "without a registration, it needs the operator: its server is not in {0}",
+                ADDRESSES
+            ),
+            Self::ProxyNotAllowed => message!(
+                "without a registration, it needs the operator: its proxy is not in {0}",
+                ADDRESSES
+            ),
+        }
+    }
+
     /// Whether somebody wants it so.
     pub(crate) fn is_intended(&self) -> bool {
         *self == Self::Disabled

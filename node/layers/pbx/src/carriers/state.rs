@@ -94,11 +94,7 @@ pub fn states_of_carrier(
         };
         if let Some(problem) = problem(fields, GatewayPosition { account, carrier, index }, None) {
             let state = if problem.is_intended() { "disabled" } else { "unusable" };
-            states.push(row(
-                None,
-                state,
-                (!problem.is_intended()).then(|| Message::plain(&problem)),
-            ));
+            states.push(row(None, state, (!problem.is_intended()).then(|| problem.message())));
             continue;
         }
         for (switch, running) in switches.iter().filter(|(name, _)| is_for(name, fields)) {

@@ -111,7 +111,7 @@ impl Pivots {
         let body = timeout(Duration::from_millis(limit), asked).await;
         let step = body.unwrap_or(Err(Problem::TimedOut)).and_then(|body| {
             self.note_length(id, body.len());
-            first_step(&body).map_err(Problem::Final)
+            first_step(&body).map_err(|why| Problem::Final(why.into()))
         });
         // A login in the URL is no part of a notice.
         let server = Request(&request).uri().rsplit('@').next().unwrap_or_default();

@@ -17,6 +17,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use fipple_base::external::Problem;
+use fipple_base::message::{CODES, Message};
 use fipple_cluster::planted::Planted;
 use fipple_cluster::{Member, Role};
 use fipple_model::QueuedEvent;
@@ -288,7 +289,7 @@ impl Deliveries {
             to.line.done(&entry.id, false);
         }
         let status = if let Problem::Answered(status, _) = problem { status.as_u16() } else { 0 };
-        let problem = problem.to_string();
+        let (message, problem) = (problem.message(), problem.to_string());
         let is_noted = to.fails(&problem, now_ms, ATTEMPT_INTERVAL_MS);
         if is_noted && server == servers::mail_server() {
             tracing::warn!(account, problem, "cannot send an email");
@@ -297,7 +298,7 @@ impl Deliveries {
         }
         if is_noted || is_given_up {
             let attempt =
-                attempt(&account, to.id(), &entry, (&problem, status), is_given_up, now_ms);
+                attempt(&account, to.id(), &entry, (&message, status), is_given_up, now_ms);
             let log = self.outbox.log.clone();
             self.noting.push(Box::pin(async move {
                 if let Err(error) = log.append(&[attempt]).await {
@@ -349,7 +350,7 @@ fn attempt(
     account: &str,
     receiver: &str,
     entry: &Entry,
-    (problem, status): (&str, u16),
+    (problem, status): (&Message, u16),
     is_given_up: bool,
     now_ms: u64,
 ) -> Entry {
@@ -357,7 +358,8 @@ fn attempt(
         "receiver": receiver,
         "hook_event": QueuedEvent(&entry.content).event().map(|event| event.hook()),
         "event_id": entry.id,
-        "reason": problem,
+        "reason": problem.value,
+        CODES: problem.codes,
         "status": status,
         "given_up": is_given_up,
     });

@@ -37,7 +37,7 @@ impl Couriers {
             return self.mail.send(account, entry).await;
         };
         let event = QueuedEvent(&entry.content).event();
-        let event = event.ok_or_else(|| Problem::Final("it has no content".to_owned()))?;
+        let event = event.ok_or_else(|| Problem::Final("it has no content".into()))?;
         self.web.send(account, (&to.id, webhook), &entry.id, event.0).await
     }
 }

@@ -52,7 +52,7 @@ pub(super) async fn letters(
 }
 
 fn no_sound() -> Problem {
-    Problem::Later("no node that works has the recording".to_owned())
+    Problem::Later("no node that works has the recording".into())
 }
 
 /// The recipients of a mailbox's messages, and the entries that are not valid addresses.

@@ -1,6 +1,7 @@
 //! An email to one recipient, and its headers.
 
 use fipple_base::external::Problem;
+use fipple_base::message;
 use lettre::Message;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
@@ -23,8 +24,9 @@ pub(super) struct File {
 impl Letter {
     /// One with only text.
     pub(super) fn plain(to: &str, subject: &str, text: &str) -> Result<Self, Problem> {
-        let receiver =
-            to.parse().map_err(|_| Problem::Final(format!("{to:?} is not an email address")))?;
+        let receiver = to.parse().map_err(|_| {
+            Problem::Final(message!("{0} is not an email address", format!("{to:?}")))
+        })?;
         Ok(Self { receiver, subject: subject.to_owned(), text: text.to_owned(), file: None })
     }
 
@@ -34,7 +36,7 @@ impl Letter {
 
     /// The same `occasion` gives the same Message-ID, so a mailbox drops what is sent again.
     pub(super) fn message(&self, sender: &Mailbox, occasion: &str) -> Result<Message, Problem> {
-        let failed = |error: &dyn ToString| Problem::Final(error.to_string());
+        let failed = |error: &dyn ToString| Problem::Final(error.to_string().into());
         let id = md5::compute(format!("{occasion} {}", self.address()));
         // Keeps out-of-office replies away (RFC 3834).
         let automatic = HeaderName::new_from_ascii_str("Auto-Submitted");

@@ -68,7 +68,8 @@ impl Mailer {
         let outcomes =
             server.send(&self.outbox.host, &letters, &format!("{account} {}", entry.id)).await;
         let has_arrived = outcomes.iter().any(Result::is_ok);
-        let (mut left, mut problem) = (Vec::new(), refusals.first().cloned().map(Problem::Final));
+        let (mut left, mut problem) =
+            (Vec::new(), refusals.first().map(|why| Problem::Final(why.as_str().into())));
         for (letter, outcome) in letters.into_iter().zip(outcomes) {
             match outcome {
                 Ok(()) => {}
@@ -104,7 +105,7 @@ impl Mailer {
 
     /// Sends one email at once, past the queue.
     pub async fn test(&self, to: &str, occasion: &str) -> Result<(), Problem> {
-        let missing = || Problem::Final("no mail server is set up".to_owned());
+        let missing = || Problem::Final("no mail server is set up".into());
         let server = Server::of_cluster(&self.outbox).await?.ok_or_else(missing)?;
         let text = "Your phone system can send voicemail, faxes and notices to this address.\n";
         let letter = Letter::plain(to, "Test email from fipple", text)?;

@@ -37,7 +37,7 @@ pub(super) async fn letters(
     let request = PasswordReset(&request);
     let now_s = outbox.log.now_ms() / 1_000;
     if request.expires_s().is_some_and(|until_s| until_s <= now_s) {
-        return Err(Problem::Final("the link has expired".to_owned()));
+        return Err(Problem::Final("the link has expired".into()));
     }
     let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
     let account = outbox.fields(database, account).await?.unwrap_or_default();

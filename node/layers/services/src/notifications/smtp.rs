@@ -7,6 +7,7 @@ use std::time::Duration;
 use std::{fmt, io};
 
 use fipple_base::external::{self, Problem, encrypt};
+use fipple_base::message;
 use fipple_cluster::net::{BoxStream, Host};
 use fipple_model::MailServer;
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
@@ -34,14 +35,14 @@ const ABOUT_THE_SENDER: [&str; 4] = ["authenticat", "relay", "sendas", "sender"]
 
 /// The operator can correct a login or a sender, so the email waits.
 fn later(error: SmtpError) -> Problem {
-    Problem::Later(format!("the SMTP server: {error}"))
+    Problem::Later(message!("the SMTP server: {0}", error))
 }
 
 /// The same from RCPT TO on, where only this one email may be at fault.
 fn about_email(error: SmtpError) -> Problem {
     let words = error.to_string().to_lowercase();
     if error.is_permanent() && !ABOUT_THE_SENDER.iter().any(|word| words.contains(word)) {
-        return Problem::Final(later(error).to_string());
+        return Problem::Final(later(error).message());
     }
     later(error)
 }
@@ -68,8 +69,12 @@ pub(super) struct Server {
 
 impl Server {
     fn read(settings: MailServer<'_>, password: Option<&str>) -> Result<Self, Problem> {
-        let wrong =
-            |what: &str| Problem::Later(format!("the document `email` in `cluster`: {what}"));
+        let wrong = |what: &str| {
+            Problem::Later(message!(
+                "the document `email` in `cluster`: {0}",
+                message::Message::from(what)
+            ))
+        };
         let Some(server) = settings.server() else {
             return Err(wrong("`server` must be a name and a port, such as smtp.example.com:587"));
         };
@@ -149,7 +154,7 @@ async fn connect(host: &Host, server: &Server) -> Result<AsyncSmtpConnection, Pr
         if !connection.can_starttls() {
             let advice = "the SMTP server offers no STARTTLS: set `encryption` to none if you \
                           trust the network";
-            return Err(Problem::Later(advice.to_owned()));
+            return Err(Problem::Later(advice.into()));
         }
         let parameters = TlsParameters::new_rustls(server.name().to_owned()).map_err(later)?;
         connection.starttls(parameters, &own_name).await.map_err(later)?;

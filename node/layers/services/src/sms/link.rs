@@ -70,7 +70,7 @@ fn frame(id: u32, status: CommandStatus, sequence: u32, body: &[u8]) -> Vec<u8> 
 }
 
 fn later(problem: &str) -> Problem {
-    Problem::Later(problem.to_owned())
+    Problem::Later(problem.into())
 }
 
 impl Link {

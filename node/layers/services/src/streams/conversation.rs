@@ -58,7 +58,7 @@ enum End {
 }
 
 fn broken(error: SocketError) -> Problem {
-    Problem::Later(format!("the connection broke: {error}"))
+    Problem::Later(format!("the connection broke: {error}").into())
 }
 
 impl Conversation {
@@ -128,7 +128,7 @@ impl Conversation {
             End::Leg(Hangup::Over) => Some(Message::text(writer.stop())),
             End::Closed => None,
             End::Failed(code) => {
-                return Err(Problem::Later(format!("it closed with an error: {code}")));
+                return Err(Problem::Later(format!("it closed with an error: {code}").into()));
             }
             End::Overflow => {
                 let reason = "more than ten minutes of sound wait to be played".into();

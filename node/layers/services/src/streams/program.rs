@@ -100,7 +100,9 @@ async fn api_key(outbox: &Outbox, account: &str, id: &str) -> Result<String, Pro
     let database = database_of(account);
     let fields = outbox.fields(&database, id).await?.unwrap_or_default();
     let key = outbox.secret(&database, SigningKey(&fields).secret()).await?;
-    key.ok_or_else(|| Problem::Final(format!("the account has no API key with the ID {id:?}")))
+    key.ok_or_else(|| {
+        Problem::Final(format!("the account has no API key with the ID {id:?}").into())
+    })
 }
 
 fn signature(key: &str, url: &str) -> String {

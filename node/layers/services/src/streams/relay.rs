@@ -315,7 +315,7 @@ impl Carried {
         match message {
             Message::Text(text) => {
                 let taken = Order::read(&text).map_or(Ok(()), |order| self.replay.order(order));
-                return taken.map_err(|overflow| Problem::Final(overflow.to_string()));
+                return taken.map_err(|overflow| Problem::Final(overflow.to_string().into()));
             }
             Message::Close(close) if self.has_stopped || is_done(close.as_ref()) => self.play_out(),
             Message::Close(_) => return Err(Problem::Later("the program has failed".into())),

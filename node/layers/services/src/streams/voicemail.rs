@@ -115,7 +115,7 @@ impl Transcriber {
             None => None,
         };
         let sound = file.as_deref().and_then(telephone_sound);
-        let sound = sound.ok_or_else(|| Problem::Final("the recording is missing".to_owned()))?;
+        let sound = sound.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
         let mut id = [0; 16];
         self.outbox.host.random.fill(&mut id)?;
         let parameters = [
@@ -159,6 +159,6 @@ async fn exchange(socket: Socket, start: &Start, sound: &[u8]) -> Result<String,
     match tokio::join!(sending, reading) {
         (_, Some(text)) => Ok(text),
         (Err(error), None) => Err(io::Error::other(error).into()),
-        (Ok(()), None) => Err(Problem::Final("the program has sent no transcript".to_owned())),
+        (Ok(()), None) => Err(Problem::Final("the program has sent no transcript".into())),
     }
 }

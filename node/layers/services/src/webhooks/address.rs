@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::str::FromStr;
 
-use fipple_base::Error;
 use fipple_base::external::{Problem, connect_to_any};
+use fipple_base::{Error, message};
 use fipple_cluster::net::BoxStream;
 use fipple_model::AllowList;
 use fipple_pbx::carriers::Network;
@@ -116,8 +116,9 @@ pub(crate) async fn connect(
     let Outbox { host, documents, .. } = outbox;
     let addresses = permitted(documents, purpose, host.network.resolve(server).await?).await?;
     if addresses.is_empty() {
-        return Err(Problem::Later(format!(
-            "{server} is not a public address: an operator can allow it with `fipple account allow`"
+        return Err(Problem::Later(message!(
+            "{0} is not a public address: an operator can allow it with `fipple account allow`",
+            server
         )));
     }
     Ok(connect_to_any(&*host.network, addresses).await?.0)

@@ -88,7 +88,8 @@ impl WebClient {
         if status.is_success() {
             if is_tax {
                 let body = body.unwrap_or_default();
-                let taxes = tax_answer::entries(account, event, &body).map_err(Problem::Later)?;
+                let taxes = tax_answer::entries(account, event, &body)
+                    .map_err(|why| Problem::Later(why.into()))?;
                 self.outbox.log.append(&taxes).await?;
             }
             return Ok(());
@@ -191,7 +192,9 @@ impl PivotClient for WebClient {
             return Err(Problem::Answered(status, None));
         }
         body.ok_or_else(|| {
-            Problem::Final(format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes"))
+            Problem::Final(
+                format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes").into(),
+            )
         })
     }
 }

@@ -43,7 +43,7 @@ pub struct Target {
 /// Reads the URL of a webhook.
 pub fn target(url: &str) -> Result<(Target, Uri), Problem> {
     // The URL can contain a password, and the message goes to the log.
-    let wrong = || Problem::Final("the URL is not that of a web server".to_owned());
+    let wrong = || Problem::Final("the URL is not that of a web server".into());
     let uri: Uri = url.parse().map_err(|_| wrong())?;
     let host = uri.host().ok_or_else(wrong)?.to_owned();
     let port = match uri.scheme_str() {
@@ -105,7 +105,7 @@ pub fn request(
         let signature = sign(&Key::new(HMAC_SHA256, secret.as_bytes()), body.as_bytes());
         request = request.header(SIGNATURE, format!("sha256={}", to_hex(signature.as_ref())));
     }
-    request.body(Body::from(body)).map_err(|error| Problem::Final(error.to_string()))
+    request.body(Body::from(body)).map_err(|error| Problem::Final(error.to_string().into()))
 }
 
 /// Fields as a web form.

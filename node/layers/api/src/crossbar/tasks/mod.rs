@@ -4,6 +4,7 @@
 //! again, at any node: it continues where it was.
 
 mod columns;
+mod failures;
 mod people;
 mod run;
 mod sheet;
@@ -90,6 +91,7 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(Method::DELETE, &one, AccountAdmin, remove, "Delete a task")
             .returns(Data("tasks")),
         people::route(),
+        failures::route(),
         file_route("input", "Get the CSV file of a task"),
         file_route("output", "Get what became of each line of a task"),
     ]

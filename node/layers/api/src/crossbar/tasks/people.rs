@@ -11,6 +11,7 @@ use fipple_pbx::accounts::people::systems::MEANINGS;
 use fipple_rest::account::PeopleImport;
 use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
 
+use super::failures::reason;
 use super::run::{Line, Run};
 use super::{CREATE, INPUT_MAX_BYTES, Input, PEOPLE, begin, below, create, invalid, lines};
 use crate::accounts::request::AccountRequest;
@@ -116,11 +117,11 @@ impl People {
         let (entry, roster) = (&self.entries[index], &mut self.roster);
         let outcome = async {
             run.rights().await?;
-            let mut wanted = wanted(entry).map_err(|why| why.value)?;
+            let mut wanted = wanted(entry)?;
             wanted.zone = default_zone(&run.state, &run.account);
             let who = (&*run.account, None);
             let saved = run.state.accounts.save_in(roster, &run.requester, who, wanted).await;
-            Ok(saved.map_err(|error| Failure::from(error).message)?.id)
+            Ok(saved.map_err(reason)?.id)
         };
         Line { outcome: outcome.await, row: entry.get("source row").cloned().unwrap_or_default() }
     }

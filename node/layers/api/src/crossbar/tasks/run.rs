@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, Fields, Task, TaskStatus};
 use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{Place, Requester, Rights};
 use serde_json::{Map, Value, json};
 
+use super::failures::{Reasons, reason};
 use super::people::People;
 use super::sheet::Row;
 use super::{DELETE, columns, csv_file, kind, lines, read};
@@ -29,7 +31,7 @@ const NOTED_ROWS: usize = 50;
 /// What became of a line: the ID of its document, or why there is none.
 pub(super) struct Line {
     pub(super) row: String,
-    pub(super) outcome: Result<String, String>,
+    pub(super) outcome: Result<String, Message>,
 }
 
 /// The lines of a task.
@@ -99,6 +101,7 @@ impl Run {
             Ok(file) if done > 0 => STANDARD.decode(file.data).unwrap_or_default(),
             _ => lines(vec![vec!["row".to_owned(), "id".to_owned(), "error".to_owned()]])?,
         };
+        let mut reasons = Reasons::of(task);
         for place in done..work.count() {
             let Line { row: number, outcome } = work.line(self, task, place).await;
             let line = match outcome {
@@ -112,7 +115,9 @@ impl Run {
                         true => LONG_ERROR_MAX_CHARACTERS,
                         false => ERROR_MAX_CHARACTERS,
                     };
-                    vec![number, String::new(), problem.chars().take(most).collect()]
+                    let short = problem.chars().take(most).collect();
+                    reasons.add(&number, problem);
+                    vec![number, String::new(), short]
                 }
             };
             output.extend(lines(vec![line])?);
@@ -129,6 +134,7 @@ impl Run {
                 "failure_count": failed,
                 "progress_timestamp": now_s,
             });
+            reasons.store_in(&mut progress);
             if is_last {
                 progress["end_timestamp"] = now_s.into();
                 progress["status"] = match (succeeded, failed) {
@@ -150,9 +156,9 @@ impl Run {
     }
 
     /// They can end while the task runs.
-    pub(super) async fn rights(&self) -> Result<Rights, String> {
+    pub(super) async fn rights(&self) -> Result<Rights, Message> {
         let rights = self.state.accounts.rights(&self.requester.caller, &self.account).await;
-        rights.map_err(|error| Failure::from(error).message)
+        rights.map_err(reason)
     }
 
     /// Makes the change of one line. Returns the ID of the document.
@@ -161,7 +167,7 @@ impl Run {
         task: Task<'_>,
         kind: &'static Type,
         mut fields: Fields,
-    ) -> Result<String, String> {
+    ) -> Result<String, Message> {
         let (accounts, account) = (&self.state.accounts, self.account.as_str());
         let rights = self.rights().await?;
         let id = match fields.remove("id") {
@@ -175,7 +181,7 @@ impl Run {
             let id = (kind.naming == Naming::Number).then_some(id.as_str());
             accounts.create(&self.requester, &rights, account, kind, id, fields).await
         };
-        let changed = changed.map_err(|error| Failure::from(error).message)?;
+        let changed = changed.map_err(reason)?;
         Ok(Document::of(&changed.data).id().to_owned())
     }
 }

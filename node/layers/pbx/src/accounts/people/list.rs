@@ -288,6 +288,10 @@ pub fn wanted(entry: &Entry) -> Result<PersonChange, Message> {
     let mut fields = Map::new();
     for (meaning, text) in entry {
         let value: Value = match meaning {
+            // Excel's 4,93E+11 is one number, whose last digits are lost.
+            "numbers" if text.to_ascii_uppercase().contains("E+") => {
+                return Err(message!("{0} is a rounded number: format the column as text", text));
+            }
             "numbers" => json!(text.split([',', ';']).collect::<Vec<_>>()),
             "may call" => text.to_lowercase().into(),
             "voicemail" | "is admin" | "phone" => flag(&text)

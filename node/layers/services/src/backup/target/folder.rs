@@ -38,7 +38,7 @@ impl Folder {
             Ok(ended) => ended.unwrap_or_else(|panic| Err(panic.into())),
             Err(elapsed) => Err(elapsed.into()),
         };
-        result.map_err(Error::io(format!("use {}", self.0.display())))
+        result.map_err(|cause| Error::unusable(&self.0.display(), cause))
     }
 }
 
