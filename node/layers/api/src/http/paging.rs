@@ -47,7 +47,6 @@ pub(crate) fn log_page(
 }
 
 /// The same for entries with sentences in them.
-#[cfg(feature = "server")]
 pub(crate) fn coded_page<T: Serialize>(
     request: &AccountRequest,
     entries: fipple_base::message::Coded<Vec<T>>,
