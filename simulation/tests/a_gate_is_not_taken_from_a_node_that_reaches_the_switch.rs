@@ -1,8 +1,6 @@
 //! Which node controls a switch when nodes are partitioned or frozen. This runs in the simulator,
 //! so that a seed decides every delay and nothing depends on this machine's speed.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
-
 use std::collections::BTreeMap;
 use std::time::Duration;
 

@@ -2,8 +2,6 @@
 //! calls to the operator's fallback, and when the node resumes, it controls none of them, whatever
 //! its stale state says.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
-
 use std::time::Duration;
 
 use fipple::config::Config;

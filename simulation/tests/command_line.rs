@@ -1,5 +1,4 @@
 //! `fipple-sim` as people use it.
-#![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
 
 use std::path::PathBuf;
 use std::process::{Command, Output};

@@ -1,8 +1,6 @@
 //! Documents under everything that happens to disks, clocks and versions: whatever a node has
 //! acknowledged is on all of them in the end, and what was deleted is not.
 
-#![allow(clippy::unwrap_used, reason = "it is test code, which clippy sees only in #[test]")]
-
 use std::process::Command;
 
 /// Three nodes that people file documents on, and nothing else.

@@ -1,8 +1,6 @@
 //! Two sites, each with an edge and a switch behind a router that lets nobody in, and three full
 //! members elsewhere: in the simulator, so that nothing here depends on how fast this machine is.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
-
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -2,8 +2,6 @@
 //! Socket) and an emulated switch on machines that exist only in memory. Time jumps from deadline
 //! to deadline, so nothing here depends on how fast this machine is.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
-
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;

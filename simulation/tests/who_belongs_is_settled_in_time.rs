@@ -1,8 +1,6 @@
 //! Who belongs to a cluster, and for how long, in simulated time: hours and weeks that no test
 //! could wait for.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on stops")]
-
 use std::time::Duration;
 
 use fipple::cluster::Members;

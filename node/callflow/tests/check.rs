@@ -1,14 +1,11 @@
 //! What `fipple flow check` says about callflows.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
-
 use std::collections::BTreeSet;
 
 use fipple_callflow::engine::{check, references};
 use serde_json::{Value, json};
-use world::World;
+
+use crate::world::World;
 
 /// The problems of a callflow, each as `step: text`.
 fn problems(mut documents: Value, flow: &Value) -> Vec<String> {

@@ -1,12 +1,9 @@
 //! A user's own settings reach nothing of a colleague's, however they were written.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
-
 use fipple_callflow::engine::{Facts, Outcome, Route};
 use serde_json::{Value, json};
-use world::{Event, World};
+
+use crate::world::{Event, World};
 
 fn account() -> Value {
     serde_json::from_str(include_str!("golden/account.json")).unwrap()

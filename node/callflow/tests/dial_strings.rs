@@ -2,7 +2,6 @@
 //! long it rings, what records it.
 
 #![allow(clippy::disallowed_methods, reason = "it reads the sources")]
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,15 +1,12 @@
 //! How the engine moves through a callflow, whatever its modules are.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
-
 use fipple_callflow::engine::{
     Application, Cursor, Facts, HOPS_MAX, Outcome, PROGRAM_MAX_NODES, Program, Route, Then,
     planned_after,
 };
 use serde_json::{Value, json};
-use world::{Event, World};
+
+use crate::world::{Event, World};
 
 fn world() -> World {
     let jump = |id: &str| json!({ "flow": { "module": "callflow", "data": { "id": id } } });

@@ -1,9 +1,5 @@
 //! Compares what calls do with the files in `tests/golden`, one for each module. `README.md` there
-//! explains them. `UPDATE=1 cargo test -p fipple-callflow --test golden` writes what calls do now.
-
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
+//! explains them. `UPDATE=1 cargo test -p fipple-callflow golden` writes what calls do now.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -11,7 +7,8 @@ use std::path::Path;
 
 use fipple_callflow::engine::{Application, Facts, Outcome, Route};
 use serde_json::{Map, Value, json};
-use world::{Event, World};
+
+use crate::world::{Event, World};
 
 /// What every `bridge` sets, so that the files leave it out.
 const USUAL: [(&str, &str); 6] = [

@@ -1,10 +1,6 @@
 //! Whatever people write into documents, call themselves or press, the switch does nothing but what
 //! the callflow says.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
-
 use std::sync::LazyLock;
 
 use fipple_callflow::engine::{Application, Facts, Outcome, Route};
@@ -13,7 +9,8 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use regex_lite::Regex;
 use serde_json::{Value, json};
-use world::{Event, World};
+
+use crate::world::{Event, World};
 
 /// The variables that steps may set besides those with [`PREFIX`].
 const VARIABLES: [&str; 19] = [

@@ -1,14 +1,11 @@
 //! Who may call numbers in the public network, and who pays for it.
 
-#![allow(clippy::unwrap_used, reason = "a test may panic")]
-
-mod world;
-
 use fipple_callflow::engine::{Application, Cursor, Facts, Outcome, Route, Then};
 use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value, json};
-use world::{Event, World};
+
+use crate::world::{Event, World};
 
 /// The account of the golden files, where the desk forwards its calls to a mobile phone.
 fn world() -> World {

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use crate::office::{BERLIN, CHICAGO, LONDON, Office, SYDNEY, step};
-use crate::terms::TARIFF;
-use crate::ways::Way;
+use super::office::{BERLIN, CHICAGO, LONDON, Office, SYDNEY, step};
+use super::terms::TARIFF;
+use super::ways::Way;
 
 #[test]
 fn a_withhold_prefix_hides_the_caller_and_the_rest_is_priced() {

@@ -7,8 +7,8 @@ use proptest::prelude::*;
 use proptest::sample::{Index, select, subsequence};
 use serde_json::json;
 
-use crate::office::{BERLIN, CHICAGO, LONDON, Office, SYDNEY};
-use crate::ways::Way;
+use super::office::{BERLIN, CHICAGO, LONDON, Office, SYDNEY};
+use super::ways::Way;
 
 /// The office, a destination's class there, its regular spellings, and irregular ones that some
 /// carrier would connect too. Spellings are separated by commas.

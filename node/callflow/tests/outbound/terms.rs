@@ -3,10 +3,10 @@
 use fipple_callflow::Privacy;
 use serde_json::json;
 
-use crate::office::{
+use super::office::{
     Arrival, Attempt, BERLIN, CHICAGO, CUSTOMER, LONDON, OWN_NUMBER, Office, step,
 };
-use crate::ways::Way;
+use super::ways::Way;
 
 const MOBILE: &str = "+4915112345678";
 pub(crate) const TARIFF: &str = "0.05/0/60/60/0/EUR/provider/retail/Germany";

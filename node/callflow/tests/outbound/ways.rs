@@ -4,7 +4,7 @@
 use fipple_callflow::policy::Origination;
 use serde_json::{Value, json};
 
-use crate::office::{Arrival, Attempt, Office, step};
+use super::office::{Arrival, Attempt, Office, step};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {

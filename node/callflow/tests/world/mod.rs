@@ -1,7 +1,5 @@
 //! An account and a call, as a node would provide them to the engine.
 
-#![allow(dead_code, reason = "not every test uses all of it")]
-
 use std::collections::{BTreeMap, VecDeque};
 
 use fipple_callflow::Routing;
