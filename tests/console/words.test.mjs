@@ -21,8 +21,9 @@ const FROM_PIECES = `
 const OF_OLDER_NODES = `
   an_email_address by_the_document carrier_does_not_know_username carrier_refuses_registration
   carrier_refuses_username_or_password columns_all_mean_remove_or does_not_answer
-  earlier_prefixes_begin_with_country is_workbook_save_it_as no_row_has_headings_such_as_prefix on
-  rows_with_only_remark server_does_not_answer_check write_first_and_last_name`;
+  earlier_prefixes_begin_with_country is_workbook_save_it_as no_row_has_headings_such_as_prefix
+  no_switch_has_gateway_or rows_with_only_remark server_does_not_answer_check
+  write_first_and_last_name`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);
@@ -88,12 +89,19 @@ test("German has its own quotation marks", () => {
     assert.doesNotMatch(own.other ?? own, /”/);
 });
 
-test("the trunk form takes only servers that a switch can use", async () => {
-  const code = readFileSync(new URL("../forms/servers.js", FOLDER), "base64");
-  const { isServer } = await import(`data:text/javascript;base64,${code}`);
+const servers = readFileSync(new URL("../forms/servers.js", FOLDER), "base64");
+const { isServer, isSource } = await import(`data:text/javascript;base64,${servers}`);
+
+test("the trunk form takes only servers that a switch can use", () => {
   const good = ["sip.example.com", "a_b:5061", "192.0.2.1", "2001:db8::1", "[::1]:5060"];
   const bad = ["http://127.0.0.1/x", "my server", "a..b", "a:0", "a:70000", "a:b", "me@a"];
   assert.deepEqual([...good, ...bad].filter(isServer), good);
+});
+
+test("the trunk form takes only sources that a switch can trust", () => {
+  const good = ["sip.example.com", "192.0.2.1", "192.0.2.0/24", "2001:db8::1", "2001:db8::/48"];
+  const bad = ["not known", "192.0.2", "192.0.2.256", "192.0.2.0/33", "a.b/24", "192.0.2.1:5060"];
+  assert.deepEqual([...good, ...bad, "192.0.2.1-192.0.2.9", "::1/"].filter(isSource), good);
 });
 
 test("the holes that can hold sentences exist, and so do their codes", () => {

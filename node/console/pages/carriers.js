@@ -1,7 +1,7 @@
 // Who connects the office with the public telephone network.
 import { Refusal, ask } from "../api.js";
 import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
-import { isServer } from "../forms/servers.js";
+import { isServer, isSource } from "../forms/servers.js";
 import { PresetField, SignalingFields, signalingIn } from "../forms/signaling.js";
 import { SmscFields, hostAndPort, smscIn } from "../forms/smsc.js";
 import { Collection, Deletion } from "../parts/collection.js";
@@ -116,6 +116,11 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       // The proxy's field may be folded away.
       if (text && !isServer(text))
         throw new Refusal(why, 0, name === "server" ? { server: why } : {});
+    }
+    const source = entriesIn(values.addresses ?? "").find((entry) => !isSource(entry));
+    if (source) {
+      const why = t`“${source}” is not an IP address, a network or a hostname.`;
+      throw new Refusal(why, 0, { addresses: why });
     }
     if (server && values.emergencies === "")
       throw new Error(t`Choose whether this trunk takes emergency calls.`);

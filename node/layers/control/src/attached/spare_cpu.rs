@@ -2,6 +2,8 @@
 
 use std::sync::Mutex;
 
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_cluster::net::Locked;
 
 use crate::switch::pace::Pace;
@@ -30,11 +32,11 @@ impl SpareCpu {
     }
 
     /// The evidence that the switch is short of CPU time; none if it is not.
-    pub(crate) fn shortage(&self, pace: &Pace) -> Option<String> {
+    pub(crate) fn shortage(&self, pace: &Pace) -> Option<Message> {
         let slow =
-            pace.lasting_delay().map(|took| format!("replies take up to {} s", took.as_secs()));
+            pace.lasting_delay().map(|took| message!("replies take up to {0} s", took.as_secs()));
         slow.or_else(|| {
-            self.0.locked().map(|percent| format!("{percent} % of its CPU time is free"))
+            self.0.locked().map(|percent| message!("{0} % of its CPU time is free", percent))
         })
     }
 }

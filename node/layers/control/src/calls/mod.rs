@@ -30,6 +30,7 @@ use std::time::Duration;
 pub use callflow::{AccountCall, Callflows, SwitchStore};
 pub use config::CallsConfig;
 use fipple_base::Error;
+use fipple_base::message::Message;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Shared};
 use fipple_protocol::NodeId;
@@ -148,7 +149,7 @@ impl Calls {
     }
 
     /// The attached switches that are short of CPU time, each with the evidence.
-    pub fn busy_switches(&self) -> Vec<(String, String)> {
+    pub fn busy_switches(&self) -> Vec<(String, Message)> {
         let Ok(running) = self.running() else { return Vec::new() };
         let shortage = |switch: Arc<Switch>| {
             let shortage = switch.spare_cpu.shortage(&switch.metrics.traffic.pace)?;

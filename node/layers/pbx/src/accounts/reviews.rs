@@ -23,7 +23,7 @@ use crate::emergency_numbers;
 use crate::location::is_callable;
 
 /// How many accounts, phones or extensions a finding names. The rest is counted.
-const NAMED: usize = 3;
+pub const NAMED: usize = 3;
 
 /// How many emergency gateways of phones are looked at. A company has one for each site.
 pub(crate) const SITE_GATEWAYS_MAX: usize = 50;

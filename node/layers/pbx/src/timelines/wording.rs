@@ -121,7 +121,10 @@ pub(super) fn ended(cause: &str) -> Message {
         "USER_BUSY" => "The caller hears the busy tone".into(),
         "NO_ANSWER" => "The call ends because nobody answers".into(),
         "CALL_REJECTED" => "The call is rejected".into(),
-        "USER_NOT_REGISTERED" => "The call ends because no phone is registered".into(),
+        "USER_NOT_REGISTERED" | "SUBSCRIBER_ABSENT" => {
+            "The call ends because no phone is registered".into()
+        }
+        "GATEWAY_DOWN" | "INVALID_GATEWAY" => "The call ends because the carrier is down".into(),
         other => message!("The call ends with {0}", other),
     }
 }

@@ -10,7 +10,7 @@ use fipple_control::switch::handwritten::{flaws, flaws_command};
 use fipple_control::switch::{
     EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, is_trunk, states_of_gateways,
 };
-use fipple_pbx::accounts::reviews::{Named, Review};
+use fipple_pbx::accounts::reviews::{NAMED, Named, Review};
 use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_rest::operator;
 use futures_util::future::join_all;
@@ -137,27 +137,38 @@ impl Notices {
         let carriers = self.named(&switches, |gateways| &gateways.down).await;
         let resting = self.named(&switches, |gateways| &gateways.resting).await;
         let mut warnings = about_calls(&review, &switches);
+        for (gateway, phones) in missing_gateways(&review, &switches) {
+            let name = self.name_of_gateway(gateway).await;
+            let message = message!(
+                "the emergency gateway of {0} phones is missing or down: {1}. Their emergency \
+                 calls fail, or use a gateway that may report another address. Repair the trunk, \
+                 or choose another (`pvt_emergency_gateway`)",
+                phones,
+                name
+            );
+            warnings.push(Warning::new("emergency_calls", message));
+        }
         let catalog = self.catalog.now();
         let is_branch = |name: &str| {
             catalog.get(name).is_some_and(|it| it.edge.is_some() && it.home().is_some())
         };
         warnings.extend(about_branches(&review, &switches, is_branch));
-        warnings.extend((carriers.count > 0).then(|| {
+        warnings.extend(carriers.map(|carriers| {
             Warning::new(
                 "carriers",
                 message!(
                     "carriers do not answer, or refuse the login: {0}. `fipple carriers` says why",
-                    carriers.message()
+                    carriers
                 ),
             )
         }));
-        warnings.extend((resting.count > 0).then(|| {
+        warnings.extend(resting.map(|resting| {
             Warning::new(
                 "resting_carriers",
                 message!(
                     "carriers rest, because their last five calls have failed: {0}. Ask them why, \
                      with the times from `fipple records`",
-                    resting.message()
+                    resting
                 ),
             )
         }));
@@ -179,19 +190,20 @@ impl Notices {
         &self,
         switches: &[(String, Option<Gateways>)],
         chosen: fn(&Gateways) -> &Vec<String>,
-    ) -> Named {
-        let mut carriers = Named::default();
+    ) -> Option<Message> {
+        let (mut first, mut more) = (Vec::new(), 0);
         for (switch, gateways) in switches {
             for gateway in gateways.as_ref().map_or(&[][..], |gateways| chosen(gateways)) {
-                // Names are looked up only for those that are shown.
-                let name = match carriers.has_room() {
-                    true => format!("{} on {switch}", self.name_of_gateway(gateway).await),
-                    false => String::new(),
-                };
-                carriers.add(|| name);
+                if first.len() < NAMED {
+                    let name = self.name_of_gateway(gateway).await;
+                    first.push(message!("{0} on {1}", name, switch));
+                } else {
+                    more += 1;
+                }
             }
         }
-        carriers
+        let first = first.into_iter().reduce(|all, one| message!("{0}; {1}", all, one))?;
+        Some(if more == 0 { first } else { message!("{0} and {1} more", first, more) })
     }
 
     /// One notice for each subject of the warnings, and one for conflicts between documents.
@@ -363,21 +375,20 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
             .keeping_case()
         }));
     }
+    warnings
+}
+
+/// The emergency gateways of phones that are up on no switch, each with its number of phones.
+fn missing_gateways<'a>(
+    review: &'a Review,
+    switches: &[(String, Option<Gateways>)],
+) -> Vec<(&'a str, usize)> {
     let examined: Vec<_> = switches.iter().filter_map(|(_, found)| found.as_ref()).collect();
-    let is_up = |gateway: &String| {
+    let is_up = |gateway: &str| {
         examined.iter().any(|one| one.states.get(gateway).is_some_and(|state| state.is_up))
     };
-    let missing = review.gateways.iter().filter(|(gateway, _)| !is_up(gateway));
-    warnings.extend(missing.filter(|_| !examined.is_empty()).map(|(gateway, phones)| {
-        warning(message!(
-            "no switch has the gateway {0}, or it is down, and the emergency calls of {1} phones \
-             are meant for it. They go through the gateway of the switch, which may name another \
-             site: correct `pvt_emergency_gateway`, or the gateway",
-            gateway,
-            phones
-        ))
-    }));
-    warnings
+    let all = review.gateways.iter().map(|(gateway, phones)| (gateway.as_str(), *phones));
+    all.filter(|(gateway, _)| !examined.is_empty() && !is_up(gateway)).collect()
 }
 
 /// Whether the emergency calls of branches would show their own street address.
@@ -527,9 +538,9 @@ mod tests {
         let sites = BTreeMap::from([("boston".to_owned(), 2), ("denver".to_owned(), 1)]);
         let review = Review { phones: 3, gateways: sites, ..Review::default() };
         let found = switch(&["telco"], &[("telco", up.clone()), ("denver", up)]);
-        let warnings = about_calls(&review, &[found]);
-        assert_eq!(warnings.len(), 1, "{warnings:?}");
-        assert!(warnings[0].message.contains("boston") && warnings[0].message.contains("2 phones"));
+        let switches = [found];
+        assert_eq!(about_calls(&review, &switches), []);
+        assert_eq!(missing_gateways(&review, &switches), [("boston", 2)]);
     }
 
     #[test]

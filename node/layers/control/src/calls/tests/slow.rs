@@ -33,7 +33,7 @@ async fn a_slow_switch_keeps_its_node_and_its_calls_keep_their_epochs() {
         stall(&world, 1_000 * seconds).await;
     }
     let busy = world.node(attached).busy_switches();
-    assert_eq!(busy, [("pbx".to_owned(), "replies take up to 14 s".to_owned())]);
+    assert_eq!(busy, [("pbx".to_owned(), fipple_base::message!("replies take up to {0} s", 14))]);
     world.other_than(&[]).command(&uuid, ChannelCommand::Answer).await.unwrap();
     sleep(Duration::from_secs(61)).await;
     let after = world.node(attached).find(&uuid).await.unwrap();
