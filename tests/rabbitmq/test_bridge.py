@@ -113,21 +113,53 @@ def ask(broker, message, key, times):
     return [one["data"] for one in responses]
 
 
+def subscribe(broker):
+    channel = broker.connect().channel()
+    channel.exchange_declare("callevt", "topic", durable=True)
+    channel.queue_declare("consumer", durable=True)
+    channel.queue_bind("consumer", "callevt", "#")
+
+
+def node_with_calls(machines):
+    switch, node = EmulatedSwitch(machines, "--rate", RATE), machines.node("node")
+    node.run("init", "--name", node.name)
+    (node.dir / "fipple.toml").write_text(FLOW + switch.settings())
+    node.start()
+    return node
+
+
+def event_ids(file):
+    lines = file.read_text(errors="replace").splitlines()
+    events = [json.loads(line) for line in lines if line.endswith("}")]
+    return {event["id"] for event in events if event.get("id")}
+
+
+def test_a_restarted_bridge_delivers_events_that_the_node_has_forgotten(machines):
+    broker, node = Broker(machines), node_with_calls(machines)
+    bridging = node.command("rabbitmq", f"amqp://guest:guest@127.0.0.1:{broker.port}")
+    bridge, backlog = machines.spawn("bridge", bridging), node.dir / "rabbitmq.backlog"
+    eventually("the bridge saves its backlog", backlog.exists)
+    events = machines.spawn("events", node.command("events"))
+    heard = eventually("calls go on", lambda: event_ids(machines.folder / "events.log"))
+    eventually("later events are saved too", lambda: heard <= event_ids(backlog))
+    for process in events, bridge, node:
+        process.kill()
+    broker.start()
+    subscribe(broker)
+    node.start()
+    machines.spawn("bridge", bridging)
+    received(broker, heard)
+    eventually("the backlog is emptied", lambda: not backlog.read_text())
+
+
 def test_no_event_is_lost_and_each_command_runs_once(machines, measured):
     def log(name):
         return (machines.folder / f"{name}.log").read_text(errors="replace")
 
     broker = Broker(machines)
     broker.start()
-    channel = broker.connect().channel()
-    channel.exchange_declare("callevt", "topic", durable=True)
-    channel.queue_declare("consumer", durable=True)
-    channel.queue_bind("consumer", "callevt", "#")
-
-    switch, node = EmulatedSwitch(machines, "--rate", RATE), machines.node("node")
-    node.run("init", "--name", node.name)
-    (node.dir / "fipple.toml").write_text(FLOW + switch.settings())
-    node.start()
+    subscribe(broker)
+    node = node_with_calls(machines)
     bridging = node.command("rabbitmq", f"amqp://guest:guest@127.0.0.1:{broker.port}")
     eventually("the node is up", lambda: "attached" in log("node"))
     bridge = machines.spawn("bridge", bridging)
@@ -145,9 +177,7 @@ def test_no_event_is_lost_and_each_command_runs_once(machines, measured):
     bridge = machines.spawn("bridge", bridging)
     time.sleep(5)
     events.kill()
-    lines = log("events").splitlines()
-    heard = [json.loads(line) for line in lines if line.endswith("}")]
-    heard = {event["id"] for event in heard if event.get("id")}
+    heard = event_ids(machines.folder / "events.log")
     assert heard
     repeated = received(broker, heard)
     measured(f"{len(heard)} events, server and bridge killed; {repeated} came twice")

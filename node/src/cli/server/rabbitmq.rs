@@ -1,7 +1,7 @@
 //! `fipple rabbitmq`: hands events to a RabbitMQ server, and takes commands from it.
 //!
 //! An event waits here until the server has confirmed it. The position of the last one is in the
-//! data directory, so that the next start continues there.
+//! data directory, so that the next start continues there. So are the events that have waited long.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, Write};
@@ -51,6 +51,12 @@ const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 /// The file with the position, in the data directory.
 const POSITION: &str = "rabbitmq.position";
 
+/// The file with the events that have waited long, one on each line.
+const BACKLOG: &str = "rabbitmq.backlog";
+
+/// An event is in that file after two of these intervals. The nodes forget it after a minute.
+const BACKLOG_INTERVAL: Duration = Duration::from_secs(5);
+
 /// AMQP's number for messages that survive a restart of the server.
 const PERSISTENT: u8 = 2;
 
@@ -79,10 +85,16 @@ pub(crate) struct Options {
 /// Hands over events and commands until it is stopped.
 pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Options) -> Result<(), Error> {
     let waiting = Waiting::new(data_dir.join(POSITION));
+    let backlog = data_dir.join(BACKLOG);
+    let saved = files::read(&backlog).unwrap_or_default();
+    for line in saved.lines() {
+        waiting.add(line);
+    }
     tokio::select! {
         // Unbiased: a busy first branch would use up the task's cooperative budget.
         () = hear(client, &wanted, &waiting) => {}
         () = serve(client, &wanted, &waiting) => {}
+        () = save_backlog(&waiting, &backlog, saved) => {}
     }
     Ok(())
 }
@@ -92,6 +104,7 @@ struct Event {
     id: String,
     routing_key: String,
     text: String,
+    heard_at: Instant,
 }
 
 impl Event {
@@ -104,7 +117,12 @@ impl Event {
             "" => format!("{name}.{}", text("account_id")),
             call => format!("call.{}.{call}", name.to_ascii_uppercase()),
         };
-        Some(Self { id: text("id").to_owned(), routing_key, text: line.to_owned() })
+        Some(Self {
+            id: text("id").to_owned(),
+            routing_key,
+            text: line.to_owned(),
+            heard_at: Instant::now(),
+        })
     }
 }
 
@@ -152,6 +170,15 @@ impl Waiting {
             self.changed.notify_waiters();
         }
         true
+    }
+
+    /// All events, if the oldest has waited long.
+    fn backlog(&self) -> String {
+        let events = &self.state().events;
+        if events.front().is_none_or(|oldest| oldest.heard_at.elapsed() < BACKLOG_INTERVAL) {
+            return String::new();
+        }
+        events.iter().flat_map(|event| [&event.text, "\n"]).collect()
     }
 
     /// Waits until `ready` returns something.
@@ -233,6 +260,20 @@ async fn hear(client: &Client, wanted: &Options, waiting: &Waiting) {
             eprintln!("no events from the node: {error}");
         }
         sleep(RETRY_PAUSE).await;
+    }
+}
+
+/// Keeps the backlog on disk, for a bridge that restarts during a long outage of the server.
+async fn save_backlog(waiting: &Waiting, file: &Path, mut saved: String) {
+    loop {
+        sleep(BACKLOG_INTERVAL).await;
+        let backlog = waiting.backlog();
+        if backlog != saved {
+            match write_secret(file, backlog.as_bytes()) {
+                Ok(()) => saved = backlog,
+                Err(error) => eprintln!("a restart would lose the waiting events: {error}"),
+            }
+        }
     }
 }
 
