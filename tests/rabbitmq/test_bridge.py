@@ -8,6 +8,7 @@ ends a call through the queue for commands.
 import json
 import os
 import signal
+import subprocess
 import time
 
 import pytest
@@ -150,6 +151,28 @@ def test_a_restarted_bridge_delivers_events_that_the_node_has_forgotten(machines
     machines.spawn("bridge", bridging)
     received(broker, heard)
     eventually("the backlog is emptied", lambda: not backlog.read_text())
+
+
+def test_bridges_in_one_data_directory_keep_separate_backlogs(machines):
+    broker, node = Broker(machines), node_with_calls(machines)
+    bridging = node.command("rabbitmq", f"amqp://guest:guest@127.0.0.1:{broker.port}")
+    machines.spawn("first", bridging)
+    eventually("the first bridge saves its backlog", (node.dir / "rabbitmq.backlog").exists)
+    machines.spawn("unnamed", bridging)
+    machines.spawn("named", [*bridging, "--name", "crm"])
+    eventually("a warning", lambda: "--name" in (machines.folder / "unnamed.log").read_text())
+    eventually("the named bridge saves its own", (node.dir / "crm.backlog").exists)
+
+
+def test_an_unreadable_backlog_is_reported_and_kept(machines):
+    broker, node = Broker(machines), node_with_calls(machines)
+    backlog = node.dir / "rabbitmq.backlog"
+    backlog.write_bytes(damaged := b'{"id":"1"}\n\xff')
+    bridging = node.command("rabbitmq", f"amqp://guest:guest@127.0.0.1:{broker.port}")
+    ended = subprocess.run(bridging, capture_output=True, text=True, timeout=60, check=False)
+    assert ended.returncode != 0
+    assert str(backlog) in ended.stderr
+    assert backlog.read_bytes() == damaged
 
 
 def test_no_event_is_lost_and_each_command_runs_once(machines, measured):

@@ -44,6 +44,18 @@ pub(super) fn read_bytes(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(Error::file("read", &path.display()))
 }
 
+/// Locks a file until the result is dropped. None if another process holds the lock.
+#[cfg(feature = "server")]
+#[expect(clippy::disallowed_methods, reason = "a command's own file, not a node's")]
+pub(super) fn lock(path: &Path) -> io::Result<Option<File>> {
+    let file = File::open(path).or_else(|_| File::create(path))?;
+    match file.try_lock() {
+        Ok(()) => Ok(Some(file)),
+        Err(std::fs::TryLockError::WouldBlock) => Ok(None),
+        Err(error) => Err(error.into()),
+    }
+}
+
 /// A file that a command writes for the user. It gets its name when it is complete.
 pub(super) struct Saving {
     file: PathBuf,

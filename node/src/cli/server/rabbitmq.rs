@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use clap::Args;
-use fipple_cluster::net::Locked;
+use fipple_cluster::net::{DataDirectory, Locked};
 use fipple_protocol::peer::IdempotencyKey;
 use futures_util::StreamExt;
 use futures_util::stream::{FuturesOrdered, FuturesUnordered};
@@ -48,13 +48,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// How often the position is written. After a crash, the events since then come again.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The file with the position, in the data directory.
-const POSITION: &str = "rabbitmq.position";
-
-/// The file with the events that have waited long, one on each line.
-const BACKLOG: &str = "rabbitmq.backlog";
-
-/// An event is in that file after two of these intervals. The nodes forget it after a minute.
+/// A waiting event is on disk after two of these intervals. The nodes forget it after a minute.
 const BACKLOG_INTERVAL: Duration = Duration::from_secs(5);
 
 /// AMQP's number for messages that survive a restart of the server.
@@ -80,13 +74,27 @@ pub(crate) struct Options {
     /// Share the events with all programs that name the same group: each event goes to one of them
     #[arg(long)]
     group: Option<String>,
+    /// Names this bridge's files. Bridges that share a data directory need different names
+    #[arg(long, default_value = "rabbitmq")]
+    name: String,
 }
 
 /// Hands over events and commands until it is stopped.
 pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Options) -> Result<(), Error> {
-    let waiting = Waiting::new(data_dir.join(POSITION));
-    let backlog = data_dir.join(BACKLOG);
-    let saved = files::read(&backlog).unwrap_or_default();
+    let file = |extension| data_dir.join(format!("{}.{extension}", segment(&wanted.name)));
+    let (waiting, backlog) = (Waiting::new(file("position")), file("backlog"));
+    // With a remote node, the data directory may not exist yet.
+    let lock = DataDirectory::open(data_dir).and_then(|_| files::lock(&file("backlog-lock")));
+    let lock = lock.map_err(Error::file("lock", &backlog.display()))?;
+    if lock.is_none() {
+        eprintln!(
+            "another bridge uses {}, so a restart would lose this one's waiting events: give it \
+             its own --name",
+            backlog.display()
+        );
+    }
+    let has_backlog = lock.is_some() && backlog.exists();
+    let saved = if has_backlog { files::read(&backlog)? } else { String::new() };
     for line in saved.lines() {
         waiting.add(line);
     }
@@ -94,7 +102,7 @@ pub(super) async fn run(client: &Client, data_dir: &Path, wanted: Options) -> Re
         // Unbiased: a busy first branch would use up the task's cooperative budget.
         () = hear(client, &wanted, &waiting) => {}
         () = serve(client, &wanted, &waiting) => {}
-        () = save_backlog(&waiting, &backlog, saved) => {}
+        () = save_backlog(&waiting, &backlog, saved), if lock.is_some() => {}
     }
     Ok(())
 }
@@ -447,7 +455,7 @@ mod tests {
     #[tokio::test]
     async fn what_the_server_has_not_confirmed_is_sent_again() {
         let folder = std::env::temp_dir().join(format!("fipple-rabbitmq-{}", std::process::id()));
-        let waiting = Waiting::new(folder.join(POSITION));
+        let waiting = Waiting::new(folder.join("position"));
         let mut lines = Lines { waiting: &waiting, rest: Vec::new() };
         lines.write_all(b"{\"id\":\"1\"}\n\n{\"id\":\"2\"}\n{\"id\"").unwrap();
         assert_eq!((waiting.next().await.0, waiting.next().await.0), ("1".into(), "2".into()));
@@ -455,7 +463,7 @@ mod tests {
         waiting.state().sent = 0;
         assert_eq!(waiting.next().await.0, "2");
         waiting.confirm().unwrap();
-        assert_eq!(Waiting::new(folder.join(POSITION)).state().heard, "2");
+        assert_eq!(Waiting::new(folder.join("position")).state().heard, "2");
         std::fs::remove_dir_all(folder).unwrap();
     }
 }
