@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use fipple_base::message::{Coded, Codes, Message};
 use fipple_model::{Task, view};
 use serde_json::{Value, json};
 
-use super::{below, kind};
+use super::{below, content, damaged, kind};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
@@ -72,7 +70,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let task = accounts.stored(request.rights()?, place).await?;
     let output = match Task(&task).failed() {
         0 => Vec::new(),
-        _ => STANDARD.decode(accounts.attachment(place, "output").await?.data).unwrap_or_default(),
+        _ => content(&accounts.attachment(place, "output").await?.data)?,
     };
     let reasons = Reasons::of(Task(&task)).by_row;
     let failure = |line: csv::StringRecord| {
@@ -82,7 +80,8 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         let (error, codes) = whole.unwrap_or_else(|| (error.to_owned(), Codes::default()));
         Some(Coded { value: json!({ "row": row, "error": error }), codes })
     };
-    let lines = csv::Reader::from_reader(output.as_slice()).into_records().flatten();
-    let failures: Coded<Vec<_>> = lines.filter_map(failure).collect();
+    let lines = csv::Reader::from_reader(output.as_slice()).into_records();
+    let lines: Vec<_> = lines.collect::<Result<_, _>>().map_err(damaged)?;
+    let failures: Coded<Vec<_>> = lines.into_iter().filter_map(failure).collect();
     Ok(Success::coded(failures)?.into_response())
 }

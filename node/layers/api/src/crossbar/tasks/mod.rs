@@ -184,6 +184,16 @@ fn lines(rows: Vec<Vec<String>>) -> Result<Vec<u8>, Failure> {
     writer.into_inner().map_err(|error| invalid("csv", error.to_string()))
 }
 
+/// The bytes of a task's stored input or output.
+fn content(base64: &str) -> Result<Vec<u8>, Failure> {
+    STANDARD.decode(base64).map_err(damaged)
+}
+
+fn damaged(error: impl std::fmt::Display) -> Failure {
+    let message = format!("The task's stored file is damaged: {error}");
+    Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
+}
+
 /// The file of a new task.
 struct Input {
     file: Vec<u8>,
@@ -266,7 +276,7 @@ async fn file(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.path.get(4).map_or("", String::as_str);
     let found = request.state.accounts.attachment(place, name).await?;
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8")];
-    Ok((headers, STANDARD.decode(found.data).unwrap_or_default()).into_response())
+    Ok((headers, content(&found.data)?).into_response())
 }
 
 /// `PATCH /v2/accounts/{account_id}/tasks/{id}`

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, Fields, Task, TaskStatus};
@@ -14,7 +12,7 @@ use serde_json::{Map, Value, json};
 use super::failures::{Reasons, reason};
 use super::people::People;
 use super::sheet::Row;
-use super::{DELETE, columns, csv_file, kind, lines, read};
+use super::{DELETE, columns, content, csv_file, kind, lines, read};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
@@ -93,12 +91,12 @@ impl Run {
     pub(super) async fn work(&self, task: Task<'_>) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
         let input = accounts.attachment(self.place()?, "input").await?;
-        let input = STANDARD.decode(input.data).unwrap_or_default();
+        let input = content(&input.data)?;
         let mut work = Work::of(self, task, &input).await?;
         let (mut succeeded, mut failed) = (task.succeeded(), task.failed());
         let done = usize::try_from(succeeded + failed).unwrap_or_default();
         let mut output = match accounts.attachment(self.place()?, "output").await {
-            Ok(file) if done > 0 => STANDARD.decode(file.data).unwrap_or_default(),
+            Ok(file) if done > 0 => content(&file.data)?,
             _ => lines(vec![vec!["row".to_owned(), "id".to_owned(), "error".to_owned()]])?,
         };
         let mut reasons = Reasons::of(task);
