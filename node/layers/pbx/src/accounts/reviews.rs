@@ -37,7 +37,7 @@ pub struct Named {
 
 impl Named {
     /// Whether the next one would be named.
-    pub fn has_room(&self) -> bool {
+    fn has_room(&self) -> bool {
         self.first.len() < NAMED
     }
 

@@ -138,15 +138,7 @@ impl Notices {
         let resting = self.named(&switches, |gateways| &gateways.resting).await;
         let mut warnings = about_calls(&review, &switches);
         for (gateway, phones) in missing_gateways(&review, &switches) {
-            let name = self.name_of_gateway(gateway).await;
-            let message = message!(
-                "the emergency gateway of {0} phones is missing or down: {1}. Their emergency \
-                 calls fail, or use a gateway that may report another address. Repair the trunk, \
-                 or choose another (`pvt_emergency_gateway`)",
-                phones,
-                name
-            );
-            warnings.push(Warning::new("emergency_calls", message));
+            warnings.push(about_missing_gateway(&self.name_of_gateway(gateway).await, phones));
         }
         let catalog = self.catalog.now();
         let is_branch = |name: &str| {
@@ -378,6 +370,17 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
     warnings
 }
 
+fn about_missing_gateway(name: &str, phones: usize) -> Warning {
+    let message = message!(
+        "the emergency gateway of {0} phones is missing or down: {1}. Their emergency calls fail, \
+         or use a gateway that may report another address. Repair the trunk, or choose another \
+         (`pvt_emergency_gateway`)",
+        phones,
+        name
+    );
+    Warning::new("emergency_calls", message)
+}
+
 /// The emergency gateways of phones that are up on no switch, each with its number of phones.
 fn missing_gateways<'a>(
     review: &'a Review,
@@ -541,6 +544,9 @@ mod tests {
         let switches = [found];
         assert_eq!(about_calls(&review, &switches), []);
         assert_eq!(missing_gateways(&review, &switches), [("boston", 2)]);
+        let Warning { subject, message, .. } = about_missing_gateway("boston", 2);
+        assert_eq!(subject, "emergency_calls");
+        assert!(message.contains("of 2 phones is missing or down: boston"), "{message:?}");
     }
 
     #[test]
