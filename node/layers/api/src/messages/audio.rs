@@ -69,7 +69,7 @@ pub(crate) async fn download(
     };
     let sound = sound.ok_or_else(|| {
         let message = format!(
-            "No node that works has the sound of {document:?}. One that was just recorded arrives \
+            "No reachable node has the audio of {document:?}. A new recording is available \
              within a few seconds."
         );
         Failure::new(StatusCode::NOT_FOUND, "no_sound", message)

@@ -145,11 +145,11 @@ impl GatewayProblem {
                 LOGIN_MAX
             ),
             Self::NotAllowed => message!(
-                "without a registration, it needs the operator: its server is not in {0}",
+                "it does not register, so an operator has to approve its server in {0}",
                 ADDRESSES
             ),
             Self::ProxyNotAllowed => message!(
-                "without a registration, it needs the operator: its proxy is not in {0}",
+                "it does not register, so an operator has to approve its proxy in {0}",
                 ADDRESSES
             ),
         }

@@ -40,7 +40,7 @@ pub(super) async fn letters(
         return Ok(None);
     }
     let sound = match audio.hash().and_then(|hash| SoundId::new(database, hash)) {
-        // If no node that works has it, it may be back later.
+        // If no reachable node has it, it may be back later.
         Some(id) => Some(sounds.read(&id).await?.ok_or_else(no_sound)?),
         None => None,
     };
@@ -52,7 +52,7 @@ pub(super) async fn letters(
 }
 
 fn no_sound() -> Problem {
-    Problem::Later("no node that works has the recording".into())
+    Problem::Later("no reachable node has the recording".into())
 }
 
 /// The recipients of a mailbox's messages, and the entries that are not valid addresses.

@@ -45,11 +45,11 @@ pub(super) async fn letters(
     if all.is_empty() {
         return Ok(None);
     }
-    let lost = || Problem::Final("the pages of the fax are lost".into());
+    let lost = || Problem::Final("the fax's pages are missing".into());
     let pages = sounds
         .read(&file.hash().and_then(|it| SoundId::new(database, it)).ok_or_else(lost)?)
         .await?;
-    let pages = pages.ok_or_else(|| Problem::Later("no node that works has the fax".into()))?;
+    let pages = pages.ok_or_else(|| Problem::Later("no reachable node has the fax".into()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
     let (subject, text) = words(fax, Account::new("", &account).timezone());
     let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });

@@ -193,7 +193,7 @@ impl PivotClient for WebClient {
         }
         body.ok_or_else(|| {
             Problem::Final(
-                format!("the answer breaks off, or has over {READ_MAX_BYTES} bytes").into(),
+                format!("the response is truncated, or exceeds {READ_MAX_BYTES} bytes").into(),
             )
         })
     }

@@ -43,7 +43,7 @@ pub struct Target {
 /// Reads the URL of a webhook.
 pub fn target(url: &str) -> Result<(Target, Uri), Problem> {
     // The URL can contain a password, and the message goes to the log.
-    let wrong = || Problem::Final("the URL is not that of a web server".into());
+    let wrong = || Problem::Final("not a valid HTTP or HTTPS URL".into());
     let uri: Uri = url.parse().map_err(|_| wrong())?;
     let host = uri.host().ok_or_else(wrong)?.to_owned();
     let port = match uri.scheme_str() {
