@@ -14,6 +14,9 @@ local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
 local storage = api:execute("global_getvar", "storage_dir")
+for profile in api:execute("global_getvar", "fipple_extra_profiles"):gmatch("internal%-%d+") do
+  PHONE_PROFILES[#PHONE_PROFILES + 1] = profile
+end
 
 ---@type table<string, boolean>
 local is_erased = {}

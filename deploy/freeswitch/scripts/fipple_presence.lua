@@ -4,12 +4,17 @@
 --
 --   API: luarun fipple_presence.lua relay
 --          The thread that sends and shows the lamps.
+--   API: luarun fipple_presence.lua profiles
+--          The thread that tells a subscriber of calls in the other SIP profiles for phones.
 --
 -- A lamp is <proto>+<user>, and its state "early" or "confirmed". The message is an INVITE, because
 -- that takes the same way as calls. The other switch reads its header, and rejects it.
 
 -- Changes within this time share a message.
 local GATHER_MS = 100
+
+-- mod_sofia has answered a SUBSCRIBE by then. It also limits how often the channels are listed.
+local PROBE_MS = 500
 
 -- Lit lamps are sent again after the first time, and go out after the second without that.
 local REPEAT_MS, EXPIRY_MS = 15000, 50000
@@ -32,19 +37,25 @@ local accounts, elsewhere = Common.realm("fipplerealms"), Common.realm("fipplela
 local Presence = {}
 
 -- Shows "early", "confirmed" or "terminated" on the lamps that watch an address.
-function Presence.show(proto, address, state, is_relayed)
+function Presence.show(proto, address, state, is_relayed, call)
   local event = freeswitch.Event("PRESENCE_IN")
   local headers = {
     proto = proto, login = address, from = address, event_type = "presence",
     alt_event_type = "dialog", status = CHANNEL_STATES[state], ["answer-state"] = state,
     ["channel-state"] = CHANNEL_STATES[state], ["presence-call-direction"] = "inbound",
     -- Without a name for the call, phones get no state.
-    ["unique-id"] = address, [OWN_HEADER] = is_relayed and "true" or nil,
+    ["unique-id"] = call or address, [OWN_HEADER] = is_relayed and "true" or nil,
   }
   for name, value in pairs(headers) do
     event:addHeader(name, value)
   end
   event:fire()
+end
+
+local function state_of_channel(value)
+  local rings = value("direction") == "outbound"
+    and ({ DOWN = true, EARLY = true, RINGING = true })[value("callstate")]
+  return rings and "early" or "confirmed"
 end
 
 -- The state of each phone that has a call at this switch, by its address.
@@ -55,9 +66,7 @@ function Presence.here()
     -- The list lags behind the channels.
     if address ~= "" and states[address] ~= "confirmed"
       and Common.variable_of(leg, "presence_id") == address then
-      local rings = value("direction") == "outbound"
-        and ({ DOWN = true, EARLY = true, RINGING = true })[value("callstate")]
-      states[address] = rings and "early" or "confirmed"
+      states[address] = state_of_channel(value)
     end
   end
   return states
@@ -295,6 +304,38 @@ local function relay()
   end
 end
 
+local function repeat_calls(is_watched)
+  for leg, value in Common.channels() do
+    local address = value("presence_id") or ""
+    if is_watched[address] and Common.variable_of(leg, "presence_id") == address then
+      Presence.show("sip", address, state_of_channel(value), true, leg)
+      -- Its hangup may have overtaken this.
+      if not Common.exists(leg) then
+        Presence.show("sip", address, "terminated", true, leg)
+      end
+    end
+  end
+end
+
+-- mod_sofia sends changes to all profiles, but answers a SUBSCRIBE from its own profile's calls.
+local function join_profiles()
+  local probes = freeswitch.EventConsumer("PRESENCE_PROBE")
+  while Common.now_ms() do
+    local is_watched, probe = {}, probes:pop(1, 1000)
+    if probe then
+      repeat
+        is_watched[probe:getHeader("to") or "-"], probe = true, probes:pop(0)
+      until not probe
+      freeswitch.msleep(PROBE_MS)
+      guarded(repeat_calls, is_watched)
+      collectgarbage()
+    end
+  end
+end
+
 if argv[1] == "relay" then
   relay()
+elseif argv[1] == "profiles"
+  and Common.hash("insert_ifempty", "fipplepresence", "profiles", "1"):sub(1, 3) == "+OK" then
+  join_profiles()
 end

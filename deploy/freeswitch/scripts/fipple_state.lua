@@ -5,6 +5,8 @@
 --          subscription: its realm or table, and its fields as <name>=<value>. Tabs separate them.
 --   API: lua fipple_state.lua load <file> [tables]
 --          Puts the lines of a file into the switch. With `tables`, they replace inherited rows.
+--   API: lua fipple_state.lua phones
+--          Answers +OK and the number of logins that have registered at the main address.
 --   Startup: fipple_state.lua start
 --          Notes the rows that the switch has inherited from its last run.
 --   API: lua fipple_state.lua version
@@ -30,6 +32,10 @@ local GRACE_SECONDS = 300
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local quoted = Common.sql_string
+local domain = api:execute("global_getvar", "domain")
+for profile in api:execute("global_getvar", "fipple_extra_profiles"):gmatch("internal%-%d+") do
+  table.insert(TABLES, 1, "sofia_reg_" .. profile .. ".sip_registrations")
+end
 
 local function field(name, value)
   return name .. "=" .. value:gsub("[%c~]", function(byte) return ("~%02x"):format(byte:byte()) end)
@@ -84,6 +90,16 @@ local function tables(lines)
   end)
 end
 
+local function count_phones()
+  local database, reply = freeswitch.Dbh("sofia_reg_internal"), "-ERR cannot count the phones\n"
+  local query = "select count(distinct sip_user) as phones from sip_registrations where sip_host = "
+  if not is_missing(database, "sip_registrations") then
+    database:query(query .. quoted(domain), function(row) reply = "+OK " .. row.phones .. "\n" end)
+  end
+  database:release()
+  return reply
+end
+
 local function insert(own, fields)
   local columns, values = {}, {}
   for column, value in pairs(fields) do
@@ -123,6 +139,17 @@ local function extend_registration(row, now)
   end
 end
 
+-- The domain is the main address. If that has changed, its phones are gone, and those at an extra
+-- address join the new domain. Returns whether the registration still holds.
+local function follow_domain(row)
+  local profile = row.profile_name or (row.url or ""):match("^sofia/([^/]*)") or ""
+  local column = row.sip_host and "sip_host" or "realm"
+  if profile:find("^internal%-%d") then
+    row[column], row.presence_hosts = domain, row.presence_hosts and domain
+  end
+  return profile ~= "internal" or row[column] == domain
+end
+
 -- A newer row replaces this one if it has either of these: its Call-ID, or its binding.
 local function identities(row)
   local binding = {
@@ -144,9 +171,12 @@ local function restore(database, own, copied)
     is_current[dialog], is_current[binding] = true, true
   end
   for _, row in ipairs(rows) do
+    local holds = own:find("registrations$") and follow_domain(row)
     local dialog, binding = identities(row)
-    if not (is_current[dialog] or is_current[binding]) then
-      if own:find("registrations$") then
+    -- Listings come from the core's table. mod_sofia's row stays, in case the address returns.
+    local is_stale = own == "registrations" and not holds
+    if not (is_stale or is_current[dialog] or is_current[binding]) then
+      if holds then
         forget_connection(row)
         extend_registration(row, now)
       end
@@ -182,6 +212,8 @@ if command == "start" then
   return each_table(note_inherited)
 elseif command == "version" then
   reply = "+OK " .. VERSION .. "\n"
+elseif command == "phones" then
+  reply = count_phones()
 elseif read then
   local lines = { "+OK" }
   read(lines)

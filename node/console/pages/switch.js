@@ -16,7 +16,10 @@ const sections = () => [
   [
     t`Addresses`,
     [
-      ["address", t`Local IPv4 address`, t`“auto” follows the default route.`],
+      ["address", t`Local IPv4 address`, t`“auto” keeps the address that phones use.`],
+      ["extra_addresses", t`Extra addresses for phones`, t`Up to four, such as on a voice VLAN.`],
+      ["trunk_address", t`Local address for trunks`, t`An IPv4 address or “auto”.`],
+      ["trunk_public_address", t`Public address for trunks`, t`An address, “auto” or “none”.`],
       ["ipv6_address", t`Local IPv6 address`, t`An address, “auto” or “none”.`],
       ["public_address", t`Public address`, t`An address, a DNS name, “auto” for STUN, or “none”.`],
       ["stun_server", t`STUN server`],
@@ -39,6 +42,15 @@ const sections = () => [
         [
           ["name", t`Check the issuer and the exact name`],
           ["issuer", t`Check only the issuer`],
+        ],
+      ],
+      [
+        "prack",
+        t`PRACK on trunks`,
+        t`Enable it only if a carrier requires 100rel.`,
+        [
+          ["true", t`Enabled`],
+          ["false", t`Disabled`],
         ],
       ],
       [

@@ -7,7 +7,7 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
 use fipple_rest::operator::ManagedSwitch;
 use fipple_rest::read;
 use fipple_services::managed::fields::FIELDS;
-use fipple_services::managed::settings::{Invalid, Settings, as_text};
+use fipple_services::managed::settings::{Choice, Invalid, Settings, as_text};
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep};
 
@@ -21,9 +21,10 @@ Examples:
   fipple switch set --public 203.0.113.7
   fipple switch set --codecs G722,PCMA --local-networks 10.0.0.0/8,100.64.0.0/10
   fipple switch set --codecs default
+  fipple switch set --extra-addresses 10.20.0.5
 
-Lists are separated by commas, and `default` resets a setting. Changes to local addresses, ports and
-TLS wait until no call is up. All others apply at once.";
+Lists are separated by commas, and `default` resets a setting. Changes to local addresses, ports,
+TLS and PRACK wait until no call is up. All others apply at once.";
 
 const ALL: &str = "/v2/managed_switches";
 
@@ -72,11 +73,13 @@ impl Flags {
             Some((field, _)) => Err(Invalid { field: field.clone(), why }),
             None => settings.with(&self.0),
         };
-        checked.map_err(|Invalid { field, why }| {
-            let flag = FIELDS.iter().find(|it| it.name == field).map_or("", |it| it.flag);
-            Error::Usage(format!("--{flag}: {why}"))
-        })
+        checked.map_err(wrong_flag)
     }
+}
+
+pub(super) fn wrong_flag(Invalid { field, why }: Invalid) -> Error {
+    let flag = FIELDS.iter().find(|it| it.name == field).map_or("", |it| it.flag);
+    Error::Usage(format!("--{flag}: {why}"))
 }
 
 #[derive(Args)]
@@ -161,6 +164,10 @@ pub(super) async fn set(
     warn_of_few_ports(&switch);
     if !json && server(&settings) != server(&saved) {
         print("\nPhones that use the previous address or port have to be set up again.")?;
+    }
+    let is_pinned = saved.address != settings.address && saved.address != Choice::Auto;
+    if !json && is_pinned && saved.trunk_address == Choice::Auto {
+        print("Trunks use this address too. If it does not reach them, set --trunk-address.")?;
     }
     verdict(&switch)
 }

@@ -31,12 +31,22 @@ class Gateway(Host):
         """A new machine on this network, whose address ends in `number`."""
         return self.connect(Host(self.lab, name), number)
 
-    def connect(self, host, number):
-        host.ip = f"{self.lan}.{number}"
-        self.sh(f"""ip link add port{number} type veth peer name eth0 netns {host.namespace}
+    def wire(self, host, number, interface):
+        """Gives a host an interface on this network, without a route. Returns its address."""
+        self.sh(f"""ip link add port{number} type veth peer name {interface} netns {host.namespace}
                     ip link set port{number} master lan up""")
-        host.sh(f"""ip link set eth0 up; ip addr add {host.ip}/24 dev eth0
-                    ip route add default via {self.lan}.1""")
+        host.sh(f"ip link set {interface} up; ip addr add {self.lan}.{number}/24 dev {interface}")
+        return f"{self.lan}.{number}"
+
+    def lease(self, host, number):
+        """DHCP gives a host another address."""
+        host.ip = f"{self.lan}.{number}"
+        host.sh(f"""ip -4 addr flush eth0; ip addr add {host.ip}/24 dev eth0
+                    ip route replace default via {self.lan}.1""")
+
+    def connect(self, host, number):
+        host.ip = self.wire(host, number, "eth0")
+        host.sh(f"ip route add default via {self.lan}.1")
         if self.lan6:
             host.ip6 = f"{self.lan6}::{number}"
             host.sh(f"ip addr add {host.ip6}/64 dev eth0; ip route add default via {self.lan6}::1")

@@ -116,6 +116,16 @@ class Managed(Pbx):
         self.name = json.loads((self.data / "switch/machine.json").read_text())["name"]
         super().wait_until_attached(re.escape(self.name))
 
+    def addresses(self, peers):
+        """Where the running profiles for "phones" or "trunks" listen."""
+        profiles = self.json("switch show")["status"]["profiles"]
+        return [one["address"] for one in profiles if one["profile"] == peers]
+
+    def wait_for_trunk(self, address):
+        """Waits until the trunk has registered from a local address."""
+        wait_for(f"trunks use {address}", lambda: self.addresses("trunks") == [address], 60)
+        wait_for("the trunk registers", lambda: "\tREGED" in self.api("sofia status"), 60)
+
     def event_socket_port(self):
         machine = json.loads((self.data / "switch/machine.json").read_text())
         return int(machine["event_socket"].rpartition(":")[2])

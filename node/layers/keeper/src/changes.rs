@@ -3,13 +3,14 @@
 //! What needs a restart waits until no call is up. The switch is never paused to get there, because
 //! a paused switch refuses emergency calls too.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_control::switch::scripts::Script;
 use fipple_services::managed::folder::Process;
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::{Listener, Profile, Status};
+use fipple_services::managed::settings::Choice;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use tokio::time::{sleep, timeout};
@@ -114,48 +115,70 @@ impl<'a> Changes<'a> {
         interfaces: &Interfaces,
         status: &mut Status,
     ) -> Result<bool, Error> {
-        let is_known = self.applied.is_some();
         let loaded = self.load(control, wanted, &status.profiles).await;
         self.start_profiles(control, status).await?;
         loaded?;
-        let core = self.applied.as_ref().map(|plan| plan.core.clone());
-        // Calls on an address that is gone are dead already.
-        let has_moved = |old: IpAddr, new: IpAddr| !interfaces.has(old) && interfaces.has(new);
-        let hour = wanted.settings.restart_hour;
-        if core.as_ref() != Some(&wanted.core) {
-            let is_cut_off = core.is_some_and(|core| has_moved(core.address, wanted.core.address));
-            // The other machine would take the address meanwhile.
-            let hour = hour.filter(|_| {
-                self.applied
-                    .as_ref()
-                    .is_none_or(|it| self.keeper.is_paired(it) == self.keeper.is_paired(wanted))
-            });
-            let would_work = wanted.listener(Profile::Phones).is_some() || !is_known;
-            if is_cut_off || would_work && self.may_restart(control, hour).await {
+        let (up, hour) = (&status.profiles, self.restart_hour(wanted));
+        let is_core_current = self.applied.as_ref().is_some_and(|it| it.core == wanted.core);
+        if !is_core_current {
+            let would_work = wanted.listener(Profile::Phones).is_some() || self.applied.is_none();
+            if self.is_cut_off(control, wanted, interfaces).await
+                || would_work && self.may_restart(control, hour).await
+            {
                 return self.restart_switch(control, "a change needs it").await.map(|()| false);
             }
-            status.problems.push(Problem::restart_pending(hour));
-            return Ok(true);
         }
-        let mut outdated = status.profiles.clone();
-        let check = self.applied.as_ref().map(|plan| &plan.settings.trunk_tls_check);
+        let options = self.applied.as_ref().map(Plan::trunk_options);
+        let mut outdated = up.clone();
         outdated.retain(|old| {
             !wanted.listeners.contains(old)
                 || self.stale.contains(&old.profile)
-                || old.profile == Profile::Trunks && check != Some(&wanted.settings.trunk_tls_check)
+                || old.profile == Profile::Trunks && options != Some(wanted.trunk_options())
         });
         for old in &outdated {
-            let new = wanted.listener(old.profile);
-            let is_cut_off = new.is_some_and(|new| has_moved(old.address, new.address));
-            if is_cut_off || self.may_restart(control, hour).await {
-                return self
-                    .restart_profile(control, *old, wanted, &status.profiles)
-                    .await
-                    .map(|()| false);
+            let is_trunks = old.profile == Profile::Trunks;
+            let new = wanted.listener(old.profile).map(|new| new.address);
+            let is_urgent = match new.filter(|new| *new != old.address && interfaces.has(*new)) {
+                // Calls on an address that is gone are dead already.
+                Some(_) if !interfaces.has(old.address) => is_core_current || is_trunks,
+                // Emergency calls may fail until trunks have moved, so internal calls do not count.
+                Some(new) if is_trunks && (is_core_current || new != wanted.core.address) => {
+                    control.is_idle(Profile::Trunks).await
+                }
+                _ => false,
+            };
+            if is_urgent || is_core_current && self.may_restart(control, hour).await {
+                return self.restart_profile(control, *old, wanted, up).await.map(|()| false);
             }
         }
-        status.problems.extend((!outdated.is_empty()).then(|| Problem::restart_pending(hour)));
+        let is_pending = !is_core_current || !outdated.is_empty();
+        status.problems.extend(is_pending.then(|| Problem::restart_pending(hour)));
         Ok(true)
+    }
+
+    /// Whether the main address has been replaced, and no phone talks at an extra one.
+    async fn is_cut_off(&self, control: &Control, wanted: &Plan, interfaces: &Interfaces) -> bool {
+        let Some(old) = self.applied.as_ref().filter(|it| !interfaces.has(it.core.address)) else {
+            return false;
+        };
+        for Listener { profile, address, .. } in old.listeners.iter().copied() {
+            let is_extra = matches!(profile, Profile::ExtraPhones(_));
+            if is_extra && interfaces.has(address) && !control.is_idle(profile).await {
+                return false;
+            }
+        }
+        interfaces.has(wanted.core.address)
+    }
+
+    /// None if the change cannot wait: phones look for the switch at the new address, or a pair's
+    /// other machine would take it meanwhile.
+    fn restart_hour(&self, wanted: &Plan) -> Option<i8> {
+        let is_urgent = |old: &Plan| {
+            self.keeper.is_paired(old) != self.keeper.is_paired(wanted)
+                || wanted.settings.address == Choice::Auto
+                    && old.core.address != wanted.core.address
+        };
+        wanted.settings.restart_hour.filter(|_| !self.applied.as_ref().is_some_and(is_urgent))
     }
 
     async fn may_restart(&self, control: &Control, hour: Option<i8>) -> bool {
@@ -192,8 +215,14 @@ impl<'a> Changes<'a> {
         for listener in up {
             control.profile(listener.profile, "rescan").await?;
         }
-        if new.public != old.public || new.settings.local_networks != old.settings.local_networks {
-            tracing::info!(public_address = ?new.public, "re-registering the trunks");
+        if !new.settings.extra_addresses.is_empty() {
+            control.run(&Script::PRESENCE.verb("profiles").detached()).await?;
+        }
+        let advertised = |plan: &Plan| plan.trunks_public.or(plan.public.map(Into::into));
+        if advertised(&new) != advertised(&old)
+            || new.settings.local_networks != old.settings.local_networks
+        {
+            tracing::info!(public_address = ?advertised(&new), "re-registering the trunks");
             replace_gateways(control).await?;
         }
         if let Some(certificate) = &new.certificate

@@ -135,9 +135,13 @@ fn variables(plan: &Plan) -> String {
     let has_music = core.installation.music.is_some();
     let g711 = settings.codecs.iter().filter(|codec| codec.starts_with("PCM"));
     let g711 = g711.cloned().collect::<Vec<_>>().join(":");
+    let extra = plan.listeners.iter().filter(|it| matches!(it.profile, Profile::ExtraPhones(_)));
+    let extra = extra.map(|it| it.profile.name()).collect::<Vec<_>>().join(",");
     set(&[
         ("fipple_managed", &true),
+        ("fipple_extra_profiles", &extra),
         ("fipple_g711", &g711),
+        ("global_codec_prefs", &settings.codecs.join(",")),
         ("fipple_max_sessions", &settings.session_limit(core.rtp_ports)),
         ("local_ip_v4", &core.address),
         ("force_local_ip_v4", &core.address),
@@ -170,18 +174,25 @@ fn profile(plan: &Plan, listener: Listener) -> String {
         Profile::Phones => {
             ("internal", r#"  <aliases><alias name="$${domain}"/></aliases>"#.into())
         }
-        Profile::PhonesIpv6 => ("internal", String::new()),
+        Profile::PhonesIpv6 | Profile::ExtraPhones(_) => ("internal", String::new()),
     };
     let codecs = plan.settings.codecs.join(",");
+    // For legs without a caller, such as a click-to-call: their other party may lack Opus.
+    let (opus, others): (Vec<_>, Vec<_>) = codecs.split(',').partition(|codec| *codec == "OPUS");
     let mut settings = params(&[
         ("sip-ip", &address),
         ("rtp-ip", &address),
         ("sip-port", &sip_port),
         ("inbound-codec-prefs", &codecs),
-        ("outbound-codec-prefs", &codecs),
+        ("outbound-codec-prefs", &[others, opus].concat().join(",")),
         ("local-network-acl", &"fipple_local"),
     ]);
-    if address.is_ipv4() {
+    // Without a public address, the variables have the main one.
+    let own = plan.trunks_public.or(plan.public.is_none().then_some(address));
+    if let Some(public) = own.filter(|_| profile == Profile::Trunks) {
+        let external = format!("autonat:{public}");
+        settings += &params(&[("ext-rtp-ip", &external), ("ext-sip-ip", &external)]);
+    } else if matches!(profile, Profile::Phones | Profile::Trunks) {
         settings += &params(&[
             ("ext-rtp-ip", &"$${external_rtp_ip}"),
             ("ext-sip-ip", &"$${external_sip_ip}"),
@@ -198,6 +209,7 @@ fn profile(plan: &Plan, listener: Listener) -> String {
     } else {
         // For the CSeq of the 503 after a crash. A carrier that runs FreeSWITCH compares it.
         settings += &params(&[("parse-all-invite-headers", &true)]);
+        settings += &params(&[("enable-100rel", &plan.settings.prack)]);
     }
     if let Some(port) = tls_port.filter(|_| profile != Profile::Trunks) {
         // This is the lowest version.

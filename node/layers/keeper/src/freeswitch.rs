@@ -9,7 +9,7 @@ use fipple_cluster::net::Host;
 use fipple_cluster::net::process::open_log;
 use fipple_control::switch::connection::{Connection, EventSink, Traffic};
 use fipple_control::switch::files::SCRIPTS;
-use fipple_control::switch::scripts::{self, Reply};
+use fipple_control::switch::scripts::{self, Reply, Script};
 use fipple_control::switch::{Fallback, SwitchConfig, script_errors};
 use fipple_services::managed::folder::{Folder, Machine};
 use fipple_services::managed::report::{Listener, Profile};
@@ -162,6 +162,19 @@ impl Control {
             }
         }
         Some(running)
+    }
+
+    /// How many phones have registered at the main address.
+    pub(super) async fn phones(&self) -> Option<u32> {
+        let answer = self.api(&Script::STATE.verb("phones").line()).await?;
+        Reply(&answer).text()?.trim().parse().ok()
+    }
+
+    /// Whether a profile is known to have no calls.
+    pub(super) async fn is_idle(&self, profile: Profile) -> bool {
+        let status = self.api("sofia status").await.unwrap_or_default();
+        let is_own = |line: &&str| line.split_whitespace().next() == Some(profile.name());
+        status.lines().find(is_own).is_some_and(|line| line.contains("RUNNING (0)"))
     }
 
     pub(super) async fn run(&self, command: &str) -> Result<String, Error> {

@@ -15,6 +15,7 @@
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
 
 pub mod addresses;
+pub mod anchor;
 mod changes;
 mod child;
 mod configuration;

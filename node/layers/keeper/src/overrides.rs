@@ -4,6 +4,7 @@
 //! much that is not XML, so a file is blamed only after FreeSWITCH has refused the whole.
 
 use std::convert::Infallible;
+use std::path::Path;
 use std::time::Duration;
 
 use fipple_base::Error;
@@ -11,6 +12,7 @@ use fipple_cluster::net::Disk;
 use fipple_services::managed::folder::Folder;
 use fipple_services::managed::operator_files::{FOLDERS, OperatorFiles};
 use fipple_services::managed::problem::Problem;
+use roxmltree::Document;
 
 /// How often the node's copy of the files is brought up to date.
 const COPY_INTERVAL: Duration = Duration::from_secs(10);
@@ -25,14 +27,25 @@ fn files(folder: &Folder, ending: &str) -> Vec<(&'static str, String)> {
     all.filter(|(_, name)| name.ends_with(ending)).collect()
 }
 
+/// A file as one XML document.
+fn document(folder: &Folder, parent: &str, name: &str) -> String {
+    let bytes = folder.bytes(&format!("{parent}/{name}")).ok().flatten().unwrap_or_default();
+    // FreeSWITCH drops declarations, and takes a bare ampersand.
+    let text = String::from_utf8_lossy(&bytes).replace('&', "+");
+    let lines: Vec<_> = text.lines().filter(|line| !line.contains("<?xml")).collect();
+    format!("<file>{}</file>", lines.join("\n"))
+}
+
 fn malformed(folder: &Folder) -> impl Iterator<Item = (&'static str, String)> {
-    files(folder, ".xml").into_iter().filter(|(parent, name)| {
-        let bytes = folder.bytes(&format!("{parent}/{name}")).ok().flatten().unwrap_or_default();
-        // FreeSWITCH drops declarations, and takes a bare ampersand.
-        let text = String::from_utf8_lossy(&bytes).replace('&', "+");
-        let lines: Vec<_> = text.lines().filter(|line| !line.contains("<?xml")).collect();
-        roxmltree::Document::parse(&format!("<file>{}</file>", lines.join("\n"))).is_err()
-    })
+    let all = files(folder, ".xml").into_iter();
+    all.filter(|(parent, name)| Document::parse(&document(folder, parent, name)).is_err())
+}
+
+/// Unlike other parameters, `rtp-ip` adds to the generated one.
+fn adds_rtp_address(folder: &Folder, parent: &str, name: &str) -> bool {
+    Path::new(parent).extension().is_some_and(|it| it == "d")
+        && Document::parse(&document(folder, parent, name))
+            .is_ok_and(|xml| xml.descendants().any(|it| it.attribute("name") == Some("rtp-ip")))
 }
 
 /// Names the likely cause of FreeSWITCH's complaint.
@@ -59,10 +72,13 @@ pub(super) async fn share(folder: &Folder) -> Infallible {
     }
 }
 
-/// One for each file that was set aside.
+/// One for each file that was set aside, or that breaks audio.
 pub(super) fn problems(folder: &Folder) -> impl Iterator<Item = Problem> {
-    let aside = files(folder, INVALID).into_iter();
-    aside.map(|(parent, name)| Problem::file_set_aside(&folder.path().join(parent).join(name)))
+    let path = |(parent, name): (&str, String)| folder.path().join(parent).join(name);
+    let mut harmful = files(folder, ".xml");
+    harmful.retain(|(parent, name)| adds_rtp_address(folder, parent, name));
+    let aside = files(folder, INVALID).into_iter().map(path).map(|it| Problem::file_set_aside(&it));
+    aside.chain(harmful.into_iter().map(path).map(|it| Problem::second_rtp_address(&it)))
 }
 
 #[cfg(test)]

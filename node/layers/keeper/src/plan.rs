@@ -23,6 +23,8 @@ pub(super) struct Plan {
     pub(super) settings: Settings,
     pub(super) subnets: Vec<IpNet>,
     pub(super) public: Option<Ipv4Addr>,
+    /// What trunks advertise instead of `public`.
+    pub(super) trunks_public: Option<IpAddr>,
     pub(super) certificate: Option<Certificate>,
 }
 
@@ -43,8 +45,19 @@ impl Plan {
         self.listeners.iter().copied().find(|listener| listener.profile == profile)
     }
 
+    /// The settings that the trunks' profile reads only when it starts.
+    pub(super) fn trunk_options(&self) -> (String, bool) {
+        (self.settings.trunk_tls_check.clone(), self.settings.prack)
+    }
+
     /// As much of this plan as applies without stopping anything of the `running` one.
     pub(super) fn without_restart(mut self, running: &Self, up: &[Listener]) -> Self {
+        if let Some(old) = up.iter().find(|listener| listener.profile == Profile::Trunks) {
+            (self.settings.trunk_tls_check, self.settings.prack) = running.trunk_options();
+            if self.listener(Profile::Trunks).is_none_or(|new| new.address != old.address) {
+                self.trunks_public = running.trunks_public;
+            }
+        }
         let collides = |new: &Listener, old: &Listener| {
             new.profile == old.profile
                 || new.address == old.address
@@ -52,11 +65,8 @@ impl Plan {
         };
         self.listeners.retain(|new| !up.iter().any(|old| collides(new, old)));
         self.listeners.extend(up);
-        self.listeners.sort_by_key(|listener| listener.profile as u8);
+        self.listeners.sort_by_key(|listener| listener.profile);
         self.core = running.core.clone();
-        if up.iter().any(|listener| listener.profile == Profile::Trunks) {
-            self.settings.trunk_tls_check.clone_from(&running.settings.trunk_tls_check);
-        }
         // Trunks can do without a certificate.
         let needs_certificate =
             |it: &Listener| it.profile != Profile::Trunks && it.secure_ports().next().is_some();
@@ -87,12 +97,16 @@ pub fn listeners(settings: &Settings, addresses: Addresses, has_tls: bool) -> Ve
         Some(phones),
         addresses.ipv6.map(|address| Listener { profile: Profile::PhonesIpv6, address, ..phones }),
         Some(Listener {
+            address: addresses.trunks,
             tls_port: settings.free_trunk_tls_port(),
             ..other(Profile::Trunks, settings.trunk_port, None)
         }),
         has_tls.then(|| other(Profile::Visitors, VISITOR_SIP_PORT, Some(VISITOR_WSS_PORT))),
     ];
-    all.into_iter().flatten().collect()
+    let extra = addresses.extra.into_iter().enumerate().map(|(index, address)| {
+        Some(Listener { profile: Profile::ExtraPhones(index), address: address?, ..phones })
+    });
+    all.into_iter().chain(extra).flatten().collect()
 }
 
 #[cfg(test)]
@@ -101,8 +115,8 @@ mod tests {
 
     impl Plan {
         pub(crate) fn example(settings: Settings, has_tls: bool) -> Self {
-            let addresses =
-                Addresses { ipv4: [10, 0, 0, 5].into(), ipv6: "2001:db8::5".parse().ok() };
+            let (ipv4, ipv6) = ([10, 0, 0, 5].into(), "2001:db8::5".parse().ok());
+            let addresses = Addresses { ipv4, ipv6, trunks: ipv4, extra: [None; 4] };
             let rtp_ports = (settings.rtp_start_port, settings.rtp_end_port);
             Self {
                 core: Core {
@@ -114,6 +128,7 @@ mod tests {
                 settings,
                 subnets: Vec::new(),
                 public: Some([203, 0, 113, 7].into()),
+                trunks_public: None,
                 certificate: has_tls
                     .then(|| Certificate { name: "pbx.test".into(), pem: "PEM".into() }),
             }

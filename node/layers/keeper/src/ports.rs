@@ -39,7 +39,7 @@ pub async fn available(
             is_busy
         };
         let (flag, is_vital) = match profile {
-            Profile::Phones => ("--sip-port PORT", true),
+            Profile::Phones | Profile::ExtraPhones(_) => ("--sip-port PORT", true),
             Profile::Trunks => ("--trunk-port PORT", true),
             Profile::PhonesIpv6 => ("--ipv6-address none", false),
             Profile::Visitors => ("--tls off", false),

@@ -11,6 +11,7 @@ use fipple_services::managed::report::{Listener, Report, Status};
 use tokio::time::Instant;
 
 use super::addresses::Interfaces;
+use super::anchor::{Anchor, Tracker};
 use super::changes::Changes;
 use super::child::{Child, last_line, rotate};
 use super::freeswitch::{self, CONSOLE_LOG, Control};
@@ -44,6 +45,9 @@ pub(super) struct Supervisor<'a> {
     /// What the last examination found, and when.
     examined: (Option<Installation>, Instant),
     changes: Changes<'a>,
+    tracker: Tracker<'a>,
+    /// Set while phones look for the switch at another address. It lasts through the restart.
+    moved: Option<Problem>,
 }
 
 impl<'a> Supervisor<'a> {
@@ -51,6 +55,10 @@ impl<'a> Supervisor<'a> {
         let (now, changes) = (Instant::now(), Changes::new(keeper));
         let running = changes.applied.as_ref().map(|plan| plan.core.installation.clone());
         let installation = examine(keeper).ok().or(running);
+        let mut tracker = Tracker::new(keeper.folder);
+        if keeper.machine.pair.is_some() {
+            tracker.set(Anchor::default());
+        }
         Self {
             keeper,
             child: Child::default(),
@@ -60,6 +68,8 @@ impl<'a> Supervisor<'a> {
             installation,
             examined: (None, now),
             changes,
+            tracker,
+            moved: None,
         }
     }
 
@@ -92,6 +102,7 @@ impl<'a> Supervisor<'a> {
         let failure = outcome.err().or(failure);
         report.settings = (is_done || failure.is_some()).then_some(desired.settings);
         status.problems.extend(failure.into_iter().chain(overrides::problems(folder)));
+        status.problems.extend(self.moved.clone());
         status.rtp_ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
         if let Some(installation) = &self.installation {
             status.problems.extend(installation.problems());
@@ -127,7 +138,7 @@ impl<'a> Supervisor<'a> {
 
     /// `current` is where the switch is configured to listen, and `status` has what it holds.
     async fn plan(
-        &self,
+        &mut self,
         desired: &Desired,
         interfaces: &Interfaces,
         current: &[Listener],
@@ -136,7 +147,8 @@ impl<'a> Supervisor<'a> {
         let Status { problems, profiles, public_address, .. } = status;
         let settings = desired.settings.clone();
         let certificate = desired.certificate.clone().filter(|_| settings.tls);
-        let addresses = interfaces.choose(&settings, current, problems);
+        let addresses = interfaces.choose(&settings, self.tracker.anchor, current, problems);
+        self.moved = self.tracker.anchor.problem(&settings, addresses.ipv4);
         let listeners = plan::listeners(&settings, addresses, certificate.is_some());
         Plan {
             core: Core {
@@ -147,6 +159,7 @@ impl<'a> Supervisor<'a> {
             listeners: ports::available(&self.keeper.host, listeners, profiles, problems).await,
             subnets: interfaces.subnets(),
             public: *public_address,
+            trunks_public: interfaces.trunks_public(&settings, addresses),
             settings,
             certificate,
         }
@@ -213,7 +226,17 @@ impl<'a> Supervisor<'a> {
             self.examined = (found, Instant::now());
         }
         let interfaces = Interfaces::of_switch(self.keeper.machine.pair);
+        if let (Some(control), Some(running), None) =
+            (&self.control, &self.changes.applied, self.keeper.machine.pair)
+        {
+            self.tracker.update(control, running, &interfaces).await;
+        }
+        let had_moved = self.moved.is_some();
         let wanted = self.plan(desired, &interfaces, &self.changes.listeners(), status).await;
+        if self.moved.is_some() && !had_moved {
+            // Report it first: FreeSWITCH can take half a minute to stop.
+            return Ok(false);
+        }
         self.changes.converge(wanted, &interfaces, status).await
     }
 

@@ -37,6 +37,13 @@ impl Notice {
         Self { shown: self.shown.critical(), ..self }
     }
 
+    /// Replaces the remedy with one that may quote it.
+    pub(crate) fn with_remedy(mut self, new: impl FnOnce(Message) -> Message) -> Self {
+        let old = Message { value: self.shown.remedy, codes: self.codes.clone() };
+        self.shown.remedy = new(old).into_part(&mut self.codes);
+        self
+    }
+
     /// Shows it to an account's admins too.
     pub(crate) fn of_account(self, account: &str) -> Self {
         Self { shown: self.shown.of_account(account), ..self }

@@ -124,11 +124,13 @@ impl ManagedSwitch {
         names.into_iter().filter_map(|name| self.settings[name].as_str())
     }
 
-    /// Whether it is known to run without a critical problem.
+    /// Whether it is known to run without a critical problem of its own.
     pub fn is_working(&self) -> bool {
-        self.status.as_ref().is_some_and(|status| {
-            status.version.is_some() && !status.problems.iter().any(|problem| problem.is_critical)
-        })
+        // It serves at its new address: the phones have yet to follow.
+        let is_fatal = |it: &SwitchProblem| it.is_critical && it.key != "switch_moved";
+        self.status
+            .as_ref()
+            .is_some_and(|status| status.version.is_some() && !status.problems.iter().any(is_fatal))
     }
 }
 

@@ -2,14 +2,13 @@
 //! addresses are.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::path::Path;
 
 use fipple_cluster::net::Host;
 use fipple_services::backup::retrying;
 use fipple_services::managed::folder::{Desired, Folder};
 use fipple_services::managed::operator_files;
-use fipple_services::managed::settings::Settings;
+use fipple_services::managed::settings::{ADDRESSES, Settings, addresses_in};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -117,15 +116,16 @@ impl Inheritance {
 /// Has the addresses detected that belonged to the old machine. A machine with the same local
 /// address is taken to be behind the same NAT.
 fn relocate(settings: &mut Map<String, Value>, is_same_place: bool) {
-    for name in ["address", "ipv6_address", "phone_address", "public_address"] {
-        let ip = settings.get(name).and_then(|it| it.as_str()?.parse::<IpAddr>().ok());
-        let Some(ip) = ip.filter(|ip| !is_local(*ip)) else { continue };
-        let is_advertised = ["phone_address", "public_address"].contains(&name);
+    for name in ADDRESSES {
+        let named = settings.get(name).map(addresses_in).unwrap_or_default();
+        let Some(ip) = named.into_iter().find(|ip| !is_local(*ip)) else { continue };
+        let is_advertised = name == "phone_address" || name.ends_with("public_address");
         if is_advertised && is_same_place {
             eprintln!("note: the switch's {name} is still {ip}. `fipple switch set` changes it");
             continue;
         }
-        eprintln!("note: the switch's {name} was {ip}, and is now detected unless you set it");
+        let now = if name == "extra_addresses" { "empty" } else { "detected" };
+        eprintln!("note: the switch's {name} was {ip}, and is now {now} unless you set it");
         settings.remove(name);
         if name == "public_address" {
             // A fixed one implied that phones use it.

@@ -10,9 +10,11 @@ use fipple_api::{
     CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
 };
 use fipple_base::address::reachable;
+use fipple_base::error::start_command;
 use fipple_base::http_client::{Body, Connection, ResponseBody};
 pub(crate) use fipple_base::percent::encoded as segment;
 use fipple_base::pinned;
+use fipple_cluster::Identity;
 use fipple_cluster::net::{BoxStream, Host};
 use fipple_protocol::peer::IdempotencyKey;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
@@ -69,6 +71,14 @@ fn broken(error: impl std::fmt::Display) -> Error {
     Error::Answer { status: 502, code: String::new(), message }
 }
 
+fn missing_key(directory: &str) -> Error {
+    let command = start_command(directory).replace("systemctl start", "systemctl restart");
+    let how = if command.starts_with("fipple node") { "Stop it, and run" } else { "Run" };
+    let why =
+        format!("it is missing. The node creates a new key when it restarts.\n{how}:  {command}");
+    Error::io(format!("read {directory}/admin.key"))(std::io::Error::other(why))
+}
+
 impl Client {
     /// The node of this data directory.
     ///
@@ -82,7 +92,10 @@ impl Client {
         let host = Host::system(data_directory).map_err(Error::file("open", &directory))?;
         let named = |error: Error| error.in_directory(data_directory);
         let Some(admin_key) = read_admin_key(&host).map_err(named)? else {
-            return Err(Error::NotInitialised { directory });
+            return Err(match Identity::load(&host) {
+                Ok(None) => Error::NotInitialised { directory },
+                _ => missing_key(&directory),
+            });
         };
         match PublishedApi::read(&host).map_err(named)? {
             Some(api) => {

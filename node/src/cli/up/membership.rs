@@ -29,6 +29,8 @@ pub(super) struct Member {
     pub(super) others: Vec<String>,
     /// What to tell the operator about a machine that has not created its cluster.
     pub(super) joined: Option<String>,
+    /// Its host name, if it has just joined with a number because that name was taken.
+    pub(super) taken_name: Option<String>,
 }
 
 impl Step {
@@ -82,6 +84,7 @@ impl Step {
         config: &Config,
     ) -> Result<Member, Error> {
         let name = config.name.clone().unwrap_or_else(host_name);
+        let asked = matches!(self, Self::Join(_)).then(|| name.clone());
         match self {
             Self::Create => drop(setup::create(host, "fipple", Some(&name)).await?),
             Self::Join(token) => {
@@ -103,7 +106,8 @@ impl Step {
             ),
             Self::Stay { has_token: false } => {}
         }
-        describe(host, config, up.pair.is_some())
+        let member = describe(host, config, up.pair.is_some())?;
+        Ok(Member { taken_name: asked.filter(|asked| *asked != member.name), ..member })
     }
 }
 
@@ -144,7 +148,7 @@ fn describe(host: &Host, config: &Config, is_paired: bool) -> Result<Member, Err
     };
     let zone = own.zone.as_ref().unwrap_or(&config.zone);
     let joined = format!("This machine is {role} of the cluster, in zone {zone}.\n{hints}");
-    Ok(Member { name, others, joined: (own.enrolled_by != id).then_some(joined) })
+    Ok(Member { name, others, joined: (own.enrolled_by != id).then_some(joined), taken_name: None })
 }
 
 fn host_name() -> String {

@@ -16,6 +16,7 @@ use fipple_keeper::freeswitch::Control;
 use fipple_rest::operator::Switch;
 use fipple_services::managed::folder::{Desired, Folder, Machine, Process};
 use fipple_services::managed::pair::Role;
+use fipple_services::notices::how_to_replace;
 use processes::Processes;
 use serde_json::{Value, json};
 use tokio::time::{sleep, timeout};
@@ -237,7 +238,23 @@ async fn finish(
         print(&format!("\nData: {}\nLog:  {}", processes.data_dir.display(), processes.log()))?;
     }
     switch_settings::warn_of_few_ports(&switch);
+    if let Some(taken) = prepared.taken_name.as_ref().filter(|_| !is_paired) {
+        warn_of_predecessor(&client, taken, name).await;
+    }
     switch_settings::verdict(&switch)
+}
+
+/// A new machine with the host name of one that is down has probably been reinstalled.
+async fn warn_of_predecessor(client: &Client, taken: &str, name: &str) {
+    let all = all_switches(client).await.unwrap_or_default();
+    let is_it = |it: &&Switch| it.name.eq_ignore_ascii_case(taken) && it.state == "machine_down";
+    if let Some(Switch { name: old, .. }) = all.iter().find(is_it) {
+        eprintln!(
+            "\nwarning: this machine has joined as {name}, because {old} is still a member, \
+             although it is down. Was it reinstalled? {}",
+            how_to_replace(old, name).value
+        );
+    }
 }
 
 /// Waits until the node has done something, or the keeper reports that it does not start.

@@ -6,13 +6,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Parser;
+use fipple_api::read_admin_key;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Host;
 use fipple_cluster::net::process::Lock;
 use fipple_keeper::addresses::Interfaces;
+use fipple_keeper::anchor::Anchor;
 use fipple_keeper::installation::{self, Installation, check_path, check_sounds};
 use fipple_keeper::{plan, ports};
-use fipple_services::managed::folder::{Desired, Machine, Process};
+use fipple_services::managed::folder::{Desired, Machine, Process, Removed};
 use serde_json::json;
 use tokio::time::{sleep, timeout};
 
@@ -21,6 +23,7 @@ use super::processes::Processes;
 use super::{POLL, Up, failed};
 use crate::Error;
 use crate::cli::client::Client;
+use crate::cli::switch_settings::wrong_flag;
 use crate::cli::{arguments, config_file, setup};
 use crate::config::{CONFIG_FILE, Config, Settings};
 
@@ -41,6 +44,8 @@ pub(super) struct Prepared {
     pub(super) former_pair: Option<Ipv4Addr>,
     /// See [`Member::joined`].
     pub(super) joined: Option<String>,
+    /// See [`Member::taken_name`].
+    pub(super) taken_name: Option<String>,
     _lock: Lock,
 }
 
@@ -69,6 +74,11 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     // The package's folder outlives an emptied data directory.
     let known = folder.machine()?.filter(|_| !matches!(step, Step::Join(_)));
     let pair = super::pair::choose(&host, &folder, up, known.as_ref()).await?;
+    if pair.is_some() {
+        settings.check_for_pair().map_err(wrong_flag)?;
+    }
+    // A running node still has the deleted key, and creates a new one only when it starts.
+    let has_lost_key = known.is_some() && read_admin_key(&host).map_err(named)?.is_none();
     if known.is_none() {
         // One that has just been removed stops by itself, unless it has calls.
         let stopped = async {
@@ -83,12 +93,13 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         config.name.iter().try_for_each(|name| check_unconfigured(name, processes, &config))?;
         // Later, the keeper reports these and starts what it can.
         let mut problems = Vec::new();
-        let addresses = Interfaces::of_switch(pair).choose(&settings, &[], &mut problems);
+        let addresses =
+            Interfaces::of_switch(pair).choose(&settings, Anchor::default(), &[], &mut problems);
         let listeners = plan::listeners(&settings, addresses, false);
         ports::available(&host, listeners, &[], &mut problems).await;
         problems.iter().find(|problem| problem.is_critical).map_or(Ok(()), |it| Err(failed(it)))?;
     }
-    if known.is_none() || [up.api, up.listen].iter().any(Option::is_some) {
+    if known.is_none() || !has_lost_key && [up.api, up.listen].iter().any(Option::is_some) {
         check_node_ports(&host, processes, &config).await?;
     }
     let is_running = folder.pid(Process::Switch)?.or(folder.pid(Process::Keeper)?).is_some();
@@ -105,7 +116,9 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
     if known.is_none() {
         check_unconfigured(&name, processes, &config)?;
     }
-    let is_edited = remember(&host, up, &config).map_err(named)?;
+    // A machine that takes over another one's switch is known by that name from now on.
+    let new_name = up.name.as_deref().filter(|_| folder.removed() == Some(Removed::Switch));
+    let is_edited = remember(&host, up, new_name, &config).map_err(named)?;
     let password = match &known {
         Some(known) => known.password.clone(),
         None => {
@@ -123,8 +136,9 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         folder.start_over()?;
     }
     let is_keeper_outdated = known.as_ref() != Some(&machine);
-    let is_node_outdated =
-        is_edited || known.is_none_or(|it| (it.event_socket, it.pair) != (event_socket, pair));
+    let is_node_outdated = is_edited
+        || has_lost_key
+        || known.is_none_or(|it| (it.event_socket, it.pair) != (event_socket, pair));
     Ok(Prepared {
         machine,
         installation,
@@ -132,6 +146,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         is_node_outdated,
         former_pair,
         joined: member.joined,
+        taken_name: member.taken_name,
         _lock,
     })
 }
@@ -273,8 +288,9 @@ async fn control_ports(
 }
 
 /// Saves the node's flags in its configuration file. True if that has changed it.
-fn remember(host: &Host, up: &Up, config: &Config) -> Result<bool, Error> {
+fn remember(host: &Host, up: &Up, name: Option<&str>, config: &Config) -> Result<bool, Error> {
     let flags = [
+        ("name", json!(name)),
         ("api", json!(up.api)),
         ("https", json!(up.https)),
         ("listen", json!(up.listen)),

@@ -132,6 +132,10 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let place = place(state, &all, switch)?;
     let old = settings(state, place).await?;
     let new = old.with(&changes).map_err(Error::from)?;
+    document::check_members(&state.documents, &old, &new).map_err(Error::from)?;
+    if all.get(switch).is_some_and(|it| it.pair.is_some()) {
+        new.check_for_pair().map_err(Error::from)?;
+    }
     for (field, old, new) in [
         ("emergency_gateway", &old.emergency_gateway, new.emergency_gateway),
         ("second_emergency_gateway", &old.second_emergency_gateway, new.second_emergency_gateway),

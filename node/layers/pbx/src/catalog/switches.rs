@@ -38,6 +38,12 @@ pub struct Sip {
 }
 
 impl Sip {
+    /// What other switches derive a managed switch's encrypted tie line from: the trunk port, at
+    /// the main address. Trunks may be on a network that only a carrier reaches.
+    pub fn for_encrypted_ties(&self) -> Option<SocketAddr> {
+        self.trunks.map(|trunks| (self.phones.unwrap_or(trunks).ip(), trunks.port()).into())
+    }
+
     /// Whether phones are given the same host and port for both.
     pub(super) fn is_same_for_phones(&self, other: &Self) -> bool {
         let port = |sip: &Self| sip.phones.map(|address| address.port());

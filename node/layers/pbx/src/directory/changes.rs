@@ -12,9 +12,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::Directory;
 use super::phone::{is_name, registered_name};
-
-/// The SIP profiles in which phones register. A switch without the second one refuses its commands.
-const PROFILES: [&str; 2] = ["internal", "internal-ipv6"];
+use crate::sip_health::phone_profiles;
 
 /// When a phone is looked up again a second time. An answer that was on its way during the change
 /// reaches the switch's cache later, at most after the timeout of two seconds in
@@ -250,7 +248,7 @@ pub fn log_out(account: &str, device: &str) -> Vec<String> {
 /// The switch itself fills in its domain.
 fn in_each_profile(action: &str, account: &str, device: &str) -> Vec<String> {
     let Some(name) = registered_name(account, device) else { return Vec::new() };
-    PROFILES
+    phone_profiles::ALL
         .map(|profile| format!("expand sofia profile {profile} {action} {name}@${{domain}}"))
         .into()
 }

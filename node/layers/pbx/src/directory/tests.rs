@@ -183,10 +183,11 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     lab.patch("a0", "ada", json!({ "enabled": false })).await;
     let log_out = |device: &str, account: &str| {
         let flush = format!("flush_inbound_reg {device}*{account}@${{domain}}");
-        ["internal", "internal-ipv6"].map(|name| format!("expand sofia profile {name} {flush}"))
+        crate::sip_health::phone_profiles::ALL
+            .map(|name| format!("expand sofia profile {name} {flush}"))
     };
     let commands = next().await.commands;
-    assert_eq!(commands.len(), 7, "{commands:?}");
+    assert_eq!(commands.len(), 15, "{commands:?}");
     assert_eq!(commands[3..], [log_out("phone101", "a0"), log_out("phone102", "a0")].concat());
     assert_eq!(next().await.commands, commands[..3]);
 

@@ -16,6 +16,7 @@ use tokio::time::sleep;
 
 use super::Report;
 use crate::directory::{Directory, device_of_registration, registered_name};
+use crate::sip_health::phone_profiles;
 
 /// Since when phones have been unreachable, in Unix milliseconds, by registration name.
 pub(crate) type Unreachable = BTreeMap<String, u64>;
@@ -28,8 +29,6 @@ pub(super) const SUBCLASSES: [&str; 4] =
 
 /// The realm in the switch's hash that has [`Unreachable`].
 const REALM: &str = "fipple_unreachable";
-
-const PROFILES: [&str; 2] = ["internal", "internal-ipv6"];
 
 /// Twice the phones of a large switch.
 const CHANGES_MAX: usize = 100_000;
@@ -107,10 +106,10 @@ impl Ping {
 
     async fn look_up(api: &SwitchApi, name: &str) -> Result<Self, Refusal> {
         let mut best = Self::ProfileDown;
-        for profile in PROFILES {
+        for profile in phone_profiles::ALL {
             let xml = api.run(&format!("sofia xmlstatus profile {profile} user {name}@")).await?;
             best = best.max(Self::parse(&xml));
-            // Without the main profile, the other one's "not registered" says nothing.
+            // Without the main profile, another one's "not registered" says nothing.
             if matches!(best, Self::Answered | Self::ProfileDown) {
                 break;
             }

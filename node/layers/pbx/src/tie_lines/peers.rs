@@ -120,8 +120,12 @@ pub(super) fn of<'a>(own: &Listed, all: &'a Switches, secret: &Secret) -> Vec<Pe
             peer.certificate = key.filter(|_| peer.password.is_some()).map(subject_hash).zip(pem);
         }
         if peer.password.is_some() && registers(own, other) {
+            let [here, there] = [own, other].map(|it| match peer.certificate {
+                Some(_) => it.sip.for_encrypted_ties(),
+                None => it.sip.trunks,
+            });
             // Two sites may use the same private addresses.
-            peer.addresses.extend(other.sip.trunks.filter(|it| Some(*it) != own.sip.trunks));
+            peer.addresses.extend(there.filter(|_| there != here));
             peer.addresses.extend(public_address(own, other));
             peer.addresses.dedup();
             let is_far = own.sip.public != other.sip.public || own.zone != other.zone;

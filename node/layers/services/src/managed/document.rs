@@ -4,6 +4,7 @@
 //! An edge may write no document there but its own, so that has its switch's settings in a field.
 
 use fipple_base::Error;
+use fipple_cluster::TRUNK_SETTINGS_FORMAT;
 use fipple_crdt::{Edit, Write};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::catalog::Listed;
@@ -21,6 +22,9 @@ const PREFIX: &str = "switch.";
 /// The field with the [`Inherited`] settings, which apply unless the switch has a [`GATEWAY`].
 const INHERITED: &str = "inherited";
 pub(super) const GATEWAY: &str = "emergency_gateway";
+
+/// The settings that members of an earlier format would ignore.
+const RECENT: [&str; 4] = ["extra_addresses", "prack", "trunk_address", "trunk_public_address"];
 
 /// A copy of another switch's emergency settings.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -121,6 +125,17 @@ pub async fn change(
         (Place::Named(_), None) => Edit::Create(fields),
     };
     documents.write(Write::new(CLUSTER_DATABASE, place.document(), edit)).await.map(drop)
+}
+
+/// Refuses a change that some member does not understand.
+pub fn check_members(documents: &Documents, old: &Settings, new: &Settings) -> Result<(), Invalid> {
+    let (old, new) = (old.customized(), new.customized());
+    let field = RECENT.into_iter().find(|it| new.contains_key(*it) && !old.contains_key(*it));
+    let behind = documents.members_behind(TRUNK_SETTINGS_FORMAT);
+    field.zip(behind.first()).map_or(Ok(()), |(field, node)| {
+        let why = format!("start or upgrade node {node} first: it may not know this setting");
+        Err(Invalid { field: field.into(), why })
+    })
 }
 
 impl From<Invalid> for Error {

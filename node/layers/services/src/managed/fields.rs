@@ -10,6 +10,7 @@ use std::str::FromStr;
 
 use fipple_control::switch::files::site_number;
 use fipple_control::switch::trunk_tls::Check;
+use fipple_pbx::sip_health::phone_profiles;
 use ipnet::IpNet;
 use rustls::pki_types::DnsName;
 
@@ -47,9 +48,17 @@ macro_rules! fields {
     };
 }
 
-pub const FIELDS: [Field; 25] = fields! {
+pub const FIELDS: [Field; 29] = fields! {
     address, "address", ipv4_address,
-        "The local IPv4 address for SIP and RTP. `auto` follows the default route";
+        "The main local IPv4 address for SIP and RTP. `auto` takes the default route's, and keeps \
+         it while the machine has it";
+    extra_addresses, "extra-addresses", extra_addresses,
+        "Up to four more local IPv4 addresses for phones, such as on a voice VLAN";
+    trunk_address, "trunk-address", ipv4_address,
+        "The local IPv4 address for SIP trunks. `auto` is the main address if you have set it, and \
+         otherwise follows the default route";
+    trunk_public_address, "trunk-public", |text| choice(text, machine_address),
+        "The public IPv4 address for SIP trunks on an uplink of their own, `auto` or `none`";
     ipv6_address, "ipv6-address", ipv6_address,
         "The local IPv6 address for phones, `auto` or `none`";
     public_address, "public", public_address,
@@ -67,6 +76,8 @@ pub const FIELDS: [Field; 25] = fields! {
         "The TLS port for SIP trunks, or `none`";
     trunk_tls_check, "trunk-tls-check", |text| one_of(text, &Check::WORDS),
         "What a carrier's certificate needs: its exact `name`, or only a trusted `issuer`";
+    prack, "prack", on_or_off,
+        "Support reliable provisional responses (100rel) on SIP trunks: `on` or `off`";
     tls, "tls", on_or_off,
         "Serve SIP over TLS and browser phones with the console's certificate: `on` or `off`";
     tls_port, "tls-port", port, "The TLS port for phones";
@@ -129,10 +140,24 @@ fn unicast(text: &str) -> Option<Ipv4Addr> {
     (!ip.is_unspecified() && !ip.is_multicast() && !ip.is_broadcast()).then_some(ip)
 }
 
-fn ipv4_address(text: &str) -> Parsed<Choice<Ipv4Addr>> {
-    let auto = text.eq_ignore_ascii_case("auto").then_some(Choice::Auto);
-    let address = auto.or(unicast(text).map(Choice::Fixed));
+fn machine_address(text: &str) -> Parsed<Ipv4Addr> {
+    let address = unicast(text);
     address.ok_or(format!("{text:?} is not the IPv4 address of a machine, such as 192.168.1.5"))
+}
+
+fn ipv4_address(text: &str) -> Parsed<Choice<Ipv4Addr>> {
+    match text.eq_ignore_ascii_case("auto") {
+        true => Ok(Choice::Auto),
+        false => machine_address(text).map(Choice::Fixed),
+    }
+}
+
+fn extra_addresses(text: &str) -> Parsed<Vec<Ipv4Addr>> {
+    let (all, most) = (list(text, machine_address)?, phone_profiles::EXTRA.len());
+    if let Some((_, ip)) = all.iter().enumerate().find(|(at, ip)| all[..*at].contains(ip)) {
+        return Err(format!("{ip} is listed twice"));
+    }
+    (all.len() <= most).then_some(all).ok_or(format!("list at most {most} addresses"))
 }
 
 fn ipv6_address(text: &str) -> Parsed<Choice<Ipv6Addr>> {

@@ -1,20 +1,22 @@
 //! The settings that a new switch starts with. They are copied once.
 
 use fipple_base::Error;
+use fipple_cluster::net::interface_addresses;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_store::documents::Documents;
 use serde_json::{Map, Value};
 
 use super::document::{self, Place};
-use super::settings::{Choice, PhoneAddress, Settings};
+use super::settings::{ADDRESSES, Choice, PhoneAddress, Settings, addresses_in};
 
 /// What holds at any site.
-const OF_CLUSTER: [&str; 8] = [
+const OF_CLUSTER: [&str; 9] = [
     "call_recovery",
     "codecs",
     "emergency_numbers",
     "local_networks",
     "log_level",
+    "prack",
     "restart_hour",
     "stun_server",
     "tls",
@@ -22,9 +24,6 @@ const OF_CLUSTER: [&str; 8] = [
 
 /// What holds within a zone.
 const OF_ZONE: [&str; 2] = ["carrier_networks", "proxies"];
-
-/// What was true only of the machine that a switch replaces.
-const ADDRESSES: [&str; 4] = ["address", "ipv6_address", "phone_address", "public_address"];
 
 /// The changes that give a new switch the settings of its predecessor with the same name, or else
 /// of the first switch in its zone or its cluster.
@@ -35,7 +34,8 @@ pub(super) async fn changes(
 ) -> Result<Map<String, Value>, Error> {
     if let Some(before) = document::chosen(documents, Place::of(new)).await? {
         let reset = ADDRESSES.map(|name| (name.to_owned(), Value::Null));
-        return Ok(reset.into_iter().chain(shared(before, true)).collect());
+        let changes = reset.into_iter().chain(shared(before.clone(), true));
+        return Ok(changes.filter(|(name, _)| !before.get(name).is_some_and(is_here)).collect());
     }
     // An edge must not choose whose calls a switch elsewhere accepts.
     let is_trusted = |it: &&Listed| it.edge.is_none() || new.edge.is_some() && it.zone == new.zone;
@@ -48,6 +48,13 @@ pub(super) async fn changes(
         chosen.remove("emergency_numbers");
     }
     Ok(shared(chosen, first.zone == new.zone))
+}
+
+/// Whether a setting names addresses of this machine, as after a reinstallation.
+fn is_here(value: &Value) -> bool {
+    let is_own = |ip| interface_addresses().is_ok_and(|all| all.iter().any(|own| own.ip == ip));
+    let named = addresses_in(value);
+    !named.is_empty() && named.into_iter().all(is_own)
 }
 
 fn shared(chosen: Map<String, Value>, is_same_zone: bool) -> Map<String, Value> {

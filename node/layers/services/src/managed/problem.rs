@@ -158,21 +158,57 @@ impl Problem {
         }
     }
 
-    pub fn address_missing(address: IpAddr) -> Self {
-        let flag = if address.is_ipv4() { "--address" } else { "--ipv6-address" };
+    /// `reset` is the flag and value with which the switch does without the address.
+    pub fn address_missing(address: IpAddr, reset: &str, present: &[IpAddr]) -> Self {
+        let present = present.iter().map(IpAddr::to_string).collect::<Vec<_>>().join(", ");
         let problem = Self::new(
             format!("address/{address}"),
-            message!("The machine does not have the address {0}", address),
+            match present.is_empty() {
+                true => message!("The machine does not have the address {0}", address),
+                false => message!(
+                    "The machine does not have the address {0}, but has {1}",
+                    address,
+                    present
+                ),
+            },
             "Phones and carriers that use this address cannot reach the switch.",
-            message!("Check the machine's network, or run `fipple switch set {0} auto`.", flag),
+            message!("Check the machine's network, or run `fipple switch set {0}`.", reset),
         );
         problem.critical()
+    }
+
+    pub fn moved(old: IpAddr, new: IpAddr) -> Self {
+        let problem = Self::new(
+            "moved",
+            message!("The machine's address has changed from {0} to {1}", old, new),
+            "Phones that use the old address cannot make or receive calls, including emergency \
+             calls.",
+            message!(
+                "Give the machine {0} again, as a static address or a DHCP reservation. Or point \
+                 the phones and any port forwarding to {1}, and run `fipple switch set --address \
+                 {2}`.",
+                old,
+                new,
+                new
+            ),
+        );
+        problem.critical()
+    }
+
+    pub fn second_rtp_address(path: &Path) -> Self {
+        Self::new(
+            format!("file/{}", path.file_name().unwrap_or_default().display()),
+            message!("{0} adds a second RTP address to a SIP profile", path.display()),
+            "FreeSWITCH alternates between them, so every other call can have one-way audio.",
+            "Remove `rtp-ip` and `sip-ip` from it, and use `fipple switch set` with \
+             `--trunk-address` or `--extra-addresses`.",
+        )
     }
 
     pub fn link_down(address: IpAddr) -> Self {
         Self {
             remedy: "Check the machine's cable and its port on the network switch.".into(),
-            ..Self::address_missing(address)
+            ..Self::address_missing(address, "", &[])
         }
         .titled(message!("The network link for {0} is down", address))
     }

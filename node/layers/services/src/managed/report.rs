@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use fipple_pbx::catalog::Sip;
+use fipple_pbx::sip_health::phone_profiles;
 use fipple_rest::operator::{SipProfile, SwitchProblem, SwitchStatus};
 use serde::{Deserialize, Serialize};
 
@@ -88,20 +89,22 @@ impl From<Status> for SwitchStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Profile {
     Phones,
     PhonesIpv6,
     Trunks,
     Visitors,
+    /// For one of the extra addresses. It indexes [`phone_profiles::EXTRA`].
+    ExtraPhones(usize),
 }
 
 impl Profile {
     /// Its name in REST.
     fn word(self) -> &'static str {
         match self {
-            Self::Phones => "phones",
+            Self::Phones | Self::ExtraPhones(_) => "phones",
             Self::PhonesIpv6 => "phones_ipv6",
             Self::Trunks => "trunks",
             Self::Visitors => "visitors",
@@ -115,6 +118,7 @@ impl Profile {
             Self::PhonesIpv6 => "internal-ipv6",
             Self::Trunks => "external",
             Self::Visitors => "fipple_visitors",
+            Self::ExtraPhones(index) => phone_profiles::EXTRA.get(index).unwrap_or(&"unknown"),
         }
     }
 }

@@ -16,6 +16,17 @@ pub const VISITOR_WSS_PORT: u16 = 7444;
 /// The SIP port that `deploy/freeswitch/visitors.xml` binds.
 pub const VISITOR_SIP_PORT: u16 = 5090;
 
+/// The settings that hold only for one machine, at one place.
+pub const ADDRESSES: [&str; 7] = [
+    "address",
+    "extra_addresses",
+    "ipv6_address",
+    "phone_address",
+    "public_address",
+    "trunk_address",
+    "trunk_public_address",
+];
+
 /// An address that is detected, turned off, or given.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -41,6 +52,9 @@ pub enum PhoneAddress {
 #[serde(default)]
 pub struct Settings {
     pub address: Choice<Ipv4Addr>,
+    pub extra_addresses: Vec<Ipv4Addr>,
+    pub trunk_address: Choice<Ipv4Addr>,
+    pub trunk_public_address: Choice<Ipv4Addr>,
     pub ipv6_address: Choice<Ipv6Addr>,
     pub public_address: Choice<String>,
     pub stun_server: String,
@@ -50,6 +64,7 @@ pub struct Settings {
     pub trunk_port: u16,
     pub trunk_tls_port: Option<u16>,
     pub trunk_tls_check: String,
+    pub prack: bool,
     pub tls: bool,
     pub tls_port: u16,
     pub rtp_start_port: u16,
@@ -72,6 +87,9 @@ impl Default for Settings {
         let private = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
         Self {
             address: Choice::Auto,
+            extra_addresses: Vec::new(),
+            trunk_address: Choice::Auto,
+            trunk_public_address: Choice::Auto,
             ipv6_address: Choice::Auto,
             public_address: Choice::Auto,
             stun_server: stun::DEFAULT_SERVER.into(),
@@ -81,6 +99,7 @@ impl Default for Settings {
             trunk_port: 5080,
             trunk_tls_port: Some(5081),
             trunk_tls_check: "name".into(),
+            prack: false,
             tls: true,
             tls_port: 5061,
             rtp_start_port: 16_384,
@@ -156,6 +175,17 @@ impl Settings {
         fields
     }
 
+    /// Refuses further addresses, which a takeover would leave behind.
+    pub fn check_for_pair(&self) -> Result<(), Invalid> {
+        let field = match (&self.extra_addresses[..], &self.trunk_address) {
+            ([], Choice::Auto) => return Ok(()),
+            ([], _) => "trunk_address",
+            _ => "extra_addresses",
+        };
+        let why = "a pair listens only on its shared address, so this must be `default`".into();
+        Err(Invalid { field: field.into(), why })
+    }
+
     /// The host that phones are told to use, for a switch with these addresses.
     pub fn phone_host(&self, local: IpAddr, public: IpAddr) -> String {
         match (&self.phone_address, &self.public_address) {
@@ -208,6 +238,11 @@ impl Settings {
 /// Whether a value asks for the default.
 pub(super) fn is_reset(value: &Value) -> bool {
     value.is_null() || value.as_str().is_some_and(|text| matches!(text.trim(), "" | "default"))
+}
+
+/// The IP addresses in a setting's value.
+pub fn addresses_in(value: &Value) -> Vec<IpAddr> {
+    as_text(value).split(',').flat_map(str::parse).collect()
 }
 
 /// A value as it is written on the command line.
@@ -279,6 +314,11 @@ mod tests {
         for (field, value, why) in [
             ("address", "0.0.0.0", "IPv4 address"),
             ("address", "none", "IPv4 address"),
+            ("trunk_address", "eth1", "IPv4 address"),
+            ("extra_addresses", "10.20.0.0/24", "IPv4 address"),
+            ("extra_addresses", "10.0.0.1,10.0.0.1", "twice"),
+            ("extra_addresses", "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4,10.0.0.5", "at most 4"),
+            ("prack", "required", "on, off"),
             ("public_address", "203.0.113.700", "host name"),
             ("public_address", "203.0.113.7:5060", "host name"),
             ("local_networks", "10.0.0.0/33", "network"),

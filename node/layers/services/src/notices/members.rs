@@ -17,14 +17,19 @@ impl Notices {
         let registry = self.cluster.registry().borrow().clone();
         let controls = catalog.controls(&members, self.cluster.local());
         let enrolled = registry.members().map(|(id, enrolled)| (id, enrolled.name.as_str()));
-        let mut found = findings(enrolled, &members, &controls);
+        let advise = |notice, silent| self.advise(notice, silent, &members);
+        let mut found = findings(enrolled, &members, &controls, advise);
         let could_be_covered = |home| {
             let mut others = members.all.keys().filter(|it| **it != home && members.is_alive(**it));
             others.any(|other| self.cluster.can_stand_by(*other, home))
         };
-        found.extend(
-            controls.iter().filter_map(|it| switches::finding(it, could_be_covered, &misplaced)),
-        );
+        found.extend(controls.iter().filter_map(|it| {
+            let notice = switches::finding(it, could_be_covered, &misplaced)?;
+            Some(match it.switch.home().filter(|_| it.is_machine_down()) {
+                Some(home) => advise(notice, home),
+                None => notice,
+            })
+        }));
         found
     }
 }
@@ -34,6 +39,7 @@ fn findings<'a>(
     enrolled: impl Iterator<Item = (NodeId, &'a str)>,
     members: &Members,
     controls: &[Control<'_>],
+    advise: impl Fn(Notice, NodeId) -> Notice,
 ) -> Vec<Notice> {
     // The notice about the switch covers the whole machine.
     let is_covered =
@@ -43,7 +49,8 @@ fn findings<'a>(
         Some(member) => (member.state == MemberState::Down).then(|| node_down(id, &member.name)),
         None => Some(node_down(id, name)),
     };
-    let mut found: Vec<_> = enrolled.filter_map(down).collect();
+    let mut found: Vec<_> =
+        enrolled.filter_map(|(id, name)| Some(advise(down((id, name))?, id))).collect();
     found.extend(misspelled_zone(members));
     let is_old = |it: &&Member| members.is_alive(it.id) && !members.runs_callflows(it.id);
     found.extend(members.all.values().filter(is_old).map(without_callflows));
@@ -98,7 +105,8 @@ mod tests {
     fn titles(second: Option<Member>, switches: Vec<Listed>) -> Vec<String> {
         let members = members(second.into_iter().chain([member(1, Alive, &[])]));
         let (enrolled, switches) = ([(id(1), "n1"), (id(2), "n2")], Switches::of(switches));
-        let found = findings(enrolled.into_iter(), &members, &switches.controls(&members, id(1)));
+        let controls = switches.controls(&members, id(1));
+        let found = findings(enrolled.into_iter(), &members, &controls, |notice, _| notice);
         found.into_iter().map(|notice| notice.shown.title).collect()
     }
 

@@ -24,6 +24,7 @@ mod members;
 mod namesakes;
 mod outages;
 mod outbound;
+mod returning;
 mod scripts;
 mod sip;
 mod sound;
@@ -61,6 +62,7 @@ use fipple_rest::operator;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use fipple_store::journal::{Entry, Kind, Log, Search};
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
+pub use returning::how_to_replace;
 pub(crate) use scripts::ScriptWatch;
 use tokio::time::sleep;
 

@@ -41,7 +41,8 @@ fn rank(switch: &Listed) -> (bool, u64, &str) {
 }
 
 fn notice(switch: &Listed, others: &Named, fault: Fault) -> Option<Notice> {
-    let (name, address) = (&switch.name, switch.sip.trunks?);
+    let Listed { name, sip, .. } = switch;
+    let address = if switch.home().is_some() { sip.for_encrypted_ties() } else { sip.trunks }?;
     let (ip, port) = (address.ip(), address.port());
     let tls_port = port.saturating_add(PORT_OFFSET);
     let notice = match fault {

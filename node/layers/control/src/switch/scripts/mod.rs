@@ -61,6 +61,7 @@ impl Script {
     pub const MESSAGES: Self = Self("fipple_messages");
     pub const OUTSIDE: Self = Self("fipple_outside");
     pub const PHONES: Self = Self("fipple_phones");
+    pub const PRESENCE: Self = Self("fipple_presence");
     pub const PROBE: Self = Self("fipple_probe");
     pub const QUEUE: Self = Self("fipple_queue");
     pub const RECORD: Self = Self("fipple_record");
