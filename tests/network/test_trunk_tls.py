@@ -31,12 +31,17 @@ pytestmark = pytest.mark.needs("kamailio", "/usr/lib/*/kamailio/modules/tls.so")
 
 
 @pytest.fixture(scope="module")
-def edge(internet):
+def subject():
+    return "edge.telco.test"
+
+
+@pytest.fixture(scope="module")
+def edge(internet, subject):
     host = internet.host("edge", 51)
     new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
     host.sh(f"""{new} -subj /CN=lab -keyout ca.key -out ca.pem
-        {new} -subj /CN=edge.telco.test -CA ca.pem -CAkey ca.key -keyout edge.pem -out edge.pem \
-            -addext subjectAltName=DNS:edge.telco.test -addext basicConstraints=CA:FALSE""")
+        {new} -subj '/CN={subject}' -CA ca.pem -CAkey ca.key -keyout edge.pem -out edge.pem \
+            -addext 'subjectAltName=DNS:{subject}' -addext basicConstraints=CA:FALSE""")
     shutil.copy(LAB / "proxy.cfg", host.folder)
     host.start("proxy", f"kamailio -DD -E -f {host.folder}/proxy.cfg -w {host.folder} -Y .")
     internet.publish(ZONE)

@@ -17,3 +17,15 @@ def test_permanent_agents_wait_for_the_last_upgrade(cluster, previous):
     old.binary = new.binary
     old.start()
     eventually("the queue is accepted", lambda: new.ask("PUT", queues, queue))
+
+
+def test_inbound_trunk_settings_wait_for_the_last_upgrade(cluster, previous):
+    _, new = form([cluster.node("a", binary=previous), cluster.node("b")])
+    trunks, gateway = f"{office(new)}/resources", {"server": "127.0.0.1", "username": "k1"}
+    for setting in [
+        {"did_source": "To"},
+        {"default_destination": "100"},
+        {"gateways": [gateway | {"login_in_contact": True}]},
+    ]:
+        with pytest.raises(Failed, match="upgrade node a first"):
+            new.ask("PUT", trunks, {"name": "telco", "gateways": [gateway]} | setting)

@@ -29,7 +29,7 @@ local api = freeswitch.API()
 
 -- The last digits are the same in every number format.
 local function key_of(number)
-  local digits = number:match("^[^;]*"):match("%d%d%d%d%d%d$")
+  local digits = number:match("^[^;@>]*"):match("%d%d%d%d%d%d$")
   return digits and "fipple_callbacks/" .. digits
 end
 
@@ -115,8 +115,11 @@ if argv[1] == "expect" then
   local key = key_of(argv[2] or "")
   return key and expect(key)
 elseif argv[1] == "admit" and argv[2] then
-  local key = key_of(api:execute("uuid_getvar", argv[2] .. " destination_number") or "")
-  if key and admit(key, argv[2]) then
-    stream:write("admitted")
+  -- No node has looked for the DID yet.
+  for _, name in ipairs({ "destination_number", "sip_h_P-Called-Party-ID", "sip_to_user" }) do
+    local key = key_of(api:execute("uuid_getvar", argv[2] .. " " .. name) or "")
+    if key and admit(key, argv[2]) then
+      return stream:write("admitted")
+    end
   end
 end

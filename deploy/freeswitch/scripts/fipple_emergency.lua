@@ -24,10 +24,6 @@ if not session then
   return
 end
 
--- How long DNS may take if the gateway can do without it. With timer-T1X64, that is under 6 s.
-local DNS_MS = 400
--- And if it cannot.
-local DNS_NEEDED_MS = 3000
 local POLL_MS = 20
 
 -- Outlasts a router's reboot. After that, the caller had better find another phone.
@@ -104,7 +100,7 @@ local function has_gateway(all)
 end
 
 -- The gateway's addresses, and whether it may have several; nil if DNS does not answer in time. A
--- late answer serves the next round.
+-- late answer serves the next round. Unlike other calls, each has its own lookup.
 local function look_up(route, wait_ms)
   local result = variable(route.result)
   if not result:find("%d") then
@@ -122,35 +118,19 @@ local function look_up(route, wait_ms)
 end
 
 -- After one lookup has timed out, no gateway with a known address waits for its own.
-local dns_ms = DNS_MS
+local dns_ms = Gateway.DNS_MS
 
--- Returns the gateway to dial, and the variable that sends the INVITE to one address. Returns nil
--- if the attempt would hang in DNS, or a pinned gateway has no address yet.
+-- Returns what `Gateway.hop` does.
 local function next_hop(route)
-  local own, lifeline = Gateway.find(route.name), Gateway.find(route.name .. "-lifeline")
-  local gateway = own and own.is_up and own or lifeline
-  route.own = own
-  if not (own and gateway) then
-    return not (own and own.is_pinned) and route.name or nil
-  elseif not own.needs_dns then
-    return gateway.name
-  elseif own.is_pinned then
-    -- Without DNS, the names in the carrier's response are of no use either.
-    local has_dns = look_up(route, dns_ms)
-    dns_ms = has_dns and dns_ms or 0
-    return Gateway.pinned_hop(own, not has_dns, route.attempts)
+  route.own = Gateway.find(route.name)
+  if not route.own then
+    return route.name
   end
-  -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
-  local known = (lifeline or not own.has_password) and Gateway.remembered(own) or {}
-  local found, has_several = look_up(route, known[1] and dns_ms or DNS_NEEDED_MS)
-  dns_ms = found and dns_ms or 0
-  if known[1] and not (found and found[1]) then
-    return (lifeline or own).name, Gateway.via(own, known[route.attempts % #known + 1], true)
-  elseif found then
-    -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
-    local address = has_several and found[route.attempts % (#found + 1) + 1]
-    return gateway.name, address and Gateway.via(own, address) or nil
-  end
+  return Gateway.hop(route.own, route.attempts, function(is_needed)
+    local found, has_several = look_up(route, is_needed and Gateway.DNS_NEEDED_MS or dns_ms)
+    dns_ms = found and dns_ms or 0
+    return found, has_several
+  end)
 end
 
 local function caller_id(route, trunk)
@@ -252,7 +232,21 @@ local function round(all)
   return unresolved and not has_others and attempt(unresolved, unresolved.name)
 end
 
+-- The phone's location goes to the carrier, but not its SDP: the audio would bypass the switch.
+local function pass_location()
+  local parts = {}
+  for part in (variable("sip_multipart"):gsub("^ARRAY::", "") .. "|:"):gmatch("(.-)|:") do
+    parts[#parts + 1] = not part:lower():find("^application/sdp") and part or nil
+  end
+  session:setVariable("sip_multipart", (parts[2] and "ARRAY::" or "") .. table.concat(parts, "|:"))
+  session:setVariable("sip_copy_multipart", "true")
+end
+
 local function dial()
+  if not session:mediaReady() then
+    Common.try(function() Common.script("fipple_offer.lua").prepare("playback", true) end)
+  end
+  pass_location()
   session:setVariable("ringback", RINGBACK)
   session:setVariable("transfer_ringback", RINGBACK)
   session:setVariable("instant_ringback", "true")

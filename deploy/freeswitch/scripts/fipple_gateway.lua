@@ -5,7 +5,7 @@
 -- unless the operator trusts the name, its gateway is pinned: calls go only to addresses that have
 -- accepted its registration, whatever DNS says.
 
--- Realms of mod_hash, by gateway: where it is registered, how often a standby has moved on to the
+-- Realms of mod_hash, by gateway: where it is registered, how often calls have moved on to the
 -- next address, and whether fipple_resolver.lua is registering it again.
 local REGISTRARS, TURNS, MOVING = "fipple_registrar", "fipple_turns", "fipple_moving"
 
@@ -13,6 +13,21 @@ local REGISTRARS, TURNS, MOVING = "fipple_registrar", "fipple_turns", "fipple_mo
 -- moves more often than this.
 local MOVE_SECONDS = 15
 local POLL_MS = 100
+
+-- How long DNS may take if the gateway can do without it. With timer-T1X64, that is under 6 s.
+local DNS_MS = 400
+-- And if it cannot.
+local DNS_NEEDED_MS = 3000
+local DNS_POLL_MS = 10
+
+-- The realm with each server's last lookup: "<tick> ?" while it runs, then "<tick> <result>".
+local LOOKUPS = "fipple_dns"
+
+-- Calls share an answer for this long, and a lookup that hangs for that long: each takes a thread.
+local ANSWER_MS, HANGING_MS = 2000, 10000
+
+-- After this long, calls return to a name's first address.
+local TURN_SECONDS = 300
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -23,7 +38,10 @@ local Files = Common.script("fipple_files.lua")
 ---@field server string the next hop: `host` or `host:port`
 ---@field params table<string, string>? nil if it is handwritten, or about to be replaced
 
-local Gateway = { REGISTRARS = REGISTRARS, MOVING = MOVING, MOVE_SECONDS = MOVE_SECONDS }
+local Gateway = {
+  REGISTRARS = REGISTRARS, MOVING = MOVING, MOVE_SECONDS = MOVE_SECONDS, LOOKUPS = LOOKUPS,
+  DNS_MS = DNS_MS, DNS_NEEDED_MS = DNS_NEEDED_MS,
+}
 
 ---@param kind string
 ---@param name string
@@ -175,12 +193,13 @@ end
 function Gateway.via(gateway, address, as_proxy)
   local ip, port = address:match("^(.*):(%d+)$")
   local transport = gateway.transport
+  local wildcard = gateway.params and (gateway.params.sip_route_uri or ""):match("%*[^:;]+")
   if transport == "tls" then
     -- The certificate is checked against the name.
-    address = gateway.server:gsub(":%d+$", "") .. ":" .. port .. ";maddr=" .. ip
+    address = (wildcard or gateway.server:gsub(":%d+$", "")) .. ":" .. port .. ";maddr=" .. ip
   end
   local uri = "sip:" .. address .. (transport == "udp" and "" or ";transport=" .. transport)
-  if as_proxy or gateway.has_outbound_proxy then
+  if as_proxy or wildcard or gateway.has_outbound_proxy then
     return "sip_route_uri=" .. uri
   end
   -- A recovered call would take it for the dialog's route set.
@@ -222,6 +241,63 @@ function Gateway.pinned_hop(gateway, as_proxy, attempts)
   return is_listed and lifeline or gateway.name, Gateway.via(gateway, address, as_proxy)
 end
 
+---@param gateway Gateway
+---@return string
+function Gateway.lookup_key(gateway)
+  return LOOKUPS .. "/" .. gateway.transport .. gateway.family .. ":" .. gateway.server
+end
+
+-- Has fipple_resolver.lua look up a gateway's server, unless it has just done so.
+---@param gateway Gateway
+---@param wait_ms integer from the start of that lookup
+---@param answer_ms integer? how old an answer may be
+---@return string[]? addresses nil if DNS does not answer in time
+---@return boolean? has_several
+function Gateway.look_up(gateway, wait_ms, answer_ms)
+  local key = Gateway.lookup_key(gateway)
+  local tick, result = Common.hash("select", key):match("^(%d+) (.*)")
+  local valid_ms = result == "?" and HANGING_MS or answer_ms or ANSWER_MS
+  if not tick or Common.ms_since(tick) > valid_ms then
+    tick, result = ("%.0f"):format(Common.tick() or 0), "?"
+    Common.hash("insert", key, tick .. " ?")
+    api:execute("luarun", "fipple_resolver.lua ask " .. gateway.name)
+  end
+  while result == "?" and Common.tick() and Common.ms_since(tick) < wait_ms do
+    freeswitch.msleep(DNS_POLL_MS)
+    result = Common.hash("select", key):match("^%d+ (.*)") or "?"
+  end
+  return result ~= "?" and Common.words(result:sub(2)) or nil, result:sub(1, 1) == "+"
+end
+
+-- Chooses where an INVITE goes, so that it never waits for a silent DNS server.
+---@param own Gateway
+---@param attempts integer how many of its addresses have been tried
+---@param look_up fun(is_needed: boolean): string[]?, boolean? as `Gateway.look_up`
+---@return string? name the gateway to dial; nil if it would hang, or is pinned to no address yet
+---@return string? via the variable that sends the INVITE to one address
+function Gateway.hop(own, attempts, look_up)
+  local lifeline = mark_of(own.name .. "-lifeline") and own.name .. "-lifeline"
+  local name = own.is_up and own.name or lifeline
+  if not name then
+    return not own.is_pinned and own.name or nil
+  elseif not own.needs_dns then
+    return name
+  elseif own.is_pinned then
+    -- Without DNS, the names in the carrier's response are of no use either.
+    return Gateway.pinned_hop(own, not look_up(false), attempts)
+  end
+  -- Before it answers a challenge, any gateway but a lifeline looks up its server again.
+  local known = (lifeline or not own.has_password) and Gateway.remembered(own) or {}
+  local found, has_several = look_up(not known[1])
+  if known[1] and not (found and found[1]) then
+    return lifeline or own.name, Gateway.via(own, known[attempts % #known + 1], true)
+  elseif found then
+    -- FreeSWITCH would wait for each silent address in turn. The name itself comes last.
+    local address = has_several and found[attempts % (#found + 1) + 1]
+    return name, address and Gateway.via(own, address) or nil
+  end
+end
+
 -- What `sofia/gateway/` would set up, for a leg that dials the server's URI instead. That is the
 -- only way to use a lifeline's login, or to send a Contact that has the gateway's long name once.
 ---@param gateway Gateway
@@ -231,8 +307,9 @@ local function settings_of(gateway, login)
   local params = gateway.params
   local settings = {
     sip_gateway_name = gateway.name, sip_use_gateway = login, sip_cid_type = "pid",
-    sip_contact_user = "gw+" .. gateway.name, sip_transport = gateway.transport,
-    sip_invite_domain = params["from-domain"], sip_route_uri = params["outbound-proxy"],
+    sip_contact_user = params["extension-in-contact"] and params.username or "gw+" .. gateway.name,
+    sip_transport = gateway.transport, sip_invite_domain = params["from-domain"],
+    sip_route_uri = params.sip_route_uri or params["outbound-proxy"],
     rtp_secure_media = params.rtp_secure_media, sofia_suppress_url_encoding = "true",
   }
   if params["caller-id-in-from"] ~= "true" then
@@ -251,8 +328,8 @@ end
 function Gateway.dial_string(gateway, name, variables, number)
   local all, target = { variables }, "sofia/gateway/" .. name .. "/" .. number
   local is_udp = not gateway or gateway.transport == "udp"
-  if gateway and gateway.params and gateway.params.username and (is_udp or gateway.is_pinned)
-    and (gateway.is_up or name ~= gateway.name) then
+  if gateway and gateway.params and gateway.params.username
+    and (name ~= gateway.name or gateway.is_up and (is_udp or gateway.is_pinned)) then
     target = ("sofia/%s/sip:%s@%s"):format(gateway.profile, number, gateway.params.proxy)
     for key, value in pairs(settings_of(gateway, name)) do
       all[#all + 1] = not variables:find("," .. key .. "=", 1, true) and key .. "=" .. value or nil
@@ -270,7 +347,8 @@ end
 
 -- Waits for the outcome of a move. Returns the next hop as `pinned_hop` does.
 ---@param gateway Gateway
-local function hop_after_move(gateway)
+---@param as_proxy boolean?
+local function hop_after_move(gateway, as_proxy)
   Gateway.move(gateway)
   for _ = 1, MOVE_SECONDS * 1000 / POLL_MS do
     if Common.hash("select", MOVING, gateway.name) ~= "1" then
@@ -278,14 +356,44 @@ local function hop_after_move(gateway)
     end
     freeswitch.msleep(POLL_MS)
   end
-  return Gateway.pinned_hop(gateway)
+  return Gateway.pinned_hop(gateway, as_proxy)
+end
+
+-- The next hop of an ordinary leg, as `Gateway.hop` returns it.
+---@param gateway Gateway
+---@param turn integer
+---@param is_last boolean whether no other gateway follows
+local function ordinary_hop(gateway, turn, is_last)
+  -- A gateway that is down gets calls only if DNS may be the reason.
+  if not gateway.is_up and (Gateway.look_up(gateway, DNS_MS) or {})[1] then
+    return nil
+  end
+  local login, via = Gateway.hop(gateway, turn, function(is_needed)
+    local found, has_several = Gateway.look_up(gateway, is_needed and DNS_NEEDED_MS or DNS_MS)
+    -- Only a registration shows which address has priority. Otherwise FreeSWITCH chooses.
+    local registrar = has_several and not is_last and Gateway.registrar(gateway)
+    for index, address in ipairs(found or {}) do
+      if address == registrar then
+        table.insert(found, 1, table.remove(found, index))
+        return found, true
+      end
+    end
+    return found
+  end)
+  if login or not gateway.is_up then
+    return login, via
+  elseif gateway.is_pinned then
+    return hop_after_move(gateway)
+  end
+  -- FreeSWITCH could still have the name in its cache.
+  return is_last and gateway.name or nil
 end
 
 -- The dial string of an ordinary leg.
 ---@param variables string
 ---@param target string any but a gateway stays as it is
 ---@return string
----@return (fun(status: string?): boolean)? fails_over for a pinned gateway: takes the leg's SIP
+---@return (fun(status: string?): boolean)? fails_over for a leg to one address: takes the leg's SIP
 --- status, and says whether to dial it again, as FreeSWITCH would try a name's next address
 function Gateway.leg(variables, target)
   local name, number = target:match("^sofia/gateway/([^/]+)/(.*)$")
@@ -293,25 +401,30 @@ function Gateway.leg(variables, target)
     return "[" .. variables .. "]" .. target
   end
   local gateway = Gateway.find_managed(name)
-  if not (gateway and gateway.is_pinned) then
+  if not (gateway and gateway.needs_dns) then
     return Gateway.dial_string(gateway, name, variables, number)
   end
-  local login, via = Gateway.pinned_hop(gateway)
-  if gateway.is_up and not login then
-    login, via = hop_after_move(gateway)
-  end
-  if not (gateway.is_up and login) then
+  local is_last = not variables:find(",fipple_may_rest=true", 1, true)
+  local turn = not gateway.is_pinned and tonumber(Common.hash("select", TURNS, name)) or 0
+  local login, via = ordinary_hop(gateway, turn, is_last)
+  if not login then
     return "[" .. variables .. "]error/GATEWAY_DOWN"
+  elseif not via then
+    return Gateway.dial_string(gateway, login, variables, number)
   end
   return Gateway.dial_string(gateway, login, variables .. "," .. via, number), function(status)
     if status ~= "408" and status ~= "503" then
       return false
-    elseif variables:find(",fipple_may_rest=true", 1, true) then
+    elseif not gateway.is_pinned then
+      Common.claim(TURNS .. "/" .. name, TURN_SECONDS)
+      Common.hash("insert", TURNS, name, ("%d"):format(turn + 1))
+      return is_last and Gateway.remembered(gateway)[2] ~= nil
+    elseif not is_last then
       -- The next gateway is quicker.
       Gateway.move(gateway)
       return false
     end
-    return select(2, hop_after_move(gateway)) ~= via
+    return select(2, hop_after_move(gateway, via:find("^sip_route_uri") ~= nil)) ~= via
   end
 end
 

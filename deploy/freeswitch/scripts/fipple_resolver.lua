@@ -1,5 +1,6 @@
--- Remembers the addresses of gateways, so that emergency calls do not depend on DNS. No SIP timer
--- runs while FreeSWITCH looks up a name, and a silent DNS server holds a call for minutes.
+-- Remembers the addresses of gateways, so that calls do not depend on DNS. No SIP timer runs while
+-- FreeSWITCH looks up a name, and a silent DNS server holds a call for minutes. The dialplan also
+-- accepts inbound calls from these addresses.
 --
 --   API: luarun fipple_resolver.lua refresh
 --          Looks up the servers of all gateways that are up, and stores their addresses. The global
@@ -7,8 +8,12 @@
 --   API: luarun fipple_resolver.lua lookup <gateway> <uuid> <variable>
 --          Does so for one gateway, and sets the channel's variable to the addresses. They follow
 --          "+" if the server may have several, and "=" otherwise.
+--   API: luarun fipple_resolver.lua ask <gateway>
+--          The same for `Gateway.look_up`.
+--   API: lua fipple_resolver.lua addresses <gateway>
+--          Answers +OK, then the addresses of a recent lookup. If there is none, it starts one.
 --   API: luarun fipple_resolver.lua registered <gateway>
---          Stores the registrar of a pinned gateway: see fipple_gateway.lua.
+--          Stores a gateway's registrar: see fipple_gateway.lua.
 --   API: luarun fipple_resolver.lua register <gateway>
 --          The same after a new registration, which needs no node.
 --   API: lua fipple_resolver.lua list
@@ -34,6 +39,15 @@ local REFRESH_SECONDS_MAX = 900
 local REFRESHING = "fipple_resolver/refreshing"
 
 local SHARED = "fipple_shared_carriers"
+
+-- The realm with "<server>=<tick> ..." for each IP address: whose it is, and when that was seen.
+local SERVERS = "fipple_servers"
+
+-- Outlasts two refreshes, because round-robin DNS shows only some addresses at a time.
+local SERVER_KEPT_MS = 720000
+
+-- How old a lookup may be if no call depends on it.
+local RECENT_MS = 60000
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -80,7 +94,47 @@ local function resolve(gateway)
   return addresses, is_partial
 end
 
+-- Drops the servers that no longer have this IP address, and adds `server`.
+local function update_servers(ip, server)
+  Common.with_lock("fipplelock/servers." .. ip, function()
+    local now = Common.tick() or 0
+    local words = { server and ("%s=%.0f"):format(server, now) }
+    for word, name, tick in Common.hash("select", SERVERS, ip):gmatch("((%S+)=(%d+))") do
+      local is_kept = name ~= server and Common.ms_since(tick, now) < SERVER_KEPT_MS
+      words[#words + 1] = is_kept and word or nil
+    end
+    local key, value = SERVERS .. "/" .. ip, table.concat(words, " ")
+    Common.hash(words[1] and "insert/" .. key .. "/" .. value or "delete/" .. key)
+  end)
+end
+
+local admitted = {}
+
+-- Lets inbound calls from these addresses reach a node, which decides whose they are.
+local function admit(gateway, addresses)
+  for _, address in ipairs(gateway.is_handwritten and {} or addresses) do
+    local ip, pair = address:match("([%x.:]+)%]?:%d+$"), gateway.server .. " " .. address
+    if ip and not admitted[pair] then
+      admitted[pair] = true
+      update_servers(ip, gateway.server)
+    end
+  end
+end
+
+local function forget_old()
+  for ip in api:execute("hash_dump", "db " .. SERVERS):gmatch("D/" .. SERVERS .. "_([^/]+)/") do
+    update_servers(ip)
+  end
+  local lookups = api:execute("hash_dump", "db " .. Gateway.LOOKUPS)
+  for key, tick in lookups:gmatch("D/" .. Gateway.LOOKUPS .. "_([^/]+)/(%d+)") do
+    if Common.ms_since(tick) > RECENT_MS then
+      Common.hash("delete", Gateway.LOOKUPS, key)
+    end
+  end
+end
+
 local function remember(gateway, addresses)
+  admit(gateway, addresses or {})
   addresses = gateway.is_pinned and Gateway.accepted(gateway) or addresses
   local text = gateway.server .. " " .. table.concat(addresses, " ") .. "\n"
   if not gateway.is_up or #addresses == 0 or text == read("resolved", gateway.name) then
@@ -141,8 +195,13 @@ local function refresh()
   local may_wait = not progress or tonumber(now()) - progress > REFRESH_SECONDS_MAX
   local gateways = trunks()
   for _, gateway in ipairs(gateways) do
+    admit(gateway, remembered(gateway))
+  end
+  forget_old()
+  for _, gateway in ipairs(gateways) do
     if gateway.is_pinned then
-      remember(gateway)
+      -- A tenant's DNS server must not hold up this thread.
+      remember(gateway, gateway.is_up and Gateway.look_up(gateway, 0, RECENT_MS))
     elseif gateway.is_up and not gateway.needs_dns then
       remember(gateway, resolve(gateway))
     elseif gateway.is_up and may_wait then
@@ -159,15 +218,27 @@ local function lookup(name, uuid, variable)
   if gateway then
     local addresses, is_partial = resolve(gateway)
     local result = ((is_partial or addresses[2]) and "+" or "=") .. table.concat(addresses, " ")
-    api:execute("uuid_setvar", uuid .. " " .. variable .. " " .. result)
-    remember(gateway, addresses)
+    if uuid then
+      api:execute("uuid_setvar", uuid .. " " .. variable .. " " .. result)
+    end
+    Common.hash("insert", Gateway.lookup_key(gateway), ("%.0f "):format(Common.tick() or 0)
+      .. result)
+    -- Each change restarts the lifeline, and round-robin DNS could cause one with every call.
+    local keep = (uuid or not remembered(gateway)[1]) and remember or admit
+    keep(gateway, addresses)
   end
 end
 
 local function registered(name)
   local gateway = Gateway.find_managed(name)
-  if gateway and gateway.is_pinned then
+  if not gateway then
+    return
+  elseif gateway.is_pinned then
     remember(gateway)
+  end
+  admit(gateway, { Gateway.registrar(gateway) })
+  if gateway.needs_dns then
+    Gateway.look_up(gateway, 0, RECENT_MS)
   end
 end
 
@@ -235,11 +306,17 @@ elseif command == "registered" and argv[2] then
   registered(argv[2])
 elseif command == "register" and argv[2] then
   register(argv[2])
+elseif command == "ask" and argv[2] then
+  lookup(argv[2])
+elseif command == "addresses" and argv[2] then
+  local gateway = Gateway.find_managed(argv[2])
+  reply = "+OK " .. table.concat(gateway and Gateway.look_up(gateway, 0, RECENT_MS) or {}, " ")
 elseif command == "lookup" and argv[4] then
   lookup(argv[2], argv[3], argv[4])
 else
   reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway> | register[ed] <gateway>"
     .. " | dig <transport> <server> | lookup <gateway> <uuid> <variable>"
+    .. " | ask <gateway> | addresses <gateway>"
 end
 if stream then
   stream:write(reply .. "\n")

@@ -88,6 +88,11 @@ impl Routing {
         })
     }
 
+    /// Whether a callflow has this very number, and not just a pattern for it.
+    pub fn has_number(&self, dialed: &str) -> bool {
+        self.select(dialed, false).is_some_and(|found| self.numbers.contains_key(&found.number))
+    }
+
     fn select_exactly(&self, dialled: &str, is_trusted: bool) -> Option<Selected> {
         let number = normalized_in(dialled, self.home);
         // Carriers often leave out the +.

@@ -98,6 +98,7 @@ pub use identity::node_id;
 pub use members::{
     AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, Link, Load, Member, MemberState, Members,
     PERMANENT_AGENTS_FORMAT, REPAIR_DELAY, REPAIR_FORMAT, SwitchFact, SwitchLink, SwitchTrouble,
+    TRUNK_SETTINGS_FORMAT,
 };
 pub use metrics::Metrics;
 pub use naming::IfTaken;
@@ -615,7 +616,7 @@ fn own_facts(
         relays: Vec::new(),
         site_address: site_address.map(|address| address.to_string()),
         call_format: Some(CALLFLOW_FORMAT),
-        document_format: Some(PERMANENT_AGENTS_FORMAT),
+        document_format: Some(TRUNK_SETTINGS_FORMAT),
         log_format: Some(members::REPAIR_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),

@@ -50,11 +50,26 @@ export function SignalingFields({ carrier, gateway, needs }) {
         <${Field} name="register" type="checkbox" label=${t`Register with the username`}
           hint=${t`Otherwise the password is only for calls.`}
           initial=${gateway.register !== false} />
+        <${Field} name="login_in_contact" type="checkbox"
+          label=${t`Put the username in the Contact header`}
+          initial=${Boolean(gateway.login_in_contact)} />
         <${Field} name="identity_header" label=${t`Header for the caller ID`} options=${headers}
           initial=${carrier.identity_header ?? "asserted"} />
+        <${Field} name="filter_headers" type="checkbox" label=${t`Pass on only allowed SIP headers`}
+          initial=${carrier.filter_headers ?? !carrier.id} />
+        <${Field} name="allowed_headers" label=${t`Allowed headers`} autocomplete="off"
+          hint=${t`Besides Identity, Diversion and privacy. Separate them with commas.`}
+          initial=${carrier.allowed_headers?.join(", ")} />
       </div>
     </details>`;
 }
+
+/** The trunk's header filter from the form. @param {Doc} values @param {boolean} isNew */
+export const headersIn = (values, isNew) => ({
+  // The node turns it on for a new trunk, unless an older member would ignore it.
+  filter_headers: isNew && values.filter_headers ? undefined : values.filter_headers,
+  allowed_headers: values.allowed_headers.match(/[^\s,]+/g),
+});
 
 /** The gateway's fields from the form. Defaults are left out. @param {Doc} values */
 export const signalingIn = (values) => ({
@@ -63,5 +78,6 @@ export const signalingIn = (values) => ({
   outbound_proxy: values.outbound_proxy.trim() || undefined,
   auth_username: values.auth_username.trim() || undefined,
   expire_seconds: Number(values.expire_seconds) || undefined,
+  login_in_contact: values.login_in_contact || undefined,
   register: values.register && undefined,
 });

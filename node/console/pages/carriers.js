@@ -1,13 +1,15 @@
 // Who connects the office with the public telephone network.
 import { Refusal, ask } from "../api.js";
 import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { InboundFields, inboundIn } from "../forms/inbound.js";
 import { isServer, isSource } from "../forms/servers.js";
-import { PresetField, SignalingFields, signalingIn } from "../forms/signaling.js";
+import { PresetField, SignalingFields, headersIn, signalingIn } from "../forms/signaling.js";
 import { SmscFields, hostAndPort, smscIn } from "../forms/smsc.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { PhoneCall } from "../parts/phone-call.js";
+import { RefusedCalls } from "../parts/refused-calls.js";
 import { TrunkTest } from "../parts/trunk-test.js";
 import { account, below, isOperator } from "../session.js";
 import { useData } from "../store.js";
@@ -82,6 +84,7 @@ function Details({ document: carrier, saved }) {
     ${
       carrier &&
       html`
+      <${RefusedCalls} id=${carrier.id} />
       <h3>${t`Test`}</h3>
       <${TrunkTest} id=${carrier.id} />
       <h3>${t`Test call`}</h3>
@@ -133,6 +136,8 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       ...Object.fromEntries(OPTIONAL.map((name) => [name, values[name] || null])),
       caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
       identity_header: values.identity_header === "asserted" ? null : values.identity_header,
+      ...inboundIn(values),
+      ...headersIn(values, !carrier),
       name: values.name,
       enabled: values.enabled,
       emergency: [true, "yes"].includes(values.emergencies),
@@ -194,6 +199,7 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
         initial=${carrier?.enabled !== false} />
       <${SignalingFields} carrier=${carrier ?? preset?.trunk ?? {}} gateway=${gateway}
         needs=${preset?.needs ?? []} />
+      <${InboundFields} carrier=${carrier ?? {}} />
       <${OutboundFields} carrier=${carrier ?? {}} gateway=${gateway} />
       <${SmscFields} smpp=${carrier?.smpp} />
     </${Form}>`;

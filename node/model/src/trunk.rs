@@ -171,6 +171,16 @@ view! {
         trusted_names: List<'a, &'a str> = "pvt_trusted_names";
         /// The servers that have accepted a registration. `SERVER ADDRESS` says where a name did.
         verified_servers: List<'a, &'a str> = "pvt_verified_servers";
+        /// The host names that their TLS certificates cover only by a wildcard.
+        wildcard_names: List<'a, &'a str> = "pvt_wildcard_names";
+        /// The only place in an INVITE that has the DID: `Request-URI`, or a header.
+        did_source: Option<&'a str> = "did_source";
+        /// The extension for inbound calls that match no callflow.
+        default_destination: Option<&'a str> = "default_destination";
+        /// Whether only allowed SIP headers cross between it and other legs.
+        filters_headers: bool = "filter_headers";
+        /// Those that an admin has allowed.
+        allowed_headers: List<'a, &'a str> = "allowed_headers";
         /// Its rewrite rules, by what they rewrite.
         formatters: Entries<'a, &'a Value> = "formatters";
         /// Its settings by number class.
@@ -273,6 +283,8 @@ view! {
         password: Option<&'a Value> = "password";
         /// Its SIP domain, if that is not the server.
         realm: Option<&'a str> = "realm";
+        /// Whether `Contact` has the username instead of the gateway's name.
+        has_login_in_contact: bool = "login_in_contact";
     }
 }
 

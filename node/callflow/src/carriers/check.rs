@@ -6,7 +6,7 @@ use super::invite::{HEADERS_MAX, is_codec, is_header};
 use super::numbers::{CALLED, CALLING};
 use crate::dial::is_number;
 use crate::engine::Fields;
-use crate::number::Class;
+use crate::number::{Class, did_variable, is_did};
 use crate::routing::pattern;
 
 /// What is wrong with the settings of a carrier, by field.
@@ -43,6 +43,11 @@ pub fn carrier_problems(carrier: &Fields) -> Vec<(&'static str, String)> {
             problems.push((field, format!("{number:?} is not a number such as +13125550100")));
         }
     }
+    if let Some(source) = carrier.did_source().filter(|it| did_variable(it).is_none()) {
+        let known = "use Request-URI, To, Diversion, or a P- or X- header";
+        problems.push(("did_source", format!("{source:?} cannot have the DID: {known}")));
+    }
+    problems.extend(super::headers::problem(carrier).map(|it| ("allowed_headers", it)));
     let of_gateways = carrier.gateways().flat_map(gateway_problems);
     problems.extend(of_gateways.map(|problem| ("gateways", problem)));
     problems
@@ -57,6 +62,9 @@ fn gateway_problems(gateway: Gateway<'_>) -> Vec<String> {
             "the header {name:?} cannot be sent: its name has to be Privacy or begin with X- or \
              P-, and its value a short text without commas, quotes, square brackets, braces or $"
         ));
+    }
+    if gateway.has_login_in_contact() && !gateway.username().is_some_and(|it| is_did(it.trim())) {
+        problems.push("login_in_contact needs a username of letters, digits and +._-".to_owned());
     }
     if gateway.headers().count() > HEADERS_MAX {
         problems.push(format!("a gateway can have {HEADERS_MAX} headers"));

@@ -71,6 +71,8 @@ pub struct Facts {
     pub now_ms: u64,
     /// The caller's number.
     pub caller_number: String,
+    /// The number as the trunk has sent it, if it had to be normalized.
+    pub raw_caller_number: Option<String>,
     /// The caller's name.
     pub caller_name: String,
     /// The device that makes the call, if one of the account does.
@@ -92,4 +94,11 @@ pub struct Facts {
     /// What [`Then::Look`](super::Then::Look) asked for. Things that do not exist have an empty
     /// list.
     pub live: BTreeMap<Wanted, Vec<(String, Fields)>>,
+}
+
+impl Facts {
+    /// The caller's number for applications, which get the carrier's format.
+    pub(crate) fn caller_as_received(&self) -> &str {
+        self.raw_caller_number.as_ref().unwrap_or(&self.caller_number)
+    }
 }

@@ -89,8 +89,8 @@ impl Module for CallerNameLookup {
 /// The entry of a list that has the caller.
 fn caller_in<'a>(turn: &Turn<'a>, list: &str) -> Option<ListedCaller<'a>> {
     let country = &turn.program.account.country;
-    let caller = &turn.facts.caller_number;
-    let spellings = [caller.clone(), normalized(caller, country)];
+    let (raw, caller) = (turn.facts.caller_as_received(), &turn.facts.caller_number);
+    let spellings = [raw.to_owned(), normalized(raw, country), normalized(caller, country)];
     let mut entries = CallerList(turn.document(list)?).entries().map(|(_, entry)| entry);
     entries.find(|entry| has_caller(*entry, &spellings, country))
 }

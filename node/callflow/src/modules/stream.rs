@@ -40,7 +40,7 @@ fn is_branch(name: &str) -> bool {
 }
 
 fn wish(turn: &Turn<'_>, listens: bool) -> Option<Fields> {
-    stream_wish(turn.data, listens, (&turn.facts.caller_number, &turn.route.number)).ok()
+    stream_wish(turn.data, listens, (turn.facts.caller_as_received(), &turn.route.number)).ok()
 }
 
 /// None if the call's switch or the node cannot carry streams.

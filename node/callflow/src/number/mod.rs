@@ -6,6 +6,7 @@ mod class;
 mod dialed;
 mod emergency;
 mod habits;
+mod inbound;
 mod patterns;
 mod plan;
 mod prefixes;
@@ -23,9 +24,11 @@ pub use emergency::{
     is_emergency,
 };
 pub use habits::{is_routable, without_end_key};
+pub use inbound::{DID_SOURCES, caller_in_e164, did_in, did_variable};
 pub use short::Cost;
 
 pub(crate) use habits::{is_routable_in, with_area_code, withheld};
+pub(crate) use inbound::is_did;
 pub(crate) use plan::{Country, country};
 pub(crate) use prefixes::{dialled_abroad, dialled_at_home};
 pub(crate) use ringing::ringing_tone;

@@ -1,6 +1,6 @@
 //! TLS to the local node. The command line accepts only the certificate that the node has left in
 //! its data directory, regardless of its issuer and names: only the node's own user can write
-//! there.
+//! there. Without a pin, a connection only serves to read a certificate.
 
 use std::io;
 use std::net::IpAddr;
@@ -13,6 +13,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
 use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
 
 /// Performs the TLS handshake.
 pub async fn connect(
@@ -22,6 +23,21 @@ pub async fn connect(
 ) -> io::Result<BoxStream> {
     let certificate =
         CertificateDer::from_pem_slice(certificate_pem.as_bytes()).map_err(io::Error::other)?;
+    Ok(Box::new(handshake(stream, Some(certificate), address).await?))
+}
+
+/// The certificate that a server presents without SNI, in DER. It is not verified.
+pub async fn presented(stream: BoxStream, address: IpAddr) -> io::Result<Vec<u8>> {
+    let stream = handshake(stream, None, address).await?;
+    let own = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
+    Ok(own.map(|own| own.to_vec()).unwrap_or_default())
+}
+
+async fn handshake(
+    stream: BoxStream,
+    certificate: Option<CertificateDer<'static>>,
+    address: IpAddr,
+) -> io::Result<TlsStream<BoxStream>> {
     let provider = Arc::new(ring::default_provider());
     let verifier = Pinned { certificate, provider: provider.clone() };
     let config = ClientConfig::builder_with_provider(provider)
@@ -30,14 +46,12 @@ pub async fn connect(
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
-    let stream =
-        TlsConnector::from(Arc::new(config)).connect(ServerName::from(address), stream).await?;
-    Ok(Box::new(stream))
+    TlsConnector::from(Arc::new(config)).connect(ServerName::from(address), stream).await
 }
 
 #[derive(Debug)]
 struct Pinned {
-    certificate: CertificateDer<'static>,
+    certificate: Option<CertificateDer<'static>>,
     provider: Arc<CryptoProvider>,
 }
 
@@ -50,7 +64,7 @@ impl ServerCertVerifier for Pinned {
         _ocsp_response: &[u8],
         _now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        if *end_entity == self.certificate {
+        if self.certificate.as_ref().is_none_or(|pin| end_entity == pin) {
             Ok(ServerCertVerified::assertion())
         } else {
             Err(CertificateError::ApplicationVerificationFailure.into())

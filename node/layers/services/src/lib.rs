@@ -40,6 +40,8 @@ mod stewards;
 #[cfg(feature = "server")]
 pub mod streams;
 #[cfg(feature = "server")]
+mod trunk_certificates;
+#[cfg(feature = "server")]
 pub mod webhooks;
 #[cfg(feature = "server")]
 pub mod what_if;

@@ -35,6 +35,22 @@ impl GatewayState {
     }
 }
 
+/// An inbound call that was refused.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct RefusedCall {
+    /// When it last happened, in Unix milliseconds.
+    pub at_ms: u64,
+    /// The IP address that it came from.
+    pub source: String,
+    /// The called number.
+    pub number: String,
+    /// `unknown_number`, `no_did`, `foreign_number`, `ambiguous` or `unknown_source`.
+    pub reason: String,
+    /// The reason in words, and what to do about it.
+    pub why: String,
+}
+
 /// A carrier's published settings. They have not been tried against the live service.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

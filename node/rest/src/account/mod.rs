@@ -14,7 +14,7 @@ mod retention;
 mod route;
 mod settings;
 
-pub use carriers::{GatewayState, TrunkPreset, TrunkTestStep};
+pub use carriers::{GatewayState, RefusedCall, TrunkPreset, TrunkTestStep};
 pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
 pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
 pub use import::{ImportedAudio, ImportedDocument};
@@ -61,6 +61,7 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<ProbeResult>();
     schemas.subschema_for::<RatedeckImport>();
     schemas.subschema_for::<RatedeckUser>();
+    schemas.subschema_for::<RefusedCall>();
     schemas.subschema_for::<RefusedLogin>();
     schemas.subschema_for::<RetentionPeriod>();
     schemas.subschema_for::<StarCode>();

@@ -1,6 +1,11 @@
 //! `fipple carrier` and `fipple carriers`.
 
 mod add;
+mod approval;
+mod change;
+mod flags;
+
+use std::time::Duration;
 
 use clap::Subcommand;
 use fipple_cluster::net::Host;
@@ -9,12 +14,13 @@ use fipple_pbx::carriers::presets;
 use fipple_pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
-use fipple_rest::account::{GatewayState, TrunkTestStep};
+use fipple_rest::account::{GatewayState, RefusedCall, TrunkTestStep};
 use fipple_rest::operator::{ManagedSwitch, Switch, SwitchApiResult};
 use fipple_rest::read;
 use fipple_store::documents::database_of;
 use hyper::Method;
 use serde_json::{Value, json};
+use tokio::time::sleep;
 
 use super::client::{Client, segment};
 use super::listings::all_switches;
@@ -22,6 +28,11 @@ use super::lookup::{ListedAccount, find_account, list_accounts, quoted};
 use super::output::{print, print_json};
 use super::table::{Table, cell, or_dash};
 use crate::Error;
+use fipple_store::journal::time_text;
+
+/// How long a command waits for a new gateway to come up, and how often it looks.
+const STATE_PAUSE: Duration = Duration::from_millis(500);
+const STATE_LOOKS: usize = 20;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -42,6 +53,16 @@ pub(super) enum Carrier {
     /// Add a carrier, which connects an account with the public telephone network
     #[command(after_help = EXAMPLES)]
     Add(Box<add::Add>),
+    /// Change a carrier's password or settings. Calls through it continue
+    #[command(after_help = change::EXAMPLES)]
+    Change(Box<change::Change>),
+    /// List the latest inbound calls that were refused, and why
+    Refused {
+        /// The account's name or ID
+        account: String,
+        /// The carrier's name or ID
+        carrier: String,
+    },
     /// List the presets for `carrier add`
     Presets,
     /// Test a carrier step by step: DNS, the connection, the registration and a call
@@ -71,12 +92,53 @@ pub(super) async fn carrier(
 ) -> Result<(), Error> {
     match command {
         Carrier::Add(add) => add::create(client, host, *add, json).await,
+        Carrier::Change(change) => change::apply(client, host, *change, json).await,
+        Carrier::Refused { account, carrier } => refused(client, &account, &carrier, json).await,
         Carrier::Presets => list_presets(json),
         Carrier::Test { account, carrier, call } => {
             test(client, (&account, &carrier), call, json).await
         }
         Carrier::Remove { account, carrier } => remove(client, &account, &carrier, json).await,
     }
+}
+
+/// Prints the state of a carrier's gateways once none is pending.
+async fn show_settled(
+    client: &Client,
+    account: &ListedAccount,
+    carrier: &str,
+    json: bool,
+) -> Result<(), Error> {
+    let mut states = Vec::new();
+    for _ in 0..STATE_LOOKS {
+        states = states_of(client, std::slice::from_ref(account), Some(carrier)).await?;
+        if !states.iter().any(|(_, gateway)| gateway.is_pending()) {
+            break;
+        }
+        sleep(STATE_PAUSE).await;
+    }
+    if json {
+        return print_json(&json!({ "id": carrier, "gateways": as_json(&states) }));
+    }
+    print(&table(&states).render())
+}
+
+async fn refused(client: &Client, account: &str, wanted: &str, json: bool) -> Result<(), Error> {
+    let account = find_account(client, account).await?;
+    let id = find(client, &account, wanted).await?;
+    let answer = client.get(&format!("{}/resources/{id}/refused_calls", account.path())).await?;
+    let calls: Vec<RefusedCall> = read(&answer)?;
+    if json {
+        return print_json(&answer);
+    }
+    if calls.is_empty() {
+        return print("no refused calls are listed for this carrier");
+    }
+    let mut table = Table::new(["TIME", "SOURCE", "NUMBER", "WHY"]);
+    for RefusedCall { at_ms, source, number, why, .. } in calls {
+        table.row([time_text(at_ms), source, number, why]);
+    }
+    print(&table.render())
 }
 
 fn list_presets(json: bool) -> Result<(), Error> {

@@ -205,7 +205,9 @@ fn answer(turn: &Turn<'_>, place: PlayedMessage<'_>) -> Move {
 fn caller(turn: &Turn<'_>, message: &str) -> Option<String> {
     turn.facts.device.as_ref()?;
     let number = Message(turn.document(message)?).caller_number();
-    (!number.is_empty()).then(|| meant(turn, number))
+    // A message has the number in the carrier's format.
+    crate::number::caller_in_e164(number, "", &turn.program.account.country)
+        .or_else(|| (!number.is_empty()).then(|| meant(turn, number)))
 }
 
 /// A copy of a message for another mailbox.

@@ -1,16 +1,16 @@
-//! Whether an account's carriers are up, and presets for new ones.
+//! Whether an account's carriers are up, which calls they have refused, and presets for new ones.
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::Coded;
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
-use fipple_pbx::carriers::presets;
 use fipple_pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
+use fipple_pbx::carriers::{presets, refusals};
 
-use super::all_of;
+use super::{all_of, kind};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
@@ -21,7 +21,18 @@ use crate::switches::broadcast::{ask_all, ask_attached};
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/status";
     let presets = "/v2/accounts/{account_id}/resources/presets";
+    let refused = "/v2/accounts/{account_id}/resources/{id}/refused_calls";
     vec![
+        account_route(
+            Method::GET,
+            refused,
+            AccountAdmin,
+            list_refused,
+            "List refused inbound calls",
+        )
+        .describe("The latest come first. A switch forgets them when it restarts.")
+        .returns(List("RefusedCall"))
+        .errors(&[503]),
         account_route(Method::GET, path, AccountAdmin, status, "List the states of the gateways")
             .returns(List("GatewayState"))
             .errors(&[503]),
@@ -32,6 +43,19 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn list_presets(_: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&presets::all())?.into_response())
+}
+
+async fn list_refused(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, place) = (&request.state, request.place(kind("resources")?));
+    state.accounts.stored(&Rights::All, place).await?;
+    let mut calls = Vec::new();
+    for question in refusals::questions(place.account, place.id) {
+        for (_, answer) in ask_attached(state, &question).await? {
+            calls.extend(refusals::read(&answer));
+        }
+    }
+    calls.sort_by_key(|call| std::cmp::Reverse(call.at_ms));
+    Ok(Success::coded(Coded::<Vec<_>>::from_iter(calls))?.into_response())
 }
 
 /// The account's gateways on each attached switch that may serve it.

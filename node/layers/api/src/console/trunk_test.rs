@@ -202,6 +202,7 @@ impl Test<'_> {
                 )));
             }
         }
+        let needs_own_name = check == Some(Check::Name) && !server.has_wildcard_in(self.trunk);
         let (id, how) = (state.accounts.new_id()?, transport.word().to_uppercase());
         Ok(match ping(&state.host, (server, address), transport, &id).await {
             Err(error) => Failed(message!(
@@ -210,7 +211,7 @@ impl Test<'_> {
                 address,
                 Message::plain(&error)
             )),
-            Ok(reply) if reply.has_only_wildcard && check == Some(Check::Name) => Failed(message!(
+            Ok(reply) if reply.has_only_wildcard && needs_own_name => Failed(message!(
                 "the certificate covers {0} only by a wildcard, which the switch refuses: see \
                  docs/office/carriers.md",
                 server.name()

@@ -18,7 +18,7 @@ use serde_json::{Map, Value};
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::attached::claims::Deciders;
 use crate::switch::Fallback;
-use crate::switch::scripts::{Feature, Features};
+use crate::switch::scripts::{Feature, Features, Link};
 use crate::switch::stored::CALLFLOWS_REALM;
 
 /// Decides the steps of accounts' calls. The owner of a call asks for each step once.
@@ -188,7 +188,10 @@ impl SwitchStore<'_> {
         });
         Ok(variables.collect())
     }
+}
 
+#[async_trait]
+impl Link for SwitchStore<'_> {
     async fn api(&self, command: String) -> Result<String, Refusal> {
         let gone = || Refusal::UnknownChannel { channel: self.call.to_owned() };
         let (switch, attached) = self.owned.way_to(self.call).ok_or_else(gone)?;

@@ -5,13 +5,17 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 58] = [
+pub const SCRIPTS: [(&str, Packed); 62] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
     ("fipple_credit.lua", packed!("fipple_credit.lua")),
+    ("fipple_offer.lua", packed!("fipple_offer.lua")),
+    ("fipple_silence.lua", packed!("fipple_silence.lua")),
+    ("fipple_hold.lua", packed!("fipple_hold.lua")),
+    ("fipple_headers.lua", packed!("fipple_headers.lua")),
     ("fipple_invite.lua", packed!("fipple_invite.lua")),
     ("fipple_gateway.lua", packed!("fipple_gateway.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
@@ -67,11 +71,12 @@ pub const SCRIPTS: [(&str, Packed); 58] = [
 ];
 
 /// The XML that every switch has unchanged, by its path in the configuration directory.
-pub const FRAGMENTS: [(&str, Packed); 9] = [
+pub const FRAGMENTS: [(&str, Packed); 10] = [
     ("dialplan/fipple/overload.xml", packed!("overload.xml")),
     ("dialplan/fipple/carrier_call.xml", packed!("carrier_call.xml")),
     ("dialplan/fipple_phones.xml", packed!("phones.xml")),
     ("dialplan/public/00_fipple_carriers.xml", packed!("carriers.xml")),
+    ("dialplan/public/zz_fipple_servers.xml", packed!("servers.xml")),
     ("chatplan/fipple.xml", packed!("chatplan.xml")),
     ("sip_profiles/external/fipple.xml", packed!("gateways.xml")),
     ("directory/fipple_phones.xml", packed!("directory.xml")),

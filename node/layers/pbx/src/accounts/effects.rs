@@ -4,8 +4,8 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_cluster::PERMANENT_AGENTS_FORMAT;
-use fipple_model::{CallForward, Device, Document, Fields, Queue};
+use fipple_cluster::{PERMANENT_AGENTS_FORMAT, TRUNK_SETTINGS_FORMAT};
+use fipple_model::{CallForward, Device, Document, Fields, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
 use super::{Accounts, Place, Problems, Rejection};
@@ -19,7 +19,35 @@ fn forward_of(party: &Fields) -> Option<&str> {
     Device::new("", party).settings().forwarding().map(CallForward::number)
 }
 
+/// The fields of a document that need [`TRUNK_SETTINGS_FORMAT`].
+fn recent_settings(kind: &str, fields: &Fields) -> Vec<&'static str> {
+    let (trunk, device) = (Trunk::new("", fields), Device::new("", fields));
+    let all: &[_] = match kind {
+        "resource" => &[
+            ("did_source", trunk.did_source().is_some()),
+            ("default_destination", trunk.default_destination().is_some()),
+            ("filter_headers", trunk.filters_headers()),
+            ("gateways", trunk.gateways().any(|it| it.has_login_in_contact())),
+        ],
+        "device" => &[
+            ("media.own_hold_music", device.has_own_hold_music()),
+            ("media.prefer_opus", device.prefers_opus()),
+        ],
+        _ => &[],
+    };
+    all.iter().filter_map(|(field, is_set)| is_set.then_some(*field)).collect()
+}
+
 impl Accounts {
+    /// A default in the schema would change existing trunks too.
+    pub(super) fn filter_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
+        if place.kind.name == "resource"
+            && self.documents().members_behind(TRUNK_SETTINGS_FORMAT).is_empty()
+        {
+            fields.entry("filter_headers").or_insert(true.into());
+        }
+    }
+
     pub(super) async fn check_effects(
         &self,
         place: Place<'_>,
@@ -46,6 +74,24 @@ impl Accounts {
             let why =
                 message!("start or upgrade node {0} first: it could log these agents out", node);
             return refuse("permanent_agents", "invalid", why);
+        }
+        let [had, has] = [before, after].map(|fields| recent_settings(place.kind.name, fields));
+        if let Some(field) = has.into_iter().find(|it| !had.contains(it))
+            && let Some(node) = self.documents().members_behind(TRUNK_SETTINGS_FORMAT).first()
+        {
+            let why =
+                message!("start or upgrade node {0} first: it would ignore this setting", node);
+            return refuse(field, "invalid", why);
+        }
+        if place.kind.name == "resource" {
+            let [old, new] = [before, after].map(|fields| Trunk::new("", fields));
+            if let Some(number) = new.default_destination()
+                && old.default_destination() != Some(number)
+                && (number == "no_match" || !self.has_callflow(place.account, number).await?)
+            {
+                let why = message!("{0} is not an extension of this account", number);
+                return refuse("default_destination", "invalid", why);
+            }
         }
         let new = mac_of(after).filter(|new| mac_of(before).as_ref() != Some(new));
         if new.is_none() || place.kind.name != "device" {

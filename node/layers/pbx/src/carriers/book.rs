@@ -2,7 +2,6 @@
 //! each change.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 
 use fipple_base::Error;
 use fipple_callflow::gateway_name;
@@ -10,7 +9,6 @@ use fipple_model::{Account, Device, Document, Gateway, Party, Trunk, is_enabled}
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 use serde_json::{Map, Value};
 
-use super::gateway::networks;
 use crate::emergency_numbers::country;
 
 /// The kind of documents that describe carriers.
@@ -239,19 +237,10 @@ impl Book {
             .flat_map(|((_, id), fields)| Trunk::new(id, fields).gateways())
             .filter(|gateway| gateway.is_enabled())
     }
-
-    /// The accounts whose carriers send calls from this address.
-    pub(super) fn senders(&self, address: IpAddr) -> BTreeSet<String> {
-        let sends = |fields: &Map<String, Value>| {
-            is_enabled(fields) && networks(fields).any(|network| network.contains(address))
-        };
-        let senders = self.carriers().filter(|(_, fields)| fields.is_some_and(sends));
-        senders.map(|((account, _), _)| account.clone()).collect()
-    }
 }
 
 /// The fields of a document; none if there is no such document here.
-async fn read(
+pub(super) async fn read(
     documents: &Documents,
     account: &str,
     document: &str,

@@ -15,7 +15,7 @@ use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
 
-use self::Setting::{Note, Param, Variable};
+use self::Setting::{Note, Outbound, Param, Variable};
 use super::addresses::Network;
 use super::server::Server;
 
@@ -64,6 +64,8 @@ enum Setting {
     Param(&'static str, String),
     /// For its calls in both directions.
     Variable(&'static str, String),
+    /// For its outbound calls.
+    Outbound(&'static str, String),
     /// For `fipple_gateway.lua`, which reads the file. A change needs no restart.
     Note(&'static str, String),
 }
@@ -252,6 +254,8 @@ pub(super) fn gateway(
         return Err(GatewayProblem::ProxyNotAllowed);
     }
     let next_hop = proxy.as_ref().unwrap_or(&server);
+    let has_wildcard = settings.transport() == Transport::Tls && next_hop.has_wildcard_in(trunk);
+    let wildcard_uri = next_hop.wildcard_uri().filter(|_| has_wildcard);
     let (is_pinned, next_hop) = (next_hop.is_pinned_by(trunk), next_hop.to_string());
     let registrars: Vec<_> = trunk.registrars(&next_hop).iter().map(ToString::to_string).collect();
     let domain = settings.realms().map(str::trim).find_map(Server::host);
@@ -268,15 +272,19 @@ pub(super) fn gateway(
             (!login.is_empty()).then(|| ("auth-username", login.to_owned())),
             domain.clone().map(|domain| ("from-domain", domain)),
             Some(("caller-id-in-from", shows_caller.to_string())),
-            // The dialled number is in the request, or else in the header To.
-            Some(("extension", "auto".to_owned())),
+            Some(match settings.has_login_in_contact() {
+                // The extension defaults to the username.
+                true => ("extension-in-contact", "true".to_owned()),
+                // The dialed number is in the request, or else in the header To.
+                false => ("extension", "auto".to_owned()),
+            }),
             Some(("context", "fipple_carriers".to_owned())),
             is_pinged.then(|| ("ping", PING_SECONDS.to_string())),
             is_pinged.then(|| ("ping-max", PINGS_LOST.to_string())),
             // With fewer answers than this, the switch sends no more calls there.
             (is_pinged && is_emergency && !registers).then(|| ("ping-min", "0".to_owned())),
             (transport != Transport::Udp).then(|| ("register-transport", transport.word().into())),
-            proxy_uri().map(|uri| ("register-proxy", uri)),
+            wildcard_uri.clone().or_else(proxy_uri).map(|uri| ("register-proxy", uri)),
             proxy_uri().map(|uri| ("outbound-proxy", uri)),
             // Otherwise each challenge makes mod_sofia look up the server, which may have no
             // address, and all SIP waits while DNS is silent.
@@ -294,7 +302,9 @@ pub(super) fn gateway(
         let notes = is_pinned.then(|| {
             [Note("fipple-pinned", "true".into()), Note("fipple-registrars", registrars.join(" "))]
         });
-        params.chain(variables).chain(notes.into_iter().flatten())
+        // `outbound-proxy` keeps the real name, by which mod_sofia accepts challenges.
+        let route = wildcard_uri.clone().map(|uri| Outbound("sip_route_uri", uri));
+        params.chain(variables).chain(route).chain(notes.into_iter().flatten())
     };
     let password = (settings.password().unwrap_or(&Value::Null), secret);
     let probe = (is_pinged && registers)
@@ -325,6 +335,13 @@ fn written(
             }
             Note(name, value) => params += &line("param", name, &value),
             Variable(name, value) => variables += &line("variable", name, &value),
+            Outbound(name, value) => {
+                let value = attribute(&value);
+                let _ = writeln!(
+                    variables,
+                    "<variable name=\"{name}\" value=\"{value}\" direction=\"outbound\"/>"
+                );
+            }
         }
     }
     // The mark is no secret, so it depends on the password only as the document has it: encrypted.
@@ -515,6 +532,7 @@ mod tests {
             json!({ "format_from_uri": true }),
             json!({ "transport": "tcp" }),
             json!({ "srtp": true }),
+            json!({ "login_in_contact": true }),
             json!({ "outbound_proxy": "192.0.2.9" }),
             json!({ "auth_username": "other" }),
             json!({ "expire_seconds": 600 }),

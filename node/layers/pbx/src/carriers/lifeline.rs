@@ -1,4 +1,4 @@
-//! Lifelines: copies of gateways that carry emergency calls while the gateway itself cannot.
+//! Lifelines: copies of gateways that carry calls while the gateway itself cannot.
 //!
 //! FreeSWITCH refuses calls through a gateway that has failed to register, and looks up its server
 //! before it answers a challenge. Both fail without DNS. A lifeline neither registers nor pings,

@@ -9,9 +9,12 @@
 //! `failover` moves it between them, by what its `survey` finds and by the timers in `standby`.
 //!
 //! `emergency` and `lifeline` let a switch connect emergency calls without nodes and without DNS.
+//!
+//! `senders` finds the trunks of an inbound call, and `refusals` lists those that were refused.
 
 mod addresses;
 mod book;
+pub(crate) mod caller_forms;
 pub mod emergency;
 mod failover;
 mod gateway;
@@ -19,6 +22,8 @@ mod lifeline;
 #[cfg(feature = "server")]
 pub mod ping;
 pub mod presets;
+pub mod refusals;
+pub(crate) mod senders;
 mod server;
 mod service;
 mod standby;
@@ -27,19 +32,24 @@ mod survey;
 #[cfg(test)]
 mod tests;
 pub mod trunk;
+#[cfg(feature = "server")]
+pub mod wildcard;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use addresses::Network;
 use book::Book;
 use fipple_base::Error;
 use fipple_model::Trunk;
-use fipple_store::documents::{Documents, database_of};
-pub use gateway::{ADDRESSES, GatewayPosition, problem};
+use fipple_store::documents::Documents;
+pub use gateway::{ADDRESSES, GatewayPosition, GatewayProblem, problem};
 pub use server::Server;
 use service::Duties;
 use tokio::sync::{Mutex, watch};
+
+/// The channel variable with a DID that a node has found in a header.
+pub(crate) const DID_VARIABLE: &str = "fipple_did";
 
 /// The carriers of all accounts that this node keeps. Cloning is cheap: clones share what they
 /// know.
@@ -73,26 +83,5 @@ impl Carriers {
             is_it.then(|| fipple_callflow::gateway_name(account, carrier, 0))
         });
         Ok(named.collect())
-    }
-
-    /// The accounts to which a carrier may deliver calls, beside the accounts below them. `carrier`
-    /// is what the switch says: a gateway or an address. None if the carrier belongs to the
-    /// operator, and delivers calls to all accounts.
-    ///
-    /// # Errors
-    /// If the documents cannot be read at the moment.
-    pub(crate) async fn receivers(&self, carrier: &str) -> Result<BTreeSet<String>, Error> {
-        if let Ok(address) = carrier.parse() {
-            let mut book = self.book.lock().await;
-            book.refresh(&self.documents).await?;
-            return Ok(book.senders(address));
-        }
-        // The gateways of accounts begin with the account's ID.
-        let Some((account, _)) = carrier.split_once('-') else { return Ok(BTreeSet::new()) };
-        let found = self.documents.get(&database_of(account), account).await;
-        match found {
-            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(BTreeSet::new()),
-            found => Ok(found?.map(|_| account.to_owned()).into_iter().collect()),
-        }
     }
 }

@@ -26,7 +26,7 @@ const LINE_MAX_BYTES: u64 = 200;
 pub struct Reply {
     /// Such as `200 OK`. Many carriers ignore OPTIONS from an address that they do not know.
     pub response: Option<String>,
-    /// Whether its certificate covers the name only by a wildcard, which FreeSWITCH refuses.
+    /// Whether its certificate covers the name only by a wildcard.
     pub has_only_wildcard: bool,
 }
 
@@ -72,7 +72,7 @@ async fn connect(
     Ok((Box::new(stream), !is_named && server.name().parse::<std::net::IpAddr>().is_err()))
 }
 
-fn has_name(certificate: &[u8], name: &str) -> bool {
+pub(super) fn has_name(certificate: &[u8], name: &str) -> bool {
     let Ok((_, certificate)) = X509Certificate::from_der(certificate) else { return false };
     let names = certificate.subject_alternative_name().ok().flatten();
     let mut names = names.iter().flat_map(|names| &names.value.general_names);

@@ -29,6 +29,11 @@ impl Server {
         Ok((Self { host, port }, proxy.transpose()?))
     }
 
+    /// Where a gateway's requests go: its outbound proxy, or else its server.
+    pub fn next_hop(gateway: Gateway<'_>) -> Option<Self> {
+        Self::of(gateway).ok().map(|(server, proxy)| proxy.unwrap_or(server))
+    }
+
     /// Reads `HOST` or `HOST:PORT`.
     pub fn parse(text: &str) -> Option<Self> {
         // An IPv6 address without a port has colons too.
@@ -83,6 +88,23 @@ impl Server {
     pub fn is_approved_by(&self, trunk: Trunk<'_>) -> bool {
         trunk.trusted_names().any(|name| name.eq_ignore_ascii_case(&self.host))
             || self.is_trusted_by(trunk)
+    }
+
+    /// The only wildcard that covers its name (RFC 9525, section 6.3).
+    pub(super) fn wildcard(&self) -> Option<String> {
+        let (_, domain) = self.host.split_once('.').filter(|_| self.network().is_none())?;
+        domain.contains('.').then(|| format!("*.{domain}"))
+    }
+
+    /// Whether its certificate is known to have only that.
+    pub fn has_wildcard_in(&self, trunk: Trunk<'_>) -> bool {
+        trunk.wildcard_names().any(|name| name.eq_ignore_ascii_case(&self.host))
+    }
+
+    /// Sofia-SIP connects to `maddr`, and compares the host with the certificate's names as text.
+    pub(super) fn wildcard_uri(&self) -> Option<String> {
+        let named = Self { host: self.wildcard()?, port: self.port };
+        Some(format!("sip:{named};maddr={};transport=tls", self.host))
     }
 
     /// mod_sofia accepts challenges only from what precedes the last colon

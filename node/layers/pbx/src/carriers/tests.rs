@@ -324,8 +324,8 @@ async fn a_carrier_delivers_calls_to_its_own_account() {
         ("telco", vec![]),
         ("telco-west", vec![]),
     ] {
-        let found = lab.carriers.receivers(carrier).await.unwrap();
-        assert_eq!(found.into_iter().collect::<Vec<_>>(), accounts, "{carrier}");
+        let found = lab.carriers.senders(carrier, &[]).await.unwrap();
+        assert_eq!(found.iter().map(|it| &*it.account).collect::<Vec<_>>(), accounts, "{carrier}");
     }
 }
 

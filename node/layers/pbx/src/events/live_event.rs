@@ -178,12 +178,17 @@ impl LiveEvent {
         let is_called = header(names::CALL_DIRECTION).is_some_and(|way| way == "outbound");
         let callee_name =
             variable("effective_caller_id_name").filter(|_| is_called && device.is_some());
+        let from = header(names::CALLER_CALLER_ID_NUMBER).map(|number| {
+            crate::carriers::caller_forms::in_event(&number, |name| {
+                header(name).unwrap_or_default()
+            })
+        });
         let content = json!({
             "call_id": call,
             "leg_id": leg,
             "other_leg_id": header(names::OTHER_LEG_UNIQUE_ID),
             "direction": header(names::CALL_DIRECTION),
-            "from": header(names::CALLER_CALLER_ID_NUMBER),
+            "from": from,
             "from_name": header(names::CALLER_CALLER_ID_NAME),
             "to": header(names::CALLER_DESTINATION_NUMBER),
             "callee_id_number": called_number(|name| header(name).unwrap_or_default()),

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::record::{Record, source};
 use super::{charges, damaged, facts};
+use crate::carriers::{DID_VARIABLE, caller_forms};
 
 /// How far the switch's clock may be ahead, in milliseconds. Beyond that it is wrong, and its
 /// records would stay at the top of every list.
@@ -32,8 +33,9 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let is_outbound = variables.direction() == "outbound";
     // Between switches, a phone goes by the name of its registration.
     let remote_phone = variables.remote_phone().and_then(|login| Some(login.split_once('@')?.0));
+    let did = Some(variables.named(DID_VARIABLE)).filter(|it| !it.is_empty() && !is_outbound);
     let destination =
-        remote_phone.or(first("called")).or(profile.destination()).unwrap_or_default();
+        remote_phone.or(did).or(first("called")).or(profile.destination()).unwrap_or_default();
     // The switch calls a phone by the name in its registration, which tells people nothing.
     let called = variables.dialed_user().filter(|_| is_outbound).unwrap_or(destination);
     let dialed = profile.originators().next().and_then(|caller| caller.destination());
@@ -68,6 +70,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         own.filter(|_| !is_outbound).unwrap_or(shown).to_owned()
     };
 
+    let forms = variables.named(caller_forms::VARIABLE);
     let ended_at_ms = variables.ended_us().and_then(time_ms).unwrap_or(now_ms);
     let mut record = Record {
         ended_at_ms,
@@ -83,7 +86,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         switch: switch.to_owned(),
         direction: variables.direction().to_owned(),
         caller_id_name: caller_id("name", profile.caller_name()),
-        caller_id_number: caller_id("number", caller),
+        caller_id_number: caller_forms::as_received(&caller_id("number", caller), forms).to_owned(),
         callee_id_name: variables.callee_name().or(own_name).unwrap_or_default().to_owned(),
         destination_number: dialed.unwrap_or(called).to_owned(),
         callee_id_number: called.to_owned(),

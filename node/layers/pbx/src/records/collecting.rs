@@ -163,6 +163,15 @@ impl<A: Link + Send> Collector<'_, A> {
             let (at_ms, kind) = (record.created_at_ms, EventKind::Offered);
             record.events.insert(0, Event { at_ms, kind, user, ..Event::default() });
         }
+        // No node sees such a call. The stock dialplan ends it normally.
+        if [&record.account, &record.carrier, &record.other_leg].iter().all(|it| it.is_empty())
+            && record.direction == "inbound"
+            && record.answered_at_ms.is_none()
+            && matches!(&*record.hangup_cause, "NO_ROUTE_DESTINATION" | "NORMAL_CLEARING")
+            && let Some(refused) = numbers.refusal_for(&record.destination_number).await
+        {
+            refused.note(self, cdr.variables().named("sip_network_ip"), record.ended_at_ms).await;
+        }
         if record.account.is_empty() && record.direction == "inbound" && !record.carrier.is_empty()
         {
             match numbers.account_for(&record.carrier, &record.destination_number).await {

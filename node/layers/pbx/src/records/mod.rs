@@ -112,6 +112,11 @@ pub(crate) trait Numbers: Send + Sync {
     /// The account for a call from a carrier; none if no account has the dialled number.
     async fn account_for(&self, carrier: &str, dialled: &str) -> Result<Option<String>, Error>;
 
+    /// How to list a call from an unknown address; none unless it was for an account's DID.
+    async fn refusal_for(&self, _dialed: &str) -> Option<crate::carriers::refusals::Refused> {
+        None
+    }
+
     /// Who uses a device now.
     async fn user_of(&self, account: &str, device: &str) -> Option<String>;
 

@@ -14,18 +14,18 @@ use super::Router;
 const ANONYMOUS: [&str; 6] = ["", "0000000000", "anonymous", "private", "restricted", "unknown"];
 
 impl Router {
-    /// Whether the account rejects calls from outside with this caller's number.
+    /// Whether the account rejects calls from outside with any of these caller IDs.
     pub(super) async fn is_blocked(
         &self,
         account: &Account,
-        caller: &str,
+        callers: &[&str],
         call: Option<&AccountCall<'_>>,
     ) -> Result<bool, Error> {
         let database = database_of(&account.id);
         for id in account.view().blacklist_ids() {
             let list = self.documents.get(&database, id).await?;
             let list = list.map(|list| list.fields()).unwrap_or_default();
-            if blocks(&list, caller, &account.country) {
+            if callers.iter().any(|caller| blocks(&list, caller, &account.country)) {
                 return Ok(true);
             }
             // A carrier may assert the number that the caller withholds.

@@ -69,7 +69,10 @@ impl Router {
         let account = self.account(call.account).await?;
         let first = match call.device {
             Some(_) => Some(self.selection(&account, call.number, true).await?),
-            None => self.inbound_selection(&account, call.caller_number, call.number, None).await?,
+            None => {
+                self.inbound_selection(&account, &[call.caller_number], (call.number, None), None)
+                    .await?
+            }
         };
         let Some(first) = first else {
             let number = call.number.to_owned();

@@ -8,7 +8,7 @@ use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::json;
 
 use super::Router;
-use super::origin::forms;
+use super::origin::{forms, is_within};
 use super::selection::{Rule, Selection};
 use crate::emergency_callback::EmergencyCaller;
 
@@ -16,21 +16,24 @@ use crate::emergency_callback::EmergencyCaller;
 const CALLBACK_RING_SECONDS: u64 = 30;
 
 impl Router {
-    /// What an outside caller reaches; none if the caller is blacklisted.
+    /// What an outside caller reaches; none if the caller is blacklisted in any of these forms.
     pub(super) async fn inbound_selection(
         &self,
         account: &Account,
-        caller: &str,
-        dialed: &str,
+        callers: &[&str],
+        (dialed, default): (&str, Option<&str>),
         call: Option<&AccountCall<'_>>,
     ) -> Result<Option<Selection>, Error> {
-        let is_blocked = self.is_blocked(account, caller, call).await?;
+        let is_blocked = self.is_blocked(account, callers, call).await?;
         let device = self.awaiting_callback(account, dialed).await;
         // Dispatchers often withhold their number, so no blacklist stops a callback.
         if is_blocked && device.is_none() {
             return Ok(None);
         }
         let mut selection = self.selection(account, dialed, false).await?;
+        if let (Rule::Nothing, Some(extension)) = (&selection.rule, default) {
+            selection = self.selection(account, extension, false).await?;
+        }
         if let Some(id) = device {
             let data =
                 json!({ "id": id, "timeout": CALLBACK_RING_SECONDS, "emergency_callback": true });
@@ -51,7 +54,7 @@ impl Router {
         let all = self.emergency_callers.get(&self.documents, &account.id, read).await.ok()?;
         let waiting = all.iter().filter(|it| {
             it.is_recent(self.host.clock.unix_ms())
-                && forms(dialed, std::slice::from_ref(account)).contains(&it.callback_number)
+                && forms(dialed, &[&account.country]).contains(&it.callback_number)
         });
         waiting.max_by_key(|it| it.called_at_ms).map(|it| it.device_id.clone())
     }
@@ -59,11 +62,14 @@ impl Router {
     /// Whether a carrier's call to this number arrives in this account.
     pub async fn receives(&self, account: &str, number: &str) -> Result<bool, Error> {
         let trunks = self.documents.find_all(&database_of(account), TYPE_INDEX, "resource").await?;
-        let mut receivers = Vec::new();
-        if trunks.iter().any(|trunk| fipple_model::is_enabled(&trunk.fields())) {
-            receivers.push(self.account(account).await?);
+        if !trunks.iter().any(|trunk| fipple_model::is_enabled(&trunk.fields())) {
+            return Ok(self.number_owner(number, &[]).await?.is_some_and(|it| it.id == account));
         }
-        Ok(self.account_with(number, &receivers).await?.is_some_and(|found| found.id == account))
+        let own = self.account(account).await?;
+        match self.number_owner(number, &[&own.country]).await? {
+            Some(owner) if is_within(&owner, account) => Ok(owner.id == account),
+            _ => Ok(self.select(&own, number, false).await?.is_some()),
+        }
     }
 }
 

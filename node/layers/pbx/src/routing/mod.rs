@@ -1,13 +1,17 @@
 //! Finds the callflow for each call of an account, and decides its steps.
 //!
-//! `origin` finds the account that a call belongs to, `selection` and `programs` the callflow,
-//! `lookups` what a step has to know, and `voices` the language. `pivot` asks web servers. The
-//! decision itself is made by [`fipple_callflow::engine`], also for a `dry_run`.
+//! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
+//! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
+//! `pivot` asks web servers. The decision itself is made by [`fipple_callflow::engine`], also for a
+//! `dry_run`.
 
+mod arrival;
 mod blacklists;
+mod did;
 mod dry_run;
 mod expiry;
 mod inbound;
+mod keys;
 mod lookups;
 mod origin;
 pub mod outside;
@@ -23,6 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 
+use arrival::Entry;
 use async_trait::async_trait;
 pub use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
@@ -51,7 +56,7 @@ use voices::Voices;
 
 use crate::accounts::Rejection;
 use crate::ancestors::Chains;
-use crate::carriers::Carriers;
+use crate::carriers::{Carriers, caller_forms};
 use crate::emergency_callback::EmergencyCaller;
 use crate::events::Events;
 use crate::media::Sounds;
@@ -137,8 +142,8 @@ impl Router {
             // Somebody has reloaded mod_hash, which forgets everything.
             None => {
                 tracing::warn!(call = call.channel.uuid, "the switch has lost a callflow");
-                let gone = || Rejection::Unknown("account of a call that runs".to_owned());
-                let account = self.account_of(call).await?.ok_or_else(gone)?;
+                let gone = |_| Rejection::Unknown("account of a call that runs".to_owned());
+                let account = Box::pin(self.arrival(call)).await?.map_err(gone)?.account;
                 self.begin(call, &account, cursor.route).await
             }
         }
@@ -203,29 +208,20 @@ impl Router {
     async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
-        let (mut program, mut cursor) = match &call.place {
-            Some(place) => self.resume(call, &place.cursor).await?,
+        let ((mut program, mut cursor), of_trunk) = match &call.place {
+            Some(place) => (self.resume(call, &place.cursor).await?, None),
             None => {
                 let number = call.channel.destination_number.clone();
                 let route = Route { number, ..Route::default() };
-                let Some(account) = self.account_of(call).await? else {
-                    tracing::warn!(
-                        number = route.number,
-                        "no account has the dialled number: add it to a callflow"
-                    );
-                    return Ok(hang_up(&Cursor::start("none", route), "UNALLOCATED_NUMBER"));
-                };
+                let Origin { account, device, actor, .. } = &call.origin;
                 // A transferred caller has already talked to somebody in the account.
-                if call.origin.device.is_empty() && call.origin.actor.is_empty() {
-                    let caller = &call.channel.caller_id_number;
-                    let selection =
-                        self.inbound_selection(&account, caller, &route.number, Some(call)).await?;
-                    let Some(selection) = selection else {
-                        return Ok(hang_up(&Cursor::start("blocked", route), "CALL_REJECTED"));
-                    };
-                    self.start(call, selection, route).await?
+                if account.is_empty() || (device.is_empty() && actor.is_empty()) {
+                    match Box::pin(self.receive(call, route)).await? {
+                        Entry::Callflow(position, variable) => (position, variable),
+                        Entry::Steps(steps) => return Ok(steps),
+                    }
                 } else {
-                    self.begin(call, &account, route).await?
+                    (self.begin(call, &self.account(account).await?, route).await?, None)
                 }
             }
         };
@@ -255,6 +251,7 @@ impl Router {
                     let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
+                    steps[0].extras.variables.extend(of_trunk);
                     // A call can begin in the middle of a callflow: see `Place::step`.
                     if call.channel.done == 0
                         && let Some(folder) = self.voice(call, &program.account).await?
@@ -294,7 +291,7 @@ impl Router {
             number = cursor.route.number,
             "the callflow never comes to a step: sending the call to the fallback, {target}"
         );
-        Ok(last_step(&cursor, "transfer", &target))
+        Ok(bare_step(&cursor, "transfer", &target))
     }
 
     async fn facts(
@@ -304,17 +301,33 @@ impl Router {
         cursor: &Cursor,
     ) -> Result<Facts, Error> {
         let channel = &call.channel;
-        let (caller_number, caller_name) = self.caller(call, &program.account).await?;
-        let variables = if uses_variables(program, cursor) {
-            call.switch.variables(PREFIX).await?
-        } else {
-            BTreeMap::new()
+        let (number, caller_name) = self.caller(call, &program.account).await?;
+        let uses_variables = uses_variables(program, cursor);
+        // A transfer starts a new route, which does not say whether the caller was normalized.
+        let may_have_forms = !call.origin.actor.is_empty()
+            && call.origin.device.is_empty()
+            && !number.starts_with('+');
+        let all = match uses_variables || may_have_forms {
+            true => call.switch.variables("").await?,
+            false => BTreeMap::new(),
         };
+        let forms = all.get(caller_forms::VARIABLE);
+        let (caller_number, raw_caller_number) =
+            match forms.and_then(|forms| caller_forms::in_e164(&number, forms)) {
+                Some(e164) => (e164.to_owned(), Some(number)),
+                None => (number, None),
+            };
+        let variables = all
+            .into_iter()
+            .filter(|_| uses_variables)
+            .filter_map(|(name, value)| Some((name.strip_prefix(PREFIX)?.to_owned(), value)))
+            .collect();
         Ok(Facts {
             call: channel.uuid.clone(),
             step: channel.done.saturating_add(1),
             now_ms: self.host.clock.unix_ms(),
             caller_number,
+            raw_caller_number,
             caller_name,
             device: Some(call.origin.device.clone()).filter(|device| !device.is_empty()),
             actor: Some(call.origin.actor.clone()).filter(|device| !device.is_empty()),
@@ -431,8 +444,8 @@ impl Callflows for Router {
     }
 
     async fn keeps_callee(&self, origin: &Origin, dialed: &str) -> bool {
-        let account = self.local_callee(origin, dialed).await;
-        account.is_some_and(|account| self.documents.keeps_whole(&database_of(&account.id)))
+        let account = self.callee(&origin.carrier, &origin.realm, dialed).await.ok().flatten();
+        account.is_some_and(|account| self.documents.keeps_whole(&database_of(&account)))
     }
 
     async fn decide(&self, call: &AccountCall<'_>) -> Result<Option<DecidedStep>, Refusal> {
@@ -504,11 +517,11 @@ fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
 }
 
 fn hang_up(cursor: &Cursor, cause: &str) -> Vec<DecidedStep> {
-    last_step(cursor, "hangup", cause)
+    bare_step(cursor, "hangup", cause)
 }
 
-/// A step after which the callflow has nothing more to decide.
-fn last_step(cursor: &Cursor, application: &str, argument: &str) -> Vec<DecidedStep> {
+/// A step that is no part of the callflow.
+fn bare_step(cursor: &Cursor, application: &str, argument: &str) -> Vec<DecidedStep> {
     let extras = StepExtras { cursor: cursor.to_string(), variables: Vec::new() };
     vec![DecidedStep { application: application.to_owned(), argument: argument.to_owned(), extras }]
 }

@@ -1,121 +1,65 @@
 //! Which account a call belongs to.
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_callflow::engine::Account;
 use fipple_callflow::number::normalized;
-use fipple_control::calls::AccountCall;
-use fipple_protocol::call::Origin;
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 
 use super::Router;
+use super::did::Invite;
 use crate::accounts::Rejection;
 use crate::carriers::Network;
+use crate::carriers::refusals::Refused;
+use crate::carriers::senders::Proof;
 use crate::emergency_numbers;
 use crate::records::{Ended, Numbers, Record};
 use crate::webhook_events::Announcement;
 
-/// How long a node that has just started does not take a number for unallocated: it may not have
-/// all documents yet.
-const DOCUMENTS_MISSING_FOR: Duration = Duration::from_secs(10);
-
 impl Router {
-    /// The account of a call: that of the phone that makes it, or else the one that has the dialled
-    /// number, or else the one that has the SIP domain. None if no account has the number.
-    pub(super) async fn account_of(
+    /// The account that an inbound call is for, as far as the dialed number tells.
+    pub(super) async fn callee(
         &self,
-        call: &AccountCall<'_>,
+        carrier: &str,
+        realm: &str,
+        dialed: &str,
+    ) -> Result<Option<String>, Error> {
+        let senders = self.carriers.senders(carrier, &[]).await?;
+        let realm = senders.is_empty().then_some(realm);
+        Ok(match (self.verdict(&Invite::to(dialed), &senders, realm).await?, &senders[..]) {
+            (Ok(arrival), _) => Some(arrival.account.id),
+            // The DID is in a header.
+            (_, [only]) if only.proof == Proof::Contact && !only.prefers(dialed) => {
+                Some(only.account.clone())
+            }
+            _ => None,
+        })
+    }
+
+    /// The account that has a DID, which may be in the national format of one of these countries.
+    pub(super) async fn number_owner(
+        &self,
+        dialed: &str,
+        countries: &[&str],
     ) -> Result<Option<Account>, Error> {
-        let origin = &call.origin;
-        if !origin.account.is_empty() {
-            return self.account(&origin.account).await.map(Some);
-        }
-        let dialled = &call.channel.destination_number;
-        let receivers = self.receivers(call).await?;
-        if let Some(account) = self.callee(origin, dialled, &receivers).await? {
-            return Ok(Some(account));
-        }
-        if self.started.elapsed() < DOCUMENTS_MISSING_FOR {
-            let detail = format!("account for a call to {dialled:?}");
-            return Err(Rejection::Unknown(detail).into());
+        for number in forms(dialed, countries) {
+            if let Some(account) = self.owner_of("phone_number", &number).await? {
+                return self.account(&account).await.map(Some);
+            }
         }
         Ok(None)
     }
 
-    /// The account that an inbound call is for, among those that this node keeps.
-    pub(super) async fn local_callee(&self, origin: &Origin, dialed: &str) -> Option<Account> {
-        let receivers = self.carriers.receivers(&origin.carrier).await.ok()?;
-        self.callee(origin, dialed, &self.accounts(receivers).await.ok()?).await.ok()?
-    }
-
-    /// The account that has the dialed number, or else the SIP domain.
-    async fn callee(
-        &self,
-        origin: &Origin,
-        dialed: &str,
-        receivers: &[Account],
-    ) -> Result<Option<Account>, Error> {
-        let by_number = self.account_with(dialed, receivers).await?;
-        if by_number.is_some() || !receivers.is_empty() || origin.realm.is_empty() {
-            return Ok(by_number);
+    pub(super) async fn realm_owner(&self, realm: &str) -> Result<Option<Account>, Error> {
+        if realm.is_empty() {
+            return Ok(None);
         }
-        match self.owner_of("realm", &origin.realm.to_ascii_lowercase()).await? {
+        match self.owner_of("realm", &realm.to_ascii_lowercase()).await? {
             Some(account) => self.account(&account).await.map(Some),
             None => Ok(None),
         }
-    }
-
-    /// The account that has a number, among these accounts and those below them; among all if there
-    /// are none.
-    pub(super) async fn account_with(
-        &self,
-        dialled: &str,
-        receivers: &[Account],
-    ) -> Result<Option<Account>, Error> {
-        for number in forms(dialled, receivers) {
-            if let Some(account) = self.owner_of("phone_number", &number).await? {
-                let account = self.account(&account).await?;
-                if receivers.is_empty() || receivers.iter().any(|one| is_within(&account, one)) {
-                    return Ok(Some(account));
-                }
-            }
-        }
-        // The number need not be a document if the carrier belongs to an account.
-        for account in receivers {
-            if self.select(account, dialled, false).await?.is_some() {
-                return Ok(Some(account.clone()));
-            }
-        }
-        Ok(None)
-    }
-
-    /// The accounts to which the call's carrier delivers calls, beside the accounts below them; all
-    /// if there are none.
-    async fn receivers(&self, call: &AccountCall<'_>) -> Result<Vec<Account>, Error> {
-        let carrier = &call.origin.carrier;
-        if carrier.is_empty() {
-            return Ok(Vec::new());
-        }
-        let found = self.carriers.receivers(carrier).await?;
-        // The operator may have the same carrier, for all accounts.
-        if let (false, Ok(address)) = (found.is_empty(), carrier.parse::<IpAddr>())
-            && is_listed(&call.switch.global("fipple_carriers").await?, address)
-        {
-            return Ok(Vec::new());
-        }
-        self.accounts(found).await
-    }
-
-    async fn accounts(&self, ids: BTreeSet<String>) -> Result<Vec<Account>, Error> {
-        let mut accounts = Vec::new();
-        for id in ids {
-            accounts.push(self.account(&id).await?);
-        }
-        Ok(accounts)
     }
 
     /// The account that has a value which exists only once.
@@ -146,8 +90,12 @@ impl Router {
 #[async_trait]
 impl Numbers for Router {
     async fn account_for(&self, carrier: &str, dialled: &str) -> Result<Option<String>, Error> {
-        let receivers = self.accounts(self.carriers.receivers(carrier).await?).await?;
-        Ok(self.account_with(dialled, &receivers).await?.map(|account| account.id))
+        self.callee(carrier, "", dialled).await
+    }
+
+    async fn refusal_for(&self, dialed: &str) -> Option<Refused> {
+        let did = fipple_callflow::number::did_in(dialed)?;
+        self.unknown_source(&self.number_owner(&did, &[]).await.ok()??, &did).await.ok()?
     }
 
     async fn user_of(&self, account: &str, device: &str) -> Option<String> {
@@ -172,22 +120,22 @@ impl Numbers for Router {
 }
 
 /// Whether an account is this one or below it.
-fn is_within(account: &Account, top: &Account) -> bool {
-    account.id == top.id || account.view().ancestors().any(|above| above == top.id)
+pub(super) fn is_within(account: &Account, top: &str) -> bool {
+    account.id == top || account.view().ancestors().any(|above| above == top)
 }
 
 /// Whether a list of addresses and networks, separated by commas, has this address.
-fn is_listed(list: &str, address: IpAddr) -> bool {
+pub(super) fn is_listed(list: &str, address: IpAddr) -> bool {
     let networks = list.split(',').filter_map(|one| one.trim().parse::<Network>().ok());
     { networks }.any(|network| network.contains(address))
 }
 
 /// The forms in which a phone number may have been stored that a carrier writes like this: with or
-/// without a `+`, or as people in the country of one of these accounts dial it.
-pub(super) fn forms(dialled: &str, receivers: &[Account]) -> Vec<String> {
+/// without a `+`, or as people in one of these countries dial it.
+pub(super) fn forms(dialled: &str, countries: &[&str]) -> Vec<String> {
     let number = normalized(dialled, "");
     let mut forms = vec![number.clone(), format!("+{}", number.trim_start_matches('+'))];
-    for form in receivers.iter().map(|account| normalized(dialled, &account.country)) {
+    for form in countries.iter().map(|country| normalized(dialled, country)) {
         if !forms.contains(&form) {
             forms.push(form);
         }
@@ -209,22 +157,22 @@ mod tests {
 
     #[test]
     fn a_number_is_found_however_the_carrier_writes_it() {
-        let german = [account("a", "DE", &[])];
+        let german = ["DE"];
         for dialled in ["+4930123456", "004930123456", "4930123456", "030123456"] {
             let forms = forms(dialled, &german);
             assert!(forms.iter().any(|form| form == "+4930123456"), "{dialled} {forms:?}");
         }
         assert_eq!(forms("+4930123456", &german).len(), 2, "no form is looked up twice");
-        assert!(forms("3125550100", &[account("a", "US", &[])]).contains(&"+13125550100".into()));
+        assert!(forms("3125550100", &["US"]).contains(&"+13125550100".into()));
     }
 
     #[test]
     fn a_carrier_delivers_calls_to_its_account_and_those_below() {
         let top = account("top", "", &[]);
-        assert!(is_within(&top, &top));
-        assert!(is_within(&account("x", "", &["root", "top", "middle"]), &top));
-        assert!(!is_within(&account("x", "", &["root"]), &top));
-        assert!(!is_within(&account("root", "", &[]), &top));
+        assert!(is_within(&top, "top"));
+        assert!(is_within(&account("x", "", &["root", "top", "middle"]), "top"));
+        assert!(!is_within(&account("x", "", &["root"]), "top"));
+        assert!(!is_within(&account("root", "", &[]), "top"));
     }
 
     #[test]

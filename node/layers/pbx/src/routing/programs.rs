@@ -115,13 +115,19 @@ impl Router {
         number: &str,
         is_trusted: bool,
     ) -> Result<Option<Selected>, Error> {
-        let place = &account.country;
-        let read = async { Ok((place.clone(), self.routing(&account.id, place).await?)) };
-        let (read_for, routing) = self.routings.get(&self.documents, &account.id, read).await?;
+        Ok(self.routing_of(&account.id, &account.country).await?.select(number, is_trusted))
+    }
+
+    /// An account's callflows, with their numbers read as in this country.
+    pub(super) async fn routing_of(
+        &self,
+        account: &str,
+        place: &str,
+    ) -> Result<Arc<Routing>, Error> {
+        let read = async { Ok((place.to_owned(), self.routing(account, place).await?)) };
+        let (read_for, routing) = self.routings.get(&self.documents, account, read).await?;
         // A call that began before the account moved to another country still has the old one.
-        let routing =
-            if read_for == *place { routing } else { self.routing(&account.id, place).await? };
-        Ok(routing.select(number, is_trusted))
+        if read_for == place { Ok(routing) } else { self.routing(account, place).await }
     }
 
     async fn routing(&self, account: &str, place: &str) -> Result<Arc<Routing>, Error> {

@@ -14,6 +14,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::{Announcement, Announcer};
+use crate::carriers::caller_forms::in_event;
 use crate::events::called_number;
 
 /// The names of events at the switch, and those of their hooks.
@@ -114,7 +115,7 @@ pub(super) fn content(
         "authorizing_id": header("variable_fipple_device"),
         "call_direction": header(names::CALL_DIRECTION),
         "caller_id_name": header(names::CALLER_CALLER_ID_NAME),
-        "caller_id_number": header(names::CALLER_CALLER_ID_NUMBER),
+        "caller_id_number": in_event(&header(names::CALLER_CALLER_ID_NUMBER), &header),
         "callee_id_number": called_number(&header),
         "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
     })

@@ -31,6 +31,7 @@ use crate::purge::Purge;
 use crate::sms::{Inbox, Sms};
 use crate::stewards::{Bells, Stewards};
 use crate::streams::{Endpoint, Port, Transcriber};
+use crate::trunk_certificates::TrunkCertificates;
 use crate::webhooks::WebClient;
 use crate::what_if::{CopyReporter, Failover};
 
@@ -82,6 +83,11 @@ impl Machine {
         inboxes.stream_address = stream_port.as_ref().map(|port| port.address);
         let (bells, machines) = (Bells::default(), Machines::new(self.files, record_days));
         pbx.calls.add_service(Arc::new(bells.clone()));
+        pbx.calls.add_service(Arc::new(TrunkCertificates {
+            host: host.clone(),
+            documents: pbx.store.documents.clone(),
+            carriers: pbx.carriers.clone(),
+        }));
         Ok(Prepared {
             bells,
             sms: inboxes.subscribe(Topic::Texts, Inbox::default(), Inbox::receive),

@@ -25,6 +25,7 @@ static GATEWAY: Kind = Kind::Object(&[
     text_of("username", "The username for registration", 0, 128),
     text_of("auth_username", "The name for authentication, if it is not the username", 0, 128),
     text_of("password", "The password for registration and calls (write-only)", 0, 128),
+    flag("login_in_contact", "Whether the Contact header has the username"),
     integer("expire_seconds", "How long a registration lasts: 120 by default", 30, 86_400),
     text_of("prefix", "Added before the number", 0, 64),
     text_of("suffix", "Added after the number", 0, 64),
@@ -48,7 +49,7 @@ static GATEWAY: Kind = Kind::Object(&[
 ]);
 const CALLER_ID_TYPES: &[&str] = &["internal", "external", "emergency"];
 static STATUS: Kind = Kind::Integer { min: 300, max: 699 };
-static RESOURCE_FIELDS: [Field; 29] = [
+static RESOURCE_FIELDS: [Field; 33] = [
     name("The name of the carrier"),
     ENABLED,
     list("gateways", "The carrier's gateways", &GATEWAY).required(),
@@ -84,6 +85,16 @@ static RESOURCE_FIELDS: [Field; 29] = [
         &IdentityHeader::WORDS,
     ),
     flag("diversion", "Whether forwarded calls have a Diversion header, as they do by default"),
+    text_of(
+        "did_source",
+        "Where inbound calls have the DID: Request-URI, To, Diversion, or a P- or X- header. By \
+         default, the Request-URI, P-Called-Party-ID and To are all tried",
+        0,
+        64,
+    ),
+    text_of("default_destination", "The extension for inbound calls to any other number", 0, 36),
+    flag("filter_headers", "Whether only allowed SIP headers cross. New trunks have it"),
+    list("allowed_headers", "Headers that cross besides Identity, Diversion and privacy", &ID),
     integer("calls", "How many calls it takes at a time from each switch; 0 for any", 0, 10_000),
     integer("calls_per_second", "How many a switch may begin in a second; 0 for any", 0, 1_000),
     list("next_codes", "SIP statuses after which the next carrier is tried", &STATUS),
