@@ -36,7 +36,13 @@ interface Account {
   name: string;
   timezone?: string;
   caller_id?: { external?: { number?: string } };
-  provision?: { registrar?: string; backup_registrar?: string; srv_domain?: string; url?: string };
+  provision?: {
+    registrar?: string;
+    backup_registrar?: string;
+    srv_domain?: string;
+    url?: string;
+    lines?: Record<string, string[]>;
+  };
   realm?: string;
   language?: string;
   music_on_hold?: { media_id?: string };

@@ -124,3 +124,11 @@ def test_a_call_that_they_take_on_their_mobile_is_in_their_list(tenant, provider
     talk(customer, mobile)
     customer.hang_up()
     wait_for("it is listed", lambda: CUSTOMER in str(office.rest("GET", f"calls?user={user}")))
+
+
+def test_an_employee_cannot_administer_their_desk_phone(tenant):
+    office = tenant()
+    ask, device = log_in(office, "101"), f"devices/{office.devices['101']}"
+    assert ask("GET", f"{device}/admin_password") == 403
+    for provision in ({"password": "24681357"}, {"lines": ["P2 = 24681357"]}):
+        assert ask("PATCH", device, provision=provision) == 400

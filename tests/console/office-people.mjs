@@ -91,6 +91,22 @@ export async function buildPeople({ lab, step, page, real, node }) {
     await audit(page);
     const own = new URL(/server\.url = (\S+)/.exec(first)[1]).pathname.replace(/\/?$/, "/");
     assert.match(await (await ask(own)).text(), /linekey\.2\.value = 103\n/);
+    await press(page, "Show admin password");
+    await sees(page, /admin:(\d+)/.exec(first)[1]);
+    await page.getByLabel("Custom settings").fill("lang.gui = French\nloud");
+    await press(page, "Save");
+    await sees(page, "2 must be a setting");
+    await page.getByLabel("Custom settings").fill("lang.gui = French");
+    await fill(page, { "New admin password": "24681357" });
+    await press(page, "Save");
+    await sees(page, "Saved");
+    await visit(page, "Phones");
+    await page.getByText("Settings by brand").click();
+    await page.getByLabel("Yealink").fill("call_waiting.enable = 0");
+    await press(page, "Save");
+    await sees(page, "Saved");
+    await audit(page);
+    assert.match(await (await ask(own)).text(), /admin:24681357\n.*enable = 0\n.* = French\n$/s);
   });
 
   await step("a carrier keeps its password when it is changed", async () => {

@@ -3,6 +3,10 @@
 --   API: lua fipple_lamps.lua (<new>/<saved> <user>[@<domain>])...
 --          Sends these numbers to the phones that are registered under the name or have subscribed
 --          to its messages, and answers +OK. Without a domain, the name is one of this switch.
+--          A name of the form =<Call-ID in hex> is that one subscription.
+--   API: lua fipple_lamps.lua subscriptions (<user>@<domain> | =<Call-ID in hex>)...
+--          Answers +OK, then a line for each MWI subscription from or to such an address, or with
+--          such a Call-ID: <Call-ID in hex> <subscriber's address> <subscribed address>
 --   API: lua fipple_lamps.lua show early|confirmed|terminated <user>@<domain>
 --          Shows this state on the lamps that watch the address, until its state changes.
 --   API: lua fipple_lamps.lua watched <domain>
@@ -14,47 +18,93 @@ local VERSION = "fipple_lamps 1"
 
 local USAGE = "-USAGE: fipple_lamps.lua (<new>/<saved> <user>[@<domain>])... | show | watched\n"
 
+local ADDRESS, CALL_ID = "^[%w*+@._-]+$", "^=(%x+)$"
+
+-- For one name. No mailbox has more watchers, and a phone can subscribe any number of times.
+local SUBSCRIPTIONS_MAX = 500
+
+local folder = freeswitch.API():execute("global_getvar", "script_dir")
+local Common = dofile(folder .. "/fipple_common.lua")
+local quoted = Common.sql_string
+
 -- Each SIP profile for phones has its own registrations and subscriptions.
 local function profiles()
-  -- `sofia status profile` would count all its registrations.
-  local reply = freeswitch.API():execute("sofia", "profile internal-ipv6 gwlist") or ""
-  return { "internal", not reply:find("^Invalid Profile") and "internal-ipv6" or nil }
+  local api, running = freeswitch.API(), { "internal" }
+  local extra = api:execute("global_getvar", "fipple_extra_profiles") or ""
+  for profile in ("internal-ipv6 " .. extra):gmatch("internal%-%w+") do
+    -- `sofia status profile` would count all its registrations.
+    local reply = api:execute("sofia", "profile " .. profile .. " gwlist") or ""
+    if not reply:find("^Invalid Profile") then
+      running[#running + 1] = profile
+    end
+  end
+  return running
 end
 
-local function tell(profile, new, saved, address)
+-- Visits the subscriptions that meet each SQL condition. Returns an error reply if that fails.
+local function each_subscription(conditions, visit)
+  for _, profile in ipairs(profiles()) do
+    local database = freeswitch.Dbh("sofia_reg_" .. profile)
+    local is_read = database:connected()
+    for _, condition in ipairs(conditions) do
+      local query = "select sub_to_user, sub_to_host, event, call_id, sip_user, sip_host, expires"
+        .. " from sip_subscriptions where " .. condition
+      is_read = is_read and database:query(query, function(row) visit(row, profile) end)
+    end
+    database:release()
+    if not is_read then
+      return "-ERR cannot read the subscriptions of the profile " .. profile .. "\n"
+    end
+  end
+end
+
+-- The condition for the MWI subscriptions with this name. LIKE keeps SQLite from choosing the
+-- indexes on event and host, which match most rows.
+local function mwi_condition(name)
+  local hex, user, host = name:match(CALL_ID), name:match("^(.*)@(.*)$")
+  user, host = quoted(user or ""), quoted(host or "")
+  local condition = hex and "call_id = " .. quoted(Common.from_hex(hex))
+    or ("(sip_user = %s or sub_to_user = %s) and sip_host like %s"):format(user, user, host)
+  return condition .. " and event like 'message-summary' limit " .. SUBSCRIPTIONS_MAX
+end
+
+local function subscriptions()
+  local lines, conditions = { "+OK\n" }, {}
+  for index = 2, #argv do
+    conditions[index - 1] = mwi_condition(argv[index])
+  end
+  return each_subscription(conditions, function(row)
+    lines[#lines + 1] = ("%s %s@%s %s@%s\n"):format(
+      Common.to_hex(row.call_id), row.sip_user, row.sip_host, row.sub_to_user, row.sub_to_host)
+  end) or table.concat(lines)
+end
+
+local function tell(profile, new, saved, address, call_id)
   local event = freeswitch.Event("MESSAGE_WAITING")
   event:addHeader("MWI-Messages-Waiting", tonumber(new) > 0 and "yes" or "no")
   event:addHeader("MWI-Message-Account", address)
   event:addHeader("MWI-Voice-Message", new .. "/" .. saved .. " (0/0)")
   -- Without this, the switch looks for a profile with the name of the domain first.
   event:addHeader("Sofia-Profile", profile)
+  if call_id then
+    event:addHeader("Sub-Call-ID", call_id)
+  end
   event:fire()
 end
 
 local STATES = { early = true, confirmed = true, terminated = true }
 
 local function show(state, address)
-  local folder = freeswitch.API():execute("global_getvar", "script_dir")
-  dofile(folder .. "/fipple_presence.lua").show("sip", address, state)
+  Common.script("fipple_presence.lua").show("sip", address, state)
   return "+OK\n"
 end
 
 local function watched(domain)
   local lines = { "+OK\n" }
-  for _, profile in ipairs(profiles()) do
-    local database = freeswitch.Dbh("sofia_reg_" .. profile)
-    local query = "select sub_to_user, event, call_id, sip_user, expires from sip_subscriptions"
-      .. " where sub_to_host = '" .. domain .. "'"
-    local is_read = database:connected() and database:query(query, function(row)
-      local values = { row.sub_to_user, row.event, row.call_id, row.sip_user, row.expires }
-      lines[#lines + 1] = table.concat(values, "|") .. "\n"
-    end)
-    database:release()
-    if not is_read then
-      return "-ERR cannot read the subscriptions of the profile " .. profile .. "\n"
-    end
-  end
-  return table.concat(lines)
+  return each_subscription({ "sub_to_host = " .. quoted(domain) }, function(row)
+    local values = { row.sub_to_user, row.event, row.call_id, row.sip_user, row.expires }
+    lines[#lines + 1] = table.concat(values, "|") .. "\n"
+  end) or table.concat(lines)
 end
 
 local function answer()
@@ -65,25 +115,34 @@ local function answer()
     return STATES[argv[2]] and is_address and show(argv[2], argv[3]) or USAGE
   elseif argv[1] == "watched" then
     return (argv[2] or ""):match("^[%w._-]+$") and watched(argv[2]) or USAGE
+  elseif argv[1] == "subscriptions" then
+    return subscriptions()
   end
   local news, index = {}, 1
   while argv[index] do
     local new, saved = argv[index]:match("^(%d+)/(%d+)$")
-    local address = (argv[index + 1] or ""):match("^[%w*+@._-]+$")
-    if not new or not address then
+    local name = argv[index + 1] or ""
+    if not new or not (name:find(ADDRESS) or name:find(CALL_ID)) then
       return USAGE
     end
-    news[#news + 1] = { new, saved, address }
+    news[#news + 1] = { new, saved, name }
     index = index + 2
   end
   if #news == 0 then
     return USAGE
   end
   local domain = freeswitch.API():execute("global_getvar", "domain")
-  for _, profile in ipairs(profiles()) do
-    for _, one in ipairs(news) do
-      local address = one[3]:find("@", 1, true) and one[3] or one[3] .. "@" .. domain
-      tell(profile, one[1], one[2], address)
+  local all = profiles()
+  for _, one in ipairs(news) do
+    local new, saved, name = one[1], one[2], one[3]
+    if name:find(CALL_ID) then
+      each_subscription({ mwi_condition(name) }, function(row, profile)
+        tell(profile, new, saved, row.sub_to_user .. "@" .. row.sub_to_host, row.call_id)
+      end)
+    else
+      for _, profile in ipairs(all) do
+        tell(profile, new, saved, name:find("@", 1, true) and name or name .. "@" .. domain)
+      end
     end
   end
   return "+OK\n"

@@ -146,7 +146,7 @@ impl Bridge {
         let everyone = [
             (!context.is_empty()).then(|| format!("force_transfer_context={context}")),
             Some(OTHER_CODECS.to_owned()),
-            self.answers_itself.then(|| "sip_auto_answer=true".to_owned()),
+            self.answers_itself.then(crate::phones::auto_answer),
         ];
         let everyone = everyone.into_iter().flatten().collect::<Vec<_>>().join(",");
         let dial_string = format!("{{{everyone}}}{}", legs.join(","));

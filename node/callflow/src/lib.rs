@@ -35,8 +35,8 @@ mod users;
 mod vectors;
 
 pub use carriers::{
-    COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE, RATED_NUMBER, RESALE,
-    carrier_problems, gateway_name,
+    ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,
+    RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name,
 };
 pub use fipple_protocol::call::{
     Action, CollectDigits, Flow, InvalidField, InvalidFlow, Step, is_cause,
@@ -50,6 +50,7 @@ pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
     has_conference_number, queue_name, room_name,
 };
+pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;
 pub use recording::queue_recording;
 pub use roster::{Roster, hold_music};

@@ -98,6 +98,14 @@ pub(crate) fn devices_called_by(turn: &Turn<'_>, step: Step<'_>) -> Option<Vec<S
     }
 }
 
+/// The `Alert-Info` of intercom calls and pages. Polycom phones ignore `Call-Info`.
+pub const AUTO_ANSWER_ALERT: &str = "alert-autoanswer";
+
+/// The variables of a leg whose phone answers by itself.
+pub(crate) fn auto_answer() -> String {
+    format!("sip_auto_answer=true,alert_info={AUTO_ANSWER_ALERT}")
+}
+
 /// The devices of a user, by ID.
 pub(crate) fn devices_of(turn: &Turn<'_>, user: &str) -> Vec<String> {
     if user.is_empty() {

@@ -6,6 +6,7 @@ import { nameOf, usePeople, usePhoneStates } from "../lists.js";
 import { Deletion } from "../parts/collection.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
+import { PhoneConfig, configOf } from "../parts/phone-config.js";
 import { Ring } from "../parts/phone-setup.js";
 import { clock, day } from "../times.js";
 import { html, useState } from "../ui.js";
@@ -48,8 +49,16 @@ export function PhoneDetails({ document: phone }) {
       name: values.name,
       enabled: values.enabled,
       mac_address: values.mac_address.trim() || null,
-      media: { encryption: { enforce_security: values.encrypts } },
-      provision: { combo_keys: keys, ...(isReplaced && { secret: null, since_ms: null }) },
+      media: {
+        encryption: { enforce_security: values.encrypts },
+        prefer_opus: values.prefer_opus,
+        own_hold_music: values.own_hold_music,
+      },
+      provision: {
+        combo_keys: keys,
+        ...configOf(values),
+        ...(isReplaced && { secret: null, since_ms: null }),
+      },
     });
     setKeys({});
   };
@@ -78,10 +87,15 @@ export function PhoneDetails({ document: phone }) {
         initial=${phone.enabled !== false} />
       <${Field} name="encrypts" type="checkbox" label=${t`Refuse calls without encryption (SRTP)`}
         initial=${phone.media?.encryption?.enforce_security} />
+      <${Field} name="prefer_opus" type="checkbox" label=${t`Prefer Opus, for a poor connection`}
+        initial=${phone.media?.prefer_opus} />
+      <${Field} name="own_hold_music" type="checkbox"
+        label=${t`It is a PBX with its own hold music`} initial=${phone.media?.own_hold_music} />
       ${
         phone.mac_address &&
         html`<${Keys} keys=${{ ...phone.provision?.combo_keys, ...keys }}
-          change=${(place, key) => setKeys({ ...keys, [place]: key })} />`
+          change=${(place, key) => setKeys({ ...keys, [place]: key })} />
+          <${PhoneConfig} phone=${phone} />`
       }
     </${Form}>
     ${

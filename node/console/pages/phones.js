@@ -6,6 +6,7 @@ import { usePhoneStates } from "../lists.js";
 import { Collection, bulkDeletion } from "../parts/collection.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { BrandLines } from "../parts/phone-config.js";
 import { PhoneServers, PhonesWithoutBackup } from "../parts/phone-servers.js";
 import { account, below, openAccount, session } from "../session.js";
 import { isSoftphone } from "../softphone.js";
@@ -40,7 +41,7 @@ export function Phones({ id }) {
       about=${t`To add a phone, open its person.`}
       empty=${t`Each person gets an extension and a phone.`}
       actions=${actions()} Details=${PhoneDetails}
-      below=${html`<${DeskPhones} /><${PhoneServers} />`}>
+      below=${html`<${DeskPhones} /><${BrandLines} /><${PhoneServers} />`}>
       <${NewPhones} phones=${phones} states=${states} /><${RefusedLogins} />
       <${PhonesWithoutBackup} />
     </${Collection}>`;

@@ -40,6 +40,8 @@ function ruleText({ kind, id, name, target, is_test, switch: where }) {
   if (kind === "emergency")
     return is_test ? t`Emergency test number on ${where}` : t`Emergency route on ${where}`;
   if (kind !== "callflow") return "–";
+  // A BLF key has no callflow to link to.
+  if (!id) return name;
   const link = html`<a href="/numbers/${id}">${name || t`Callflow`}</a>`;
   return target && target !== name ? html`${link} → ${target}` : link;
 }

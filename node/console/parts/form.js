@@ -63,7 +63,7 @@ export function Form({ submit, button, done = t`Saved`, beside, children }) {
 }
 
 /**
- * An input, or with `options` a choice. `initial` is its first value.
+ * An input, with `rows` a text area, or with `options` a choice. `initial` is its first value.
  * @param {{ name: string, label: string, hint?: View, initial?: any, type?: string,
  *   options?: [string, string][], first?: boolean, [attribute: string]: any }} properties
  */
@@ -85,7 +85,9 @@ export function Field({ name, label, hint, initial, options, first, ...rest }) {
           ? html`<select ...${shared}>
             ${options.map(([value, text]) => html`<option value=${value}>${text}</option>`)}
           </select>`
-          : html`<input ...${shared} />`
+          : rest.rows
+            ? html`<textarea ...${shared} />`
+            : html`<input ...${shared} />`
       }
       ${
         (problem || hint) &&

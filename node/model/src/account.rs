@@ -78,6 +78,8 @@ view! {
         srv_domain: Option<&'a str> = "provision.srv_domain";
         /// When an admin last updated the phones that are set up by hand, in Unix milliseconds.
         phones_updated_ms: u64 = "provision.phones_updated_ms";
+        /// An admin's own lines for their configuration, by brand.
+        phone_lines: Entries<'a, List<'a, &'a str>> = "provision.lines";
         /// The key for new phones, sealed.
         provisioning_secret: Option<&'a Value> = "provision.secret";
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::{ComboKey, Entries, Fields, Settings, User, view, words};
+use crate::{ComboKey, Entries, Fields, List, Settings, User, view, words};
 
 /// A desk phone, a softphone or a PBX that registers.
 #[derive(Clone, Copy, Debug)]
@@ -90,6 +90,10 @@ view! {
         queue_logins: Entries<'a, crate::AgentLogin<'a>> = "pvt_queues";
         /// Whether its calls need SRTP, if that was chosen either way.
         encryption_choice: Option<bool> = "media.encryption.enforce_security";
+        /// Whether it uses Opus even if the switch has to transcode.
+        prefers_opus: bool = "media.prefer_opus";
+        /// Whether the switch leaves hold to it, as it does to a trunk.
+        has_own_hold_music: bool = "media.own_hold_music";
         /// Whether it gets MWI without a subscription.
         wants_unsolicited_mwi: bool = "mwi_unsolicited_updates" or true;
         /// Its make, for provisioning.
@@ -98,6 +102,10 @@ view! {
         model: Option<&'a str> = "provision.endpoint_model";
         /// Its programmable keys, by number.
         combo_keys: Entries<'a, ComboKey<'a>> = "provision.combo_keys";
+        /// An admin's own lines for its configuration.
+        own_lines: List<'a, &'a str> = "provision.lines";
+        /// The password of its web page and its menu, usually sealed.
+        admin_password: Option<&'a Value> = "provision.password";
         /// Its own provisioning key, sealed.
         provisioning_secret: Option<&'a Value> = "provision.secret";
         /// When it got that key, in Unix milliseconds.

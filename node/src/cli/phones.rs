@@ -100,6 +100,8 @@ pub(super) enum Phone {
     Add(Add),
     /// Let a desk phone fetch its configuration again, after a reset or a replacement
     Provision(super::provision::Again),
+    /// Show a desk phone's admin password and custom lines, or replace the lines
+    Config(super::provision::Config),
     /// Remove a phone, and the extension that rings only this phone
     Remove {
         /// The account's name or ID
@@ -198,6 +200,7 @@ pub(super) async fn phone(
     let Add { account, extension, name, number, mac, zone } = match command {
         Phone::Add(add) => add,
         Phone::Provision(again) => return super::provision::again(client, again, json).await,
+        Phone::Config(config) => return super::provision::config(client, config, json).await,
         Phone::Remove { account, phone } => return remove(client, &account, &phone, json).await,
     };
     let account = find_account(client, &account).await?;

@@ -1,13 +1,17 @@
-//! `fipple account provision` and `fipple phone provision`: lets desk phones fetch their
-//! configuration.
+//! `fipple account provision`, `fipple phone provision` and `fipple phone config`: lets desk phones
+//! fetch their configuration.
+
+use std::path::PathBuf;
 
 use clap::Args;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Host;
+use fipple_model::{Device, fields, no_fields};
 use fipple_pbx::provisioning::mac_address;
 use serde_json::json;
 
 use super::client::Client;
+use super::files;
 use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
 use crate::Error;
@@ -46,6 +50,18 @@ pub(super) struct Again {
     /// Its MAC address, if the phone has been replaced
     #[arg(long, value_name = "MAC", value_parser = mac)]
     mac: Option<String>,
+}
+
+/// The arguments of `fipple phone config`.
+#[derive(Args)]
+pub(super) struct Config {
+    /// The account's name or ID
+    account: String,
+    /// The phone's username, name or ID
+    phone: String,
+    /// A file with lines of `name = value` to add to its configuration. An empty one removes them
+    #[arg(long, value_name = "FILE")]
+    lines: Option<PathBuf>,
 }
 
 /// Checks a MAC address that somebody has typed.
@@ -97,4 +113,27 @@ pub(super) async fn again(client: &Client, wanted: Again, json: bool) -> Result<
         return print_json(&changed);
     }
     print("the phone can fetch its configuration again: restart it")
+}
+
+pub(super) async fn config(client: &Client, wanted: Config, json: bool) -> Result<(), Error> {
+    let account = find_account(client, &wanted.account).await?;
+    let path = find_phone(client, &account, &wanted.phone).await?.path;
+    // First, because an older node lacks this route, and would store the lines without using them.
+    let login = client.get(&format!("{path}/admin_password")).await?;
+    let password = login.as_object().and_then(|login| fields::nonempty(login, "password"));
+    let device = match wanted.lines {
+        Some(file) => {
+            let text = files::read(&file)?;
+            let lines: Vec<_> = text.trim_start_matches(files::BYTE_ORDER_MARK).lines().collect();
+            client.patch(&path, json!({ "provision": { "lines": lines } })).await?
+        }
+        None => client.get(&path).await?,
+    };
+    let device = Device::new("", device.as_object().unwrap_or(no_fields()));
+    let lines: Vec<_> = device.own_lines().collect();
+    if json {
+        return print_json(&json!({ "password": password, "lines": lines }));
+    }
+    let password = password.unwrap_or("not provisioned");
+    print(format!("admin password: {password}\n{}", lines.join("\n")).trim_end())
 }

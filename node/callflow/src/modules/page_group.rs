@@ -8,7 +8,7 @@ use super::ring_group::{members, needs_members, refers};
 use super::{Module, Refers};
 use crate::caller::Caller;
 use crate::engine::{Application, Move, Node, Turn, states};
-use crate::phones::{Member, ringing};
+use crate::phones::{Member, auto_answer, ringing};
 use crate::privacy::Privacy;
 use crate::text::is_plain;
 
@@ -85,7 +85,7 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
         // call whatever server it names. With a conference's keys, 0 would unmute a listener.
         .with(
             "conference_auto_outcall_prefix",
-            "{sip_auto_answer=true,outbound_redirect_fatal=true,conference_controls=none}",
+            format!("{{{},outbound_redirect_fatal=true,conference_controls=none}}", auto_answer()),
         )
         .with("conference_utils_auto_outcall_flags", flags)
         .with("conference_auto_outcall_caller_id_name", name)

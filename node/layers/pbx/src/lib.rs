@@ -11,6 +11,7 @@ pub mod ancestors;
 pub mod carriers;
 pub mod catalog;
 pub mod changes;
+mod desk_phones;
 pub mod directory;
 pub mod directory_lookups;
 pub mod dispatcher;

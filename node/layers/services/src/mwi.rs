@@ -1,17 +1,21 @@
 //! Message lamps: tells phones how many messages their owner has.
 //!
-//! FreeSWITCH sends a phone this news when a script fires the event `MESSAGE_WAITING`.
+//! FreeSWITCH sends a phone this news when a script fires the event `MESSAGE_WAITING`. That reaches
+//! registrations, and subscriptions to a SIP username. Other subscriptions, such as to `*97`, are
+//! looked up on the switch and notified one by one, because the name does not identify the phone.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::hex::to_hex;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_model::{Folder, Mailbox, Message};
+use fipple_model::{Account, Folder, Mailbox, Message};
 use fipple_pbx::directory::{Directory, Subscriber, device_of_registration};
 use fipple_protocol::esl::{Event, names};
 use fipple_store::documents::{
@@ -36,15 +40,35 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 /// the next message.
 const WAITING_MAX: usize = 100_000;
 
+/// Registrations that are remembered, at about 20 bytes each: those of two large switches. Beyond
+/// that, all are forgotten, and each phone gets one more NOTIFY.
+const REGISTRATIONS_MAX: usize = 2 * WAITING_MAX;
+
+/// The longest Call-ID that is looked up, in bytes: the width of mod_sofia's column.
+const CALL_ID_MAX: usize = 255;
+
 /// A phone that is due a message-waiting notification. Earlier variants are notified first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Phone {
     /// The messages of its owner have changed.
     Changed { account: String, device: String },
-    /// It has subscribed to the messages of this login.
-    Subscribed { realm: String, user: String },
+    /// Whichever has subscribed to this mailbox, whose messages have changed.
+    Watching { address: String },
+    /// A subscription of `user` to `name` that the switch has listed. Call-IDs are in hex.
+    Listed { call_id: String, realm: String, user: String, name: String },
+    /// It has just subscribed to this name.
+    Subscribed { call_id: String, realm: String, name: String },
     /// It has registered.
     Registered { account: String, device: String },
+}
+
+/// What a batch of phones needs from the switch.
+#[derive(Default)]
+struct News {
+    /// The new and saved messages, by the script's name for the recipient.
+    counts: BTreeMap<String, (usize, usize)>,
+    /// The names whose subscriptions it has to list.
+    lookups: Vec<String>,
 }
 
 /// Tells phones about messages. Cloning is cheap: clones share what they know.
@@ -54,6 +78,8 @@ pub(crate) struct Lamps {
     directory: Directory,
     /// By switch.
     waiting: Arc<Mutex<BTreeMap<String, BTreeSet<Phone>>>>,
+    /// A hash of each registration that has been notified.
+    registrations: Arc<Mutex<BTreeSet<u64>>>,
     woken: Arc<Notify>,
 }
 
@@ -70,10 +96,14 @@ impl SwitchService for Lamps {
     fn event(&self, switch: &str, event: Event<'_>) {
         let text = |name: &str| event.get(name).map(|value| value.text().into_owned());
         let phone = match text(names::EVENT_SUBCLASS) {
-            None => text("Message-Account").as_deref().and_then(subscribed),
-            // It only refreshes its registration, and knows the news.
-            Some(_) if event.get("update-reg").is_some() => None,
-            Some(_) => text("from-user").as_deref().and_then(registered),
+            None => text("Message-Account")
+                .and_then(|address| subscribed(&address, text("VM-sub-call-id"))),
+            Some(_) => {
+                let name = text("from-user").unwrap_or_default();
+                // To the switch, a restart is a refresh too. Only the Call-ID is new.
+                let is_new = self.remember((switch, &name, &text("call-id").unwrap_or_default()));
+                registered(&name).filter(|_| is_new || event.get("update-reg").is_none())
+            }
         };
         self.note(switch, phone);
     }
@@ -137,14 +167,41 @@ fn registered(name: &str) -> Option<Phone> {
 }
 
 /// The phone that asks for the messages of `sip:user@realm`.
-fn subscribed(address: &str) -> Option<Phone> {
-    let (user, realm) = address.strip_prefix("sip:").unwrap_or(address).split_once('@')?;
-    Some(Phone::Subscribed { realm: realm.to_owned(), user: user.to_owned() })
+fn subscribed(address: &str, call_id: Option<String>) -> Option<Phone> {
+    let (name, realm) = address.strip_prefix("sip:").unwrap_or(address).split_once('@')?;
+    let call_id =
+        to_hex(call_id.filter(|id| id.len() <= CALL_ID_MAX).unwrap_or_default().as_bytes());
+    Some(Phone::Subscribed { call_id, realm: realm.to_owned(), name: name.to_owned() })
+}
+
+/// A subscription in the switch's list, unless the news for its name has reached it.
+fn listed(line: &str, news: &News) -> Option<Phone> {
+    let (call_id, rest) = line.split_once(' ')?;
+    let (subscriber, address) = rest.split_once(' ')?;
+    let ((user, realm), (name, _)) = (subscriber.rsplit_once('@')?, address.rsplit_once('@')?);
+    let [call_id, realm, user, name] = [call_id, realm, user, name].map(str::to_owned);
+    let is_due = call_id.len() <= 2 * CALL_ID_MAX && !news.counts.contains_key(address);
+    is_due.then_some(Phone::Listed { call_id, realm, user, name })
 }
 
 impl Lamps {
     pub(crate) fn new(documents: Documents, directory: Directory) -> Self {
-        Self { documents, directory, waiting: Arc::default(), woken: Arc::default() }
+        Self {
+            documents,
+            directory,
+            waiting: Arc::default(),
+            registrations: Arc::default(),
+            woken: Arc::default(),
+        }
+    }
+
+    /// Returns whether this switch, name and Call-ID are new.
+    fn remember(&self, registration: (&str, &str, &str)) -> bool {
+        let mut known = self.registrations.locked();
+        if known.len() >= REGISTRATIONS_MAX {
+            known.clear();
+        }
+        known.insert(BuildHasherDefault::<DefaultHasher>::default().hash_one(registration))
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<String, BTreeSet<Phone>>> {
@@ -175,7 +232,17 @@ impl Lamps {
             let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { continue };
             let fields = self.documents.get(&database, &mailbox).await?.map(|entry| entry.fields());
             let fields = fields.unwrap_or_default();
-            let Some(owner) = Mailbox::new(&mailbox, &fields).owner_id() else { continue };
+            let mailbox = Mailbox::new(&mailbox, &fields);
+            if let Some(entry) = self.documents.get(&database, account).await? {
+                let fields = entry.fields();
+                let address =
+                    format!("{}@{}", mailbox.number(), Account::new(account, &fields).realm());
+                let is_plain =
+                    address.chars().all(|c| c.is_ascii_alphanumeric() || "*+@._-".contains(c));
+                let is_due = is_plain && self.directory.may_serve(switch, account);
+                self.note(switch, is_due.then_some(Phone::Watching { address }));
+            }
+            let Some(owner) = mailbox.owner_id() else { continue };
             let devices = self.directory.devices_of(account, Some(owner)).await?;
             let changed = |device| Phone::Changed { account: account.to_owned(), device };
             self.note(switch, devices.into_iter().map(changed));
@@ -191,21 +258,35 @@ impl Lamps {
 
     /// Tells some of the phones that wait. True if no more do.
     async fn tell_next(&self, switch: &str, api: &SwitchApi) -> Result<bool, Error> {
-        let batch: Vec<_> = {
-            let waiting = self.waiting();
-            waiting.get(switch).into_iter().flatten().take(BATCH_PHONES).cloned().collect()
+        // A phone that is noted again meanwhile needs another turn.
+        let batch: Vec<_> = match self.waiting().get_mut(switch) {
+            Some(waiting) => {
+                std::iter::from_fn(|| waiting.pop_first()).take(BATCH_PHONES).collect()
+            }
+            None => return Ok(true),
         };
-        let mut news = String::new();
-        for phone in &batch {
-            match self.news(switch, phone).await {
-                Ok(one) => news.push_str(&one),
-                // Another node keeps the account, but is not attached to the switch.
-                Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {}
+        if let Err(error) = self.tell(switch, api, &batch).await {
+            self.note(switch, batch);
+            return Err(error);
+        }
+        Ok(self.waiting().get(switch).is_none_or(BTreeSet::is_empty))
+    }
+
+    async fn tell(&self, switch: &str, api: &SwitchApi, batch: &[Phone]) -> Result<(), Error> {
+        let mut news = News::default();
+        for phone in batch {
+            match self.gather(switch, phone, &mut news).await {
+                // Another node may keep the account without being attached to the switch.
+                Ok(()) | Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {}
                 Err(error) => return Err(error),
             }
         }
-        if !news.is_empty() {
-            let answer = api.send(Script::LAMPS.command().line() + &news).await?;
+        if !news.counts.is_empty() {
+            let mut command = Script::LAMPS.command();
+            for (name, (new, saved)) in &news.counts {
+                command = command.arg(format_args!("{new}/{saved} {name}"));
+            }
+            let answer = api.send(command.line()).await?;
             if !Reply(&answer).is_ok() {
                 tracing::warn!(
                     switch,
@@ -215,47 +296,95 @@ impl Lamps {
                 );
             }
         }
-        let mut waiting = self.waiting();
-        let Some(waiting) = waiting.get_mut(switch) else { return Ok(true) };
-        waiting.retain(|phone| !batch.contains(phone));
-        Ok(waiting.is_empty())
+        if !news.lookups.is_empty() {
+            let command = Script::LAMPS.verb("subscriptions").arg(news.lookups.join(" "));
+            let answer = api.send(command.line()).await?;
+            // An older script answers with its usage.
+            let lines = Reply(&answer).lines().into_iter().flatten();
+            self.note(switch, lines.filter_map(|line| listed(line, &news)));
+        }
+        Ok(())
     }
 
-    /// The arguments that tell the switch's script about a phone; empty if nobody owns it.
-    async fn news(&self, switch: &str, phone: &Phone) -> Result<String, Error> {
+    async fn gather(&self, switch: &str, phone: &Phone, news: &mut News) -> Result<(), Error> {
         let found = match phone {
             Phone::Changed { account, device } | Phone::Registered { account, device } => {
-                self.directory.subscriber(account, device).await?
+                let found = self.directory.subscriber(account, device).await?;
+                let addresses = found.iter().flat_map(|found| &found.addresses);
+                news.lookups.extend(addresses.filter(|it| it.contains('@')).cloned());
+                found
             }
-            Phone::Subscribed { realm, user } => self.directory.subscribed(realm, user).await?,
+            Phone::Subscribed { call_id, realm, name } => {
+                news.lookups.extend((!call_id.is_empty()).then(|| format!("={call_id}")));
+                self.directory.subscribed(realm, name).await?
+            }
+            Phone::Watching { address } => {
+                news.lookups.push(address.clone());
+                None
+            }
+            Phone::Listed { call_id, realm, user, name } => {
+                if let Some((account, _)) = self.directory.device_with(realm, user).await?
+                    && self.directory.may_serve(switch, &account)
+                {
+                    let counts = self.count_named(&account, (realm, user), name).await?;
+                    news.counts.insert(format!("={call_id}"), counts);
+                }
+                None
+            }
         };
         let found = found.filter(|found| self.directory.may_serve(switch, &found.account));
-        let Some(Subscriber { account, owner, addresses }) = found else {
-            return Ok(String::new());
-        };
-        let (new, saved) = self.count(&account, &owner).await?;
-        let told = addresses.iter().map(|address| format!(" {new}/{saved} {address}"));
-        Ok(told.collect())
+        if let Some(Subscriber { account, owner, addresses }) = found {
+            let counts = self.count_owned(&account, &owner).await?;
+            news.counts.extend(addresses.into_iter().map(|address| (address, counts)));
+        }
+        Ok(())
     }
 
-    /// How many new and saved messages a user has.
-    async fn count(&self, account: &str, user: &str) -> Result<(usize, usize), Error> {
+    /// A name is a SIP username or a mailbox number. Any other stands for the subscriber.
+    async fn count_named(
+        &self,
+        account: &str,
+        (realm, user): (&str, &str),
+        name: &str,
+    ) -> Result<(usize, usize), Error> {
+        let mut phone = self.directory.subscribed(realm, name).await?;
+        if phone.is_none() {
+            if let Some(counts) = self.count(account, |it| it.number() == name).await? {
+                return Ok(counts);
+            }
+            phone = self.directory.subscribed(realm, user).await?;
+        }
+        let Some(phone) = phone else { return Ok((0, 0)) };
+        self.count_owned(account, &phone.owner).await
+    }
+
+    async fn count_owned(&self, account: &str, user: &str) -> Result<(usize, usize), Error> {
+        Ok(self.count(account, |it| it.owner_id() == Some(user)).await?.unwrap_or_default())
+    }
+
+    /// How many new and saved messages these mailboxes have; none if there is no such mailbox.
+    async fn count(
+        &self,
+        account: &str,
+        is_wanted: impl Fn(Mailbox<'_>) -> bool,
+    ) -> Result<Option<(usize, usize)>, Error> {
         let (documents, database) = (&self.documents, database_of(account));
-        let (mut new, mut saved) = (0, 0);
+        let mut counts = None;
         let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
         for mailbox in mailboxes.await? {
             let id = &mailbox.document;
-            if Mailbox::new(id, &mailbox.fields()).owner_id() != Some(user) {
+            if !is_wanted(Mailbox::new(id, &mailbox.fields())) {
                 continue;
             }
+            let (new, saved) = counts.get_or_insert((0, 0));
             for message in documents.messages_in(&database, id).await? {
                 match Message(&message.fields()).folder() {
-                    Folder::New => new += 1,
-                    Folder::Saved => saved += 1,
+                    Folder::New => *new += 1,
+                    Folder::Saved => *saved += 1,
                     Folder::Deleted => {}
                 }
             }
         }
-        Ok((new, saved))
+        Ok(counts)
     }
 }

@@ -1,4 +1,4 @@
-//! Gives desk phones their configuration.
+//! Gives desk phones their configuration, and admins the phones' admin passwords.
 
 use std::sync::Arc;
 
@@ -7,11 +7,17 @@ use axum::extract::{Path, State};
 use axum::http::header::{CONTENT_TYPE, USER_AGENT};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use fipple_pbx::accounts::Rejection;
+use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::provisioning::FileRequest;
+use serde_json::json;
 
 use super::servers;
-use crate::http::route::Content::Other;
-use crate::http::route::{Route, route};
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountAdmin;
+use crate::http::route::Content::{Data, Other};
+use crate::http::route::{Route, account_route, route};
 use crate::http::server::Peer;
 use crate::state::ApiState;
 
@@ -27,7 +33,23 @@ pub(crate) fn routes() -> Vec<Route> {
         .open()
         .returns(Other)
         .errors(&[403, 404, 503]),
+        account_route(
+            Method::GET,
+            "/v2/accounts/{account_id}/devices/{id}/admin_password",
+            AccountAdmin,
+            admin_password,
+            "Get a desk phone's admin password",
+        )
+        .returns(Data("AdminPassword")),
     ]
+}
+
+async fn admin_password(request: AccountRequest) -> Result<Response, Failure> {
+    let (state, kind) =
+        (&request.state, type_of_collection("devices").ok_or(Rejection::Forbidden)?);
+    let device = state.accounts.stored(request.rights()?, request.place(kind)).await?;
+    let password = state.phones.provisioning.admin_password(request.account(), &device).await?;
+    Ok(Success::ok(&json!({ "password": password }))?.into_response())
 }
 
 /// `GET /provision/{account}/{key}/{file}`

@@ -320,11 +320,13 @@ impl Accounts {
         };
         correct(place.kind.fields, &mut fields);
         fill_in(place.kind.fields, &mut fields);
+        self.filter_new_trunk(place, &mut fields);
         self.tidy_callbacks(place, &mut fields).await?;
         check(place.kind, &Map::new(), &fields)?;
         check_claims(place.kind, &Map::new(), &fields)?;
         self.check_site(place.account, &Map::new(), &fields).await?;
         self.check_effects(place, &Map::new(), &fields).await?;
+        self.check_phone_config(place.kind.name, &Map::new(), &fields)?;
         self.check_references(&Rights::All, place, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
@@ -429,6 +431,7 @@ impl Accounts {
             check_claims(place.kind, &before, &after)?;
             self.check_site(place.account, &before, &after).await?;
             self.check_effects(place, &before, &after).await?;
+            self.check_phone_config(place.kind.name, &before, &after)?;
             self.check_references(rights, place, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;

@@ -40,6 +40,7 @@ mod parts;
 mod passwords;
 #[cfg(feature = "server")]
 pub mod people;
+mod phone_config;
 pub mod quantities;
 pub mod rate_limits;
 mod ratedecks;

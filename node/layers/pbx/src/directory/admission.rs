@@ -95,7 +95,8 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <condition>
 <action application="set"
   data="fipple_leg=presence_id=${fipple_lamp},sip_auto_answer=${sip_auto_answer_detected}"/>
-<action application="set" data="fipple_leg=${fipple_leg},${fipple_of},${fipple_link}"/>
+<action application="set"
+  data="fipple_leg=${fipple_leg},alert_info=${alert_info},${fipple_of},${fipple_link}"/>
 <action application="bridge"
   data="{${fipple_leg},sip_sticky_contact=false,rtp_secure_media=${fipple_srtp}}${fipple_contacts}"/>
 </condition>
@@ -128,7 +129,7 @@ const TIES: &str = r#"<extension name="fipple_ties">
 <condition field="${fipple_onward}" expression=".">
 <action application="multiset" data="process_cdr=false hangup_after_bridge=true call_timeout=3600"/>
 <action application="bridge"
-  data="{sip_auto_answer=${sip_auto_answer_detected},sip_auto_answer_suppress_notify=true}${fipple_onward}"/>
+  data="{sip_auto_answer=${sip_auto_answer_detected},sip_auto_answer_suppress_notify=true,alert_info=${alert_info}}${fipple_onward}"/>
 </condition>
 </extension>
 "#;

@@ -17,10 +17,10 @@ mod waiting;
 
 use std::sync::Arc;
 
-use brands::{BOOK, Brand};
+use brands::BOOK;
 use clock::Clock;
-use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_base::{Error, passwords};
 use fipple_cluster::net::Host;
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Device, Fields, Party};
@@ -33,6 +33,7 @@ use serde_json::{Value, json};
 pub use transport::{Security, Transport};
 
 use crate::catalog::preference::zone_of;
+use crate::desk_phones::{Brand, FORMAT, Line};
 
 /// How long a new phone can use the account's key, in milliseconds: phones restart a few times and
 /// fetch several files until they are set up.
@@ -40,6 +41,9 @@ const ENROLMENT_MS: u64 = 10 * 60_000;
 
 /// The length of a phone's key, in bytes: nobody guesses it.
 const KEY_BYTES: usize = 16;
+
+/// The length of an admin password, which is 46 bits. Snom's menu takes only digits.
+const ADMIN_PASSWORD_DIGITS: usize = 14;
 
 /// How many accounts' [`Office`] is cached. The phones of one site start together.
 const OFFICES_CACHED: usize = 32;
@@ -115,13 +119,23 @@ impl Provisioning {
             return Ok(None);
         };
         let Some(own_key) = own_key else { return Ok(brand.file(None, file)) };
-        let phone = self.phone(request, &account_fields, &fields, &own_key).await?;
+        let phone = self.phone(request, brand, &account_fields, &fields, &own_key).await?;
         let Some(mut phone) = phone else { return Ok(None) };
         phone.transport = transport(self.place(&database, account_fields, &fields).await?).await?;
         if phone.transport.servers.primary.is_none() {
             return Err(Error::Usage("the address of the phone's switch is unknown".into()));
         }
         Ok(brand.file(Some(&phone), file))
+    }
+
+    /// A device's admin password in plain text; none if the phone keeps its own.
+    pub async fn admin_password(
+        &self,
+        account: &str,
+        device: &Fields,
+    ) -> Result<Option<String>, Error> {
+        let Some(sealed) = Device::new("", device).admin_password() else { return Ok(None) };
+        self.open(&database_of(account), sealed).await.map(Some)
     }
 
     pub async fn placement(&self, account: &str, device: &str) -> Result<Placement, Error> {
@@ -167,7 +181,8 @@ impl Provisioning {
             );
             self.note(database, mac, request).await?;
         }
-        Ok((fields, own_key))
+        // The first file needs the admin password that was just stored.
+        Ok((self.read(database, &device).await?.unwrap_or(fields), own_key))
     }
 
     /// Who has this key. It is `SECRET` for an account and `DEVICE.SECRET` for a phone, so that a
@@ -203,7 +218,8 @@ impl Provisioning {
         Ok(!known.is_empty() && hash(&known) == hash(given))
     }
 
-    /// The phone's own key, which a new phone gets now. None if it is not new.
+    /// The phone's own key, which a new phone gets now, along with an admin password. None if it
+    /// is not new.
     async fn enrol(
         &self,
         database: &str,
@@ -221,7 +237,11 @@ impl Provisioning {
         let mut bytes = [0; KEY_BYTES];
         self.host.random.fill(&mut bytes).map_err(Error::io("generate a phone's key"))?;
         let secret = to_hex(&bytes);
-        let change = json!({ "provision": { "secret": secret, "since_ms": now_ms } });
+        let mut change = json!({ "provision": { "secret": secret, "since_ms": now_ms } });
+        if known.admin_password().is_none() {
+            change["provision"]["password"] =
+                passwords::drawn(&*self.host.random, b"0123456789", ADMIN_PASSWORD_DIGITS)?.into();
+        }
         let Value::Object(change) = change else { return Ok(None) };
         self.documents.write(Write::new(database, device, Edit::Patch(change))).await?;
         Ok(Some(own(&secret)))
@@ -230,6 +250,7 @@ impl Provisioning {
     async fn phone(
         &self,
         request: &FileRequest<'_>,
+        brand: Brand,
         account_fields: &Fields,
         fields: &Fields,
         key: &str,
@@ -245,19 +266,26 @@ impl Provisioning {
         let language = party.language().and_then(|tag| tag.split(['-', '_']).next());
         let base = party.account.provisioning_url().unwrap_or_default();
         let office = self.office(account).await?;
+        let admin_password = self.admin_password(account, fields).await?;
+        let extensions =
+            self.documents.members_behind(FORMAT).is_empty().then_some(&office.extensions);
+        let shared = party.account.phone_lines().get(brand.name()).unwrap_or_default();
+        let lines = shared.take(Line::MAX).chain(device.own_lines().take(Line::MAX));
         Ok(Some(Phone {
             name: party.display_name(),
             username: username.to_owned(),
             password,
+            admin_password,
             realm: party.account.realm().to_owned(),
             transport: Transport::default(),
             url: format!("{}/provision/{account}/{key}/", base.trim_end_matches('/')),
             model: device.model().unwrap_or(request.agent).to_ascii_uppercase(),
             language: language.unwrap_or_default().to_ascii_lowercase(),
             clock: Clock::of(party.timezone().unwrap_or_default(), self.host.clock.unix_ms()),
-            keys: keys(account, fields),
+            keys: keys(account, extensions, fields),
             pickup: office.pickup.clone(),
             book: office.book.clone(),
+            lines: lines.filter_map(|line| Line::parse(line, Some(brand))).collect(),
         }))
     }
 

@@ -7,12 +7,10 @@ use fipple_model::{Callflow, Fields};
 use fipple_store::documents::{Documents, TYPE_INDEX};
 
 use super::mac_address;
+use crate::desk_phones::{Extensions, extension_of};
 
 /// The most names in a telephone book. The smallest phones hold so many.
 const BOOK_MAX: usize = 500;
-
-/// The most digits of an extension.
-const EXTENSION_MAX: usize = 6;
 
 /// How many devices to read at once.
 const PAGE: usize = 100;
@@ -20,6 +18,7 @@ const PAGE: usize = 100;
 pub(super) struct Office {
     /// The IDs of the devices, by MAC address.
     pub(super) devices: BTreeMap<String, String>,
+    pub(super) extensions: Extensions,
     pub(super) pickup: String,
     pub(super) book: Vec<(String, String)>,
 }
@@ -39,7 +38,8 @@ impl Office {
         }
         let callflows = documents.find_all(database, TYPE_INDEX, "callflow").await?;
         let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
-        Ok(Self { devices, pickup: pickup(&callflows), book: book(&callflows) })
+        let extensions = Extensions::read(documents, database).await?;
+        Ok(Self { devices, extensions, pickup: pickup(&callflows), book: book(&callflows) })
     }
 }
 
@@ -52,12 +52,8 @@ fn pickup(callflows: &[Fields]) -> String {
 
 /// The callflows with a name and an extension: people, groups and rooms.
 fn book(callflows: &[Fields]) -> Vec<(String, String)> {
-    let is_extension = |number: &&str| {
-        number.len() <= EXTENSION_MAX && number.bytes().all(|byte| byte.is_ascii_digit())
-    };
     let entry = |callflow: Callflow<'_>| {
-        let extension =
-            callflow.numbers().filter(is_extension).min_by_key(|one| (one.len(), *one))?;
+        let extension = extension_of(callflow)?;
         let name = Some(callflow.name()).filter(|name| !name.is_empty())?;
         Some((name.to_owned(), extension.to_owned()))
     };

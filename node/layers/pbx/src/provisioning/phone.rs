@@ -1,12 +1,12 @@
 //! What every desk phone needs to know, whatever its brand.
 
 use fipple_base::hex::mac;
-use fipple_callflow::{queue_name, room_name};
 use fipple_model::{ComboKey, Device, KeyKind};
 use serde_json::{Map, Value};
 
 use super::clock::Clock;
 use super::transport::Transport;
+use crate::desk_phones::{Extensions, Facility, Line};
 
 /// The highest number of a key. The largest phones have 60, or 160 with their modules.
 const KEYS_MAX: u32 = 160;
@@ -18,11 +18,14 @@ pub(super) struct Phone {
     pub(super) name: String,
     pub(super) username: String,
     pub(super) password: String,
+    /// For its web page and its menu. None if the phone keeps its own.
+    pub(super) admin_password: Option<String>,
     pub(super) realm: String,
     pub(super) transport: Transport,
     /// Where it asks for its configuration from now on. It ends with a slash.
     pub(super) url: String,
-    /// The account's star code for taking a call that rings elsewhere.
+    /// The account's star code for taking a call that rings elsewhere. The phone appends a key's
+    /// target to it.
     pub(super) pickup: String,
     /// A text with its model in it, in capitals.
     pub(super) model: String,
@@ -33,6 +36,8 @@ pub(super) struct Phone {
     pub(super) keys: Vec<Key>,
     /// The names and extensions of the company.
     pub(super) book: Vec<(String, String)>,
+    /// The account's own lines, then the device's.
+    pub(super) lines: Vec<Line>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,18 +65,6 @@ impl Phone {
     }
 }
 
-impl Key {
-    /// What the key dials to take a call that rings there.
-    pub(super) fn pickup(&self, code: &str) -> String {
-        match self.target.split_once('+') {
-            _ if self.function != Function::Lamp => String::new(),
-            Some(("park", place)) => format!("*3{place}"),
-            Some(_) => String::new(),
-            None => format!("{code}{}", self.target),
-        }
-    }
-}
-
 /// The MAC address of a device, as 12 lower-case digits.
 pub fn mac_address(device: &Map<String, Value>) -> Option<String> {
     mac(Device::new("", device).mac_address()?)
@@ -86,12 +79,22 @@ pub(super) fn mac_in(name: &str) -> Option<String> {
 
 /// The keys of a device, in Kazoo's format: `{"provision": {"combo_keys": {"2": {"type":
 /// "presence", "value": "102"}}}}`.
-pub(super) fn keys(account: &str, device: &Map<String, Value>) -> Vec<Key> {
+pub(super) fn keys(
+    account: &str,
+    extensions: Option<&Extensions>,
+    device: &Map<String, Value>,
+) -> Vec<Key> {
+    let watched = |written: &str| match Facility::parse(account, written) {
+        Some(facility) => facility.value(account),
+        None => Some(extensions.and_then(|all| all.value(written)).unwrap_or(written).to_owned()),
+    };
     let key = |(place, setting): (&str, ComboKey<'_>)| {
         let place = place.parse().ok().filter(|place| (1..=KEYS_MAX).contains(place))?;
         let (function, target) = match (setting.kind()?, setting.target()) {
-            (KeyKind::Presence, Some(written)) => (Function::Lamp, watched(account, written)?),
-            (KeyKind::Parking, Some(place)) => (Function::Lamp, format!("park+{place}")),
+            (KeyKind::Presence, Some(written)) => (Function::Lamp, watched(&written)?),
+            (KeyKind::Parking, Some(place)) => {
+                (Function::Lamp, Facility::Slot(&place).value(account)?)
+            }
             (KeyKind::SpeedDial, Some(number)) => (Function::SpeedDial, number),
             (KeyKind::Cleared, _) => (Function::None, String::new()),
             _ => return None,
@@ -101,15 +104,6 @@ pub(super) fn keys(account: &str, device: &Map<String, Value>) -> Vec<Key> {
     let mut keys: Vec<_> = Device::new("", device).combo_keys().filter_map(key).collect();
     keys.sort_by_key(|key| key.place);
     keys
-}
-
-/// What the switch calls the thing that a lamp watches.
-fn watched(account: &str, written: String) -> Option<String> {
-    Some(match written.split_once('+') {
-        Some(("conf", id)) => format!("conf+{}", room_name(account, id)),
-        Some(("queue", id)) => format!("queue+{}", queue_name(account, id)?),
-        _ => written,
-    })
 }
 
 #[cfg(test)]
@@ -149,17 +143,16 @@ mod tests {
             "6": { "type": "line" },
             "11": { "type": "presence", "value": "conf+room" },
         } } });
-        let keys = keys("acme", device.as_object().unwrap());
-        let shown = keys.iter().map(|key| {
-            format!("{} {:?} {} {}", key.place, key.function, key.target, key.pickup("**"))
-        });
+        let keys = keys("acme", None, device.as_object().unwrap());
+        let shown =
+            keys.iter().map(|key| format!("{} {:?} {}", key.place, key.function, key.target));
         let expected = [
-            "2 Lamp park+1 *31",
-            "3 SpeedDial 200 ",
-            "4 Lamp park+2 *32",
-            "5 None  ",
-            "10 Lamp 102 **102",
-            "11 Lamp conf+acme-room ",
+            "2 Lamp park+1",
+            "3 SpeedDial 200",
+            "4 Lamp park+2",
+            "5 None ",
+            "10 Lamp 102",
+            "11 Lamp conf+acme-room",
         ];
         assert_eq!(shown.collect::<Vec<_>>(), expected);
         assert_eq!(keys[4].label, "Bob");

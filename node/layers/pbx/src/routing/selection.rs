@@ -14,6 +14,8 @@ pub enum Rule {
     Callflow(String),
     /// An ancestor's default route.
     Inherited,
+    /// The value of a BLF key for a parking slot, a conference or a queue.
+    Key,
     #[default]
     Nothing,
 }
@@ -26,14 +28,26 @@ pub(super) struct Selection {
 }
 
 impl Router {
-    /// Only `is_trusted` calls get a default route: see [`fipple_callflow::Routing::select`].
+    /// Only `is_trusted` calls can dial BLF keys, and get a default route: see
+    /// [`fipple_callflow::Routing::select`].
     pub(super) async fn selection(
         &self,
         account: &Account,
         dialed: &str,
         is_trusted: bool,
     ) -> Result<Selection, Error> {
-        if let Some(selected) = self.select(account, dialed, is_trusted).await? {
+        // First, because a pattern could match the digits of an ID.
+        if is_trusted && let Some(selection) = self.facility_selection(account, dialed).await? {
+            return Ok(selection);
+        }
+        let mut selected = self.select(account, dialed, is_trusted).await?;
+        if is_trusted
+            && selected.is_none()
+            && let Some(number) = self.with_extension(account, dialed).await?
+        {
+            selected = self.select(account, &number, false).await?;
+        }
+        if let Some(selected) = selected {
             let program = self.compile(account, &selected.callflow).await?;
             let rule = Rule::Callflow(selected.callflow);
             return Ok(Selection { rule, program, number: selected.number });

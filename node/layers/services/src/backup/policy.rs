@@ -17,7 +17,15 @@ const IRREVERSIBLE: [&str; 6] =
 /// The fields that grant access, by the type of their document.
 const CREDENTIALS: [(&str, &[&[&str]]); 5] = [
     ("account", &[&["pvt_enabled_at"]]),
-    ("device", &[&["sip", "password"], &["provision", "secret"], &["provision", "since_ms"]]),
+    (
+        "device",
+        &[
+            &["sip", "password"],
+            &["provision", "password"],
+            &["provision", "secret"],
+            &["provision", "since_ms"],
+        ],
+    ),
     ("session", &[&["ended"], &["subjects"], &["all_of"], &["all_until_s"]]),
     (
         "user",

@@ -61,7 +61,7 @@ pub(super) async fn report(
     let own = legs.last().filter(|_| run.dials_own_number());
     let own = own.or_else(|| legs.iter().find(|leg| leg.number == run.number));
     let class = match run.rule {
-        Rule::Callflow(_) => Class::Internal,
+        Rule::Callflow(_) | Rule::Key => Class::Internal,
         _ => Class::of(&dialed, &country(&caller.account)),
     };
     let outcome = match refusal {
@@ -125,6 +125,11 @@ async fn matched(request: &AccountRequest, run: &DryRun) -> Result<RouteRule, Fa
                 ..RouteRule::new("callflow")
             }
         }
+        Rule::Key => RouteRule {
+            name: Some(run.number.clone()),
+            module: Some(run.module.clone()),
+            ..RouteRule::new("callflow")
+        },
         Rule::Inherited => RouteRule::new("inherited"),
         Rule::Nothing => RouteRule::new("none"),
     })

@@ -101,6 +101,7 @@ const CALL_FORWARD: Field = object(
     ],
 )
 .self_service();
+pub(super) static PHONE_LINE: Kind = Kind::Text { min: 0, max: 1_024, form: Form::Free };
 static DEVICE_FIELDS: [Field; 24] = [
     name("The name").self_service(),
     object(
@@ -145,6 +146,8 @@ static DEVICE_FIELDS: [Field; 24] = [
         "media",
         "Codecs and encryption",
         &[
+            flag("own_hold_music", "Whether it plays its own hold music, as a PBX does"),
+            flag("prefer_opus", "Whether to use Opus even if the switch has to transcode"),
             object(
                 "audio",
                 "Audio",
@@ -188,6 +191,8 @@ static DEVICE_FIELDS: [Field; 24] = [
             text("endpoint_brand", "grandstream, polycom, snom or yealink"),
             text("endpoint_model", "Such as GXP2170. Without it, the phone names its model"),
             object("combo_keys", "What the phone's keys do, by their number", &[]).self_service(),
+            list("lines", "More settings for its configuration, as `name = value`", &PHONE_LINE),
+            text_of("password", "Its admin password. A new phone gets a random one", 8, 30),
             text("secret", "The phone's own key (write-only)"),
             integer("since_ms", "When it got that key, in Unix milliseconds", 0, INTEGER_MAX),
         ],

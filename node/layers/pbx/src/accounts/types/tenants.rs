@@ -1,6 +1,7 @@
 //! The account itself, and what limits, brands and watches it.
 
 use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
+use super::people::PHONE_LINE;
 use super::shared::{
     ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
@@ -15,6 +16,7 @@ static APP_PERMISSION: Kind = Kind::Object(&[
     list("users", "The users who see it, if only some do", &APP_USER),
 ]);
 static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
+static PHONE_LINES: Kind = Kind::List(&PHONE_LINE);
 const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
 static ACCOUNT_FIELDS: [Field; 28] = [
     name("The name, unique in the cluster"),
@@ -65,6 +67,7 @@ static ACCOUNT_FIELDS: [Field; 28] = [
                 0,
                 INTEGER_MAX,
             ),
+            map("lines", "More settings for each brand's phones, as `name = value`", &PHONE_LINES),
             text("secret", "The key for new phones (write-only)"),
         ],
     ),

@@ -2,7 +2,8 @@
 
 use super::super::phone::{Function, Key, Phone};
 use super::super::transport::KEEPALIVE_SECONDS;
-use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped, override_in};
+use crate::desk_phones::Line;
 
 const LANGUAGES: [&str; 9] = ["cs", "de", "en", "es", "fr", "it", "nl", "pl", "pt"];
 
@@ -30,11 +31,15 @@ const DIAL_PLAN: [&str; 5] = ["x+", r"\+x+", "*x+", "**x+", "*xx*x+"];
 const KEY_RULES: [(&str, &str); 3] =
     [("park+", r"\p\a\r\k\+x+"), ("conf+", r"\c\o\n\f\+X+\-X+"), ("queue+", r"\q\u\e\u\e\+X+\-X+")];
 
-fn file(settings: impl IntoIterator<Item = (u32, String)>) -> String {
+fn file(settings: impl IntoIterator<Item = (u32, String)>, own: &[Line]) -> String {
     // P145 lets DHCP name another server.
     let settings = settings.into_iter().chain([(145, "0".to_owned())]);
-    let lines = settings.map(|(at, value)| format!("<P{at}>{}</P{at}>\n", escaped(&value)));
-    let lines: String = lines.collect();
+    let element = |name: &str, value: &str| format!("<{name}>{}</{name}>\n", escaped(value));
+    let mut lines: String =
+        settings.map(|(at, value)| element(&format!("P{at}"), &value)).collect();
+    for Line { name, value, .. } in own {
+        override_in(&mut lines, &format!("<{name}>"), &element(name, value));
+    }
     format!(
         "{XML}<gs_provision version=\"1\">\n<config version=\"1\">\n\
          {lines}</config>\n</gs_provision>\n"
@@ -42,7 +47,7 @@ fn file(settings: impl IntoIterator<Item = (u32, String)>) -> String {
 }
 
 pub(super) fn without_dhcp() -> String {
-    file([])
+    file([], &[])
 }
 
 pub(super) fn configuration(phone: &Phone) -> String {
@@ -65,7 +70,14 @@ pub(super) fn configuration(phone: &Phone) -> String {
         (52, "2"),
         (84, &KEEPALIVE_SECONDS.to_string()),
         (33, MAILBOX),
-        (290, &dial_plan(&phone.keys)),
+        // Subscribe for MWI.
+        (99, "1"),
+        // Auto-answer by Call-Info.
+        (298, "1"),
+        // BLF keys always pick up with this prefix.
+        (1347, &phone.pickup),
+        (6752, "1"),
+        (290, &dial_plan(phone)),
         (85, INTERDIGIT_SECONDS),
         (212, protocol),
         (237, url),
@@ -79,6 +91,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
     ];
     let mut settings: Vec<_> = always.map(|(at, value)| (at, value.to_owned())).into();
     settings.extend(LANGUAGES.contains(&&*phone.language).then(|| (1362, phone.language.clone())));
+    settings.extend(phone.admin_password.clone().map(|password| (2, password)));
     if let Some(backup) = backup {
         // "Backup Outbound Proxy" and "Prefer Primary Outbound Proxy".
         settings.extend([(2333, backup.to_string()), (28_096, "1".to_owned())]);
@@ -104,13 +117,32 @@ pub(super) fn configuration(phone: &Phone) -> String {
             None => {}
         }
     }
-    file(settings)
+    file(settings, &phone.lines)
 }
 
-fn dial_plan(keys: &[Key]) -> String {
-    let is_used = |start: &str| keys.iter().any(|key| key.target.starts_with(start));
-    let for_keys = KEY_RULES.into_iter().filter_map(|(start, rule)| is_used(start).then_some(rule));
-    format!("{{ {} }}", DIAL_PLAN.into_iter().chain(for_keys).collect::<Vec<_>>().join(" | "))
+fn dial_plan(phone: &Phone) -> String {
+    let mut rules = Vec::from(DIAL_PLAN.map(str::to_owned));
+    for rule in phone.keys.iter().filter_map(|key| rule_for(&key.target)) {
+        if !rules.contains(&rule) {
+            rules.extend([format!("{}{rule}", phone.pickup), rule]);
+        }
+    }
+    format!("{{ {} }}", rules.join(" | "))
+}
+
+/// None if [`DIAL_PLAN`] covers the target.
+fn rule_for(target: &str) -> Option<String> {
+    if let Some((_, rule)) = KEY_RULES.iter().find(|(start, _)| target.starts_with(start)) {
+        return Some((*rule).to_owned());
+    }
+    let is_number = target.trim_start_matches(['+', '*']).bytes().all(|it| it.is_ascii_digit());
+    let literal = |c: char| match c {
+        '0'..='9' | '*' | '#' => c.to_string(),
+        _ => format!("\\{c}"),
+    };
+    // A stray character would void the whole dial plan, and with it emergency calls.
+    let is_safe = target.chars().all(|c| c.is_ascii_alphanumeric() || "*#+._-".contains(c));
+    (is_safe && !is_number).then(|| target.chars().map(literal).collect())
 }
 
 /// The P-values of a key: its function, account, label and target.

@@ -7,11 +7,9 @@ mod snom;
 mod tests;
 mod yealink;
 
-use fipple_model::Device;
-use serde_json::{Map, Value};
-
 use super::File;
 use super::phone::Phone;
+use crate::desk_phones::Brand;
 
 /// How to listen to messages: see `fipple account features`.
 const MAILBOX: &str = "*97";
@@ -31,53 +29,7 @@ pub(super) const BOOK: &str = "phonebook.xml";
 
 const XML: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
 
-/// Who made a phone.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Brand {
-    Grandstream,
-    Polycom,
-    Snom,
-    Yealink,
-}
-
-/// The beginnings of MAC addresses that belong to each maker.
-const MAKERS: [(&str, Brand); 14] = [
-    ("000b82", Brand::Grandstream),
-    ("144cff", Brand::Grandstream),
-    ("c074ad", Brand::Grandstream),
-    ("ec74d7", Brand::Grandstream),
-    ("0004f2", Brand::Polycom),
-    ("482567", Brand::Polycom),
-    ("64167f", Brand::Polycom),
-    ("000413", Brand::Snom),
-    ("001565", Brand::Yealink),
-    ("249ad8", Brand::Yealink),
-    ("44dbd2", Brand::Yealink),
-    ("805e0c", Brand::Yealink),
-    ("805ec0", Brand::Yealink),
-    ("c4fc22", Brand::Yealink),
-];
-
 impl Brand {
-    /// The brand in the device's settings, or else the maker of its network interface, or else what
-    /// the phone calls itself.
-    pub(super) fn of(device: &Map<String, Value>, mac: &str, agent: &str) -> Option<Self> {
-        let named = Device::new("", device).brand();
-        let maker = MAKERS.iter().find(|(start, _)| mac.starts_with(start));
-        named.and_then(Self::named_in).or(maker.map(|(_, brand)| *brand)).or(Self::named_in(agent))
-    }
-
-    fn named_in(text: &str) -> Option<Self> {
-        let names = [
-            ("grandstream", Self::Grandstream),
-            ("poly", Self::Polycom),
-            ("snom", Self::Snom),
-            ("yealink", Self::Yealink),
-        ];
-        let text = text.to_ascii_lowercase();
-        names.into_iter().find(|(name, _)| text.contains(name)).map(|(_, brand)| brand)
-    }
-
     /// The file with this name; none if the phone can do without it. Without `phone`, the file has
     /// no secrets, and only turns DHCP off: then the phone uses the address that it has stored.
     pub(super) fn file(self, phone: Option<&Phone>, name: &str) -> Option<File> {
@@ -105,6 +57,12 @@ impl Brand {
         let content_type = if text.starts_with(XML) { "text/xml" } else { "text/plain" };
         Some(File { content_type, text })
     }
+}
+
+/// Appends an admin's setting, and drops the line that `start` identifies as the same setting.
+fn override_in(settings: &mut String, start: &str, line: &str) {
+    let others = settings.split_inclusive('\n').filter(|other| !other.starts_with(start));
+    *settings = others.chain([line]).collect();
 }
 
 /// Text for an XML element or attribute.

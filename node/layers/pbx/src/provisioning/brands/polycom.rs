@@ -1,10 +1,12 @@
 //! Polycom: XML whose settings are attributes. A phone first asks which files it should get.
 
+use fipple_callflow::AUTO_ANSWER_ALERT;
+
 use super::super::clock::{Clock, LAST_WEEK};
 use super::super::dns::{Record, records};
 use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy, TLS_PORT, Transport};
-use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped, override_in};
 
 /// What follows the MAC address in the name of the file with the settings.
 pub(super) const SETTINGS: &str = "-fipple.cfg";
@@ -36,15 +38,19 @@ pub(super) fn index(mac: &str) -> String {
     format!("{XML}<APPLICATION CONFIG_FILES=\"{mac}{SETTINGS}\"/>\n")
 }
 
+const WITHOUT_DHCP: &str = "device.set=\"1\"\ndevice.dhcp.bootSrvUseOpt.set=\"1\"\n\
+                            device.dhcp.bootSrvUseOpt=\"Static\"\n";
+
+fn attribute(name: &str, value: &str) -> String {
+    format!("{name}=\"{}\"\n", escaped(value))
+}
+
 fn file(settings: &str) -> String {
-    format!(
-        "{XML}<polycomConfig\ndevice.set=\"1\"\ndevice.dhcp.bootSrvUseOpt.set=\"1\"\n\
-         device.dhcp.bootSrvUseOpt=\"Static\"\n{settings}/>\n"
-    )
+    format!("{XML}<polycomConfig\n{settings}/>\n")
 }
 
 pub(super) fn without_dhcp() -> String {
-    file("")
+    file(WITHOUT_DHCP)
 }
 
 pub(super) fn configuration(phone: &Phone) -> String {
@@ -54,8 +60,8 @@ pub(super) fn configuration(phone: &Phone) -> String {
         None => phone.transport.proxies().0,
     };
     let port = proxy.port.unwrap_or(0).to_string();
-    let mut text = String::new();
-    let mut set = |name: &str, value: &str| text += &format!("{name}=\"{}\"\n", escaped(value));
+    let mut text = WITHOUT_DHCP.to_owned();
+    let mut set = |name: &str, value: &str| text += &attribute(name, value);
     for (name, value) in [
         ("reg.1.displayName", phone.name.as_str()),
         ("reg.1.label", &phone.name),
@@ -73,8 +79,12 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("dialplan.digitmap.timeOut", &DIGIT_MAP.map(|_| INTERDIGIT_SECONDS).join("|")),
         // Anything else waits for the Send key.
         ("dialplan.impossibleMatchHandling", "2"),
+        ("voIpProt.SIP.alertInfo.1.value", AUTO_ANSWER_ALERT),
+        ("voIpProt.SIP.alertInfo.1.class", "ringAutoAnswer"),
+        ("msg.mwi.1.subscribe", &phone.username),
         ("msg.mwi.1.callBackMode", "contact"),
         ("msg.mwi.1.callBack", MAILBOX),
+        ("call.directedCallPickupMethod", "legacy"),
         ("call.directedCallPickupString", &phone.pickup),
         ("device.prov.serverName.set", "1"),
         ("device.prov.serverName", phone.url.trim_end_matches('/')),
@@ -84,6 +94,10 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("attendant.reg", "1"),
     ] {
         set(name, value);
+    }
+    if let Some(password) = &phone.admin_password {
+        set("device.auth.localAdminPassword.set", "1");
+        set("device.auth.localAdminPassword", password);
     }
     for (name, value) in cache.into_iter().flatten() {
         set(&name, &value);
@@ -119,6 +133,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
         set(&name("address"), &format!("sip:{}@{}", key.target, phone.realm));
         set(&name("label"), &key.label);
         set(&name("type"), "normal");
+    }
+    for own in &phone.lines {
+        override_in(&mut text, &format!("{}=", own.name), &attribute(&own.name, &own.value));
     }
     file(&text)
 }

@@ -3,7 +3,8 @@
 use super::super::clock::{Change, Clock, Summer};
 use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS, Proxy};
-use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{FETCH_MINUTES, MAILBOX, TIME_SERVER, XML, escaped, override_in};
+use crate::desk_phones::Line;
 
 /// By default, these phones wait for the OK key forever. They offer 2, 5, 10 or 15 seconds.
 const AUTO_DIAL_SECONDS: &str = "5";
@@ -22,23 +23,42 @@ fn setting(name: &str, value: &str) -> String {
     format!("<{name} perm=\"RW\">{}</{name}>\n", escaped(value))
 }
 
-fn of_identity(index: u8, name: &str, value: &str) -> String {
+/// A setting that replaces what was entered on the phone.
+fn locked(name: &str, value: &str) -> String {
+    format!("<{name} perm=\"R\">{}</{name}>\n", escaped(value))
+}
+
+fn of_identity(index: u16, name: &str, value: &str) -> String {
     format!("<{name} idx=\"{index}\" perm=\"R\">{}</{name}>\n", escaped(value))
 }
 
+/// The stored address comes first, and ends the search if it answers.
+fn provisioning_order() -> String {
+    setting("provisioning_order", "redirection:stop pnp:stop dhcp:stop tr69:stop")
+}
+
 fn file(settings: &str, others: &str) -> String {
-    // The stored address comes first, and ends the search if it answers.
-    let order = setting("provisioning_order", "redirection:stop pnp:stop dhcp:stop tr69:stop");
-    format!(
-        "{XML}<settings>\n<phone-settings>\n{order}{settings}</phone-settings>\n{others}</settings>\n"
-    )
+    format!("{XML}<settings>\n<phone-settings>\n{settings}</phone-settings>\n{others}</settings>\n")
 }
 
 pub(super) fn without_dhcp() -> String {
-    file("", "")
+    file(&provisioning_order(), "")
 }
 
-fn identity(phone: &Phone, index: u8, proxy: Proxy<'_>) -> String {
+fn admin_login(password: &str) -> String {
+    let login = [
+        ("http_user", "admin"),
+        ("http_pass", password),
+        // Their names in newer firmware.
+        ("webserver_admin_name", "admin"),
+        ("webserver_admin_password", password),
+        ("admin_mode_password", password),
+    ];
+    // If the mode were locked, the password could not turn it on.
+    login.map(|(name, value)| locked(name, value)).concat() + &setting("admin_mode", "off")
+}
+
+fn identity(phone: &Phone, index: u16, proxy: Proxy<'_>) -> String {
     let transport = if phone.transport.has_tls() { ";transport=tls" } else { "" };
     let set = |name: &str, value: &str| of_identity(index, name, value);
     let login = [
@@ -65,7 +85,8 @@ fn identity(phone: &Phone, index: u8, proxy: Proxy<'_>) -> String {
 
 pub(super) fn configuration(phone: &Phone) -> String {
     let (primary, backup) = phone.transport.proxies();
-    let mut settings = identity(phone, 1, primary) + &setting("enable_rport_rfc3581", "on");
+    let mut settings = provisioning_order() + &identity(phone, 1, primary);
+    settings += &setting("enable_rport_rfc3581", "on");
     if let Some(backup) = backup {
         // Both identities stay registered. The phone calls with the second while the first fails.
         settings += &identity(phone, 2, backup);
@@ -73,6 +94,8 @@ pub(super) fn configuration(phone: &Phone) -> String {
         settings += &setting("retry_after_failed_register", &FAILBACK_SECONDS.to_string());
     }
     settings += &setting("auto_dial", AUTO_DIAL_SECONDS);
+    settings += &setting("answer_after_policy", "idle");
+    settings.extend(phone.admin_password.as_deref().map(admin_login));
     // The phone fills in its MAC address.
     settings += &setting("setting_server", &format!("{}snom-{{mac}}.xml", phone.url));
     settings += &setting("settings_refresh_timer", &(FETCH_MINUTES * 60).to_string());
@@ -81,7 +104,7 @@ pub(super) fn configuration(phone: &Phone) -> String {
     let keys = phone.keys.iter().map(|key| {
         let value = match key.function {
             Function::Lamp => {
-                format!("blf sip:{}@{}|{}", key.target, phone.realm, key.pickup(&phone.pickup))
+                format!("blf sip:{}@{}|{}", key.target, phone.realm, phone.pickup)
             }
             Function::SpeedDial => format!("speed {}", key.target),
             Function::None => "none".to_owned(),
@@ -98,7 +121,14 @@ pub(super) fn configuration(phone: &Phone) -> String {
             escaped(name)
         )
     });
-    let (keys, book) = (keys.collect::<String>(), book.collect::<String>());
+    let (mut keys, book) = (keys.collect::<String>(), book.collect::<String>());
+    for Line { name, index, value } in &phone.lines {
+        let (start, line) = match *index {
+            Some(index) => (format!("<{name} idx=\"{index}\""), of_identity(index, name, value)),
+            None => (format!("<{name} perm"), locked(name, value)),
+        };
+        override_in(if name == "fkey" { &mut keys } else { &mut settings }, &start, &line);
+    }
     let others =
         format!("<functionKeys>\n{keys}</functionKeys>\n<tbook e=\"2\">\n{book}</tbook>\n");
     file(&settings, &others)

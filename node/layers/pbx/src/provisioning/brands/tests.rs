@@ -1,6 +1,6 @@
 //! What the phones of each brand get.
 
-use serde_json::json;
+use serde_json::{Map, json};
 
 use super::super::clock::Clock;
 use super::super::phone::{Function, Key};
@@ -26,6 +26,7 @@ fn phone() -> Phone {
         clock: Clock::of("Europe/Berlin", 1_798_761_600_000),
         keys: vec![key(2, Function::Lamp)],
         book: vec![("Lee & Co".into(), "200".into())],
+        ..Phone::default()
     }
 }
 
@@ -66,7 +67,7 @@ fn each_brand_gets_the_login_and_the_lamps_in_its_own_format() {
         "account.1.outbound_proxy.1.address = 192.0.2.10\n",
         "account.1.label = Conan \"O'Brien\" <1>x\n",
         "linekey.2.value = 102\n",
-        "linekey.2.extension = **102\n",
+        "linekey.2.extension = **\n",
     ];
     let grandstream = [
         "<P34>a&amp;b&lt;c</P34>",
@@ -77,7 +78,7 @@ fn each_brand_gets_the_login_and_the_lamps_in_its_own_format() {
         "<P1468>102</P1468>",
     ];
     let snom =
-        ["user_host idx=\"1\" perm=\"R\">office.example<", ">blf sip:102@office.example|**102<"];
+        ["user_host idx=\"1\" perm=\"R\">office.example<", ">blf sip:102@office.example|**<"];
     let polycom =
         ["reg.1.address=\"101\"", "attendant.resourceList.1.address=\"sip:102@office.example\""];
     each_has(Some(&phone()), [&yealink, &grandstream, &snom, &polycom]);

@@ -3,7 +3,9 @@
 use super::super::clock::{Change, Clock, hours};
 use super::super::phone::{Function, Phone};
 use super::super::transport::{FAILBACK_SECONDS, KEEPALIVE_SECONDS};
-use super::{BOOK, FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped};
+use super::{
+    BOOK, FETCH_MINUTES, INTERDIGIT_SECONDS, MAILBOX, TIME_SERVER, XML, escaped, override_in,
+};
 
 const LANGUAGES: [(&str, &str); 7] = [
     ("de", "German"),
@@ -14,6 +16,9 @@ const LANGUAGES: [(&str, &str); 7] = [
     ("pl", "Polish"),
     ("pt", "Portuguese"),
 ];
+
+/// The one setting that occurs several times: its value is `USER:PASSWORD`.
+const WEB_LOGIN: &str = "static.security.user_password";
 
 fn line(name: &str, value: &str) -> String {
     format!("{name} = {}\n", value.chars().filter(|c| !c.is_control()).collect::<String>())
@@ -45,6 +50,8 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("account.1.nat.udp_update_enable", "1"),
         ("account.1.nat.udp_update_time", &KEEPALIVE_SECONDS.to_string()),
         ("account.1.subscribe_mwi", "1"),
+        ("features.intercom.allow", "1"),
+        ("features.intercom.tone", "1"),
         ("phone_setting.inter_digit_time", INTERDIGIT_SECONDS),
         ("voice_mail.number.1", MAILBOX),
         ("static.auto_provision.server.url", &phone.url),
@@ -55,6 +62,9 @@ pub(super) fn configuration(phone: &Phone) -> String {
         ("remote_phonebook.data.1.url", &format!("{}{BOOK}", phone.url)),
     ] {
         set(name, value);
+    }
+    if let Some(password) = &phone.admin_password {
+        set(WEB_LOGIN, &format!("admin:{password}"));
     }
     if let Some(backup) = backup {
         set("account.1.outbound_proxy.2.address", backup.host);
@@ -96,20 +106,27 @@ pub(super) fn configuration(phone: &Phone) -> String {
         }
     }
     for key in &phone.keys {
-        let kind = match key.function {
-            Function::Lamp => "16",
-            Function::SpeedDial => "13",
-            Function::None => "0",
+        let (kind, pickup) = match key.function {
+            Function::Lamp => ("16", phone.pickup.as_str()),
+            Function::SpeedDial => ("13", ""),
+            Function::None => ("0", ""),
         };
         for (name, value) in [
             ("type", kind),
             ("line", "1"),
             ("value", &key.target),
             ("label", &key.label),
-            ("extension", &key.pickup(&phone.pickup)),
+            ("extension", pickup),
+            // Its name in older firmware.
+            ("pickup_value", pickup),
         ] {
             set(&format!("linekey.{}.{name}", key.place), value);
         }
+    }
+    for own in &phone.lines {
+        let user = own.value.split_inclusive(':').next().filter(|_| own.name == WEB_LOGIN);
+        let start = format!("{} = {}", own.name, user.unwrap_or_default());
+        override_in(&mut text, &start, &line(&own.name, &own.value));
     }
     text
 }
