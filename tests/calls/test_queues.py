@@ -3,6 +3,7 @@
 import csv
 import io
 import random
+import signal
 import threading
 import time
 from itertools import dropwhile
@@ -25,6 +26,9 @@ AGENTS = ["101", "102", "103", "104", "107"]
 
 # Longer than a change takes to reach the switches, and than a queue takes to ring a free agent.
 SETTLES_S = 2.5
+
+# How long a directory lookup waits for each node: see xml_curl.conf.xml.
+LOOKUP_S = 2
 
 
 class Center(Office):
@@ -337,6 +341,30 @@ def test_a_carried_call_is_listed_once_and_leaves_a_deleted_queue(center):
     wait_for("it waits", lambda: office.board()["waiting"])
     office.rest("DELETE", f"queues/{office.queue}?force=true")
     office.talk(waiting, office.answer(office.rung("108", 5)))
+
+
+def test_no_agent_rings_for_a_caller_who_left_during_a_slow_lookup(center, provider):
+    office, cluster = center(["101"], agent_wrapup_time=0), provider.cluster
+    lookup_s = LOOKUP_S * len(cluster.switches[0].asked())
+    _, agent = office.connect("customer", "300", "101")
+    caller = office.dial("customer", "300")
+    wait_for("it waits", lambda: office.board()["waiting"])
+    try:
+        for node in cluster.nodes.values():
+            node.process.send_signal(signal.SIGSTOP)
+        cluster.switches[0].ask("xml_flush_cache")
+        agent.hang_up()
+        # An offer looks up the recording settings, and then the dial string.
+        time.sleep(lookup_s + 1.25)
+        caller.hang_up()
+        time.sleep(0.25)
+    finally:
+        for node in cluster.nodes.values():
+            node.process.send_signal(signal.SIGCONT)
+    cluster.settle()
+    time.sleep(lookup_s + SETTLES_S)
+    assert not office.phones["101"].received
+    office.connect("customer", "300", "101")
 
 
 def test_callers_are_served_in_order_while_all_nodes_are_dead(center, provider):

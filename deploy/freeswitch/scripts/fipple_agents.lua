@@ -224,8 +224,10 @@ local function ring(account, text, queue, caller, agent, rings, login)
   local shown = { name = get(caller, "fipple_queue_label") .. name, number = number }
   local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
   local dial_string = legs:begin("{" .. table.concat(common, ",") .. "}" .. text, "")
-  local reply = api:execute("originate", ("'%s' '&lua(fipple_agents.lua take %s %s %s)'")
-    :format(dial_string:gsub("[\\']", "\\%0"), queue, caller, agent))
+  -- `begin` looks up every phone, and may wait for credit. Nothing slow may follow this check.
+  local reply = not stand_in.ready() and "-ERR ORIGINATOR_CANCEL"
+    or api:execute("originate", ("'%s' '&lua(fipple_agents.lua take %s %s %s)'")
+      :format(dial_string:gsub("[\\']", "\\%0"), queue, caller, agent))
   local leg = reply:match("^%+OK (%S+)")
   if leg then
     return leg
