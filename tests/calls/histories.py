@@ -61,6 +61,11 @@ def hang_up_s(history):
     return next((int(word.removeprefix("quit-")) / 1000 for word in words), None)
 
 
+def quirk_seed(history):
+    """`quirks-17`: each party has the quirks and codecs that this seed draws for it."""
+    return next((word for word in history.split() if word.startswith("quirks-")), None)
+
+
 def is_possible(history):
     """Only a phone can transfer, and nothing follows a conference."""
     phones, moves = 0, moves_of(history)
@@ -99,6 +104,8 @@ def invent(dice, scatters=False):
         settings.append(dice.choice(list(REMOTE)))
     if dice.random() < 0.2:
         settings.append(f"quit-{dice.randrange(0, 4000, 50)}")
+    if dice.random() < 0.8:
+        settings.append(f"quirks-{dice.randrange(10_000)}")
     while True:
         moves = [dice.choice(STARTS + STARTS[:2] * 2)]
         moves += dice.choices(MOVES + MOVES[:2], k=dice.randint(1, 3))

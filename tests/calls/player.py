@@ -11,9 +11,11 @@ from calls.histories import (
     TARGETS,
     hang_up_s,
     moves_of,
+    quirk_seed,
     settings_of,
 )
-from rig.audit import audit, money
+from rig.audit import CHECKS, audit, money, recorded
+from rig.hearing import talk
 from rig.office import HungUpError, display, transfer
 from rig.peer import Answer
 from rig.rest import Failed
@@ -38,12 +40,12 @@ class Player:
         moves = [(*move, person) for move, person in zip(moves_of(history), PEOPLE, strict=False)]
         return [(*move, self.number_of(*move)) for move in moves]
 
-    def play(self, history, moves):
-        """Returns what is wrong."""
+    def play(self, history, moves, crash=None):
+        """Returns what is wrong. `crash` kills FreeSWITCH during the last conversation."""
         office, faults, pair = self.office, [], None
         # Recordings have their time in whole seconds.
         time.sleep(1)
-        office.begin()
+        office.begin(quirk_seed(history))
         self.quit_s = self.quitter = None
         try:
             for index, (move, target, person, number) in enumerate(moves):
@@ -58,6 +60,8 @@ class Player:
                     faults += self.check_display(*pair) + self.check_display(*pair[::-1])
             if self.quitter:
                 self.quitter.join()
+            elif crash or office.quirk_seed:
+                faults += self.interrupt(pair, crash)
             for leg in pair if target == "conference" else [pair[len(history) % 2]]:
                 leg.hang_up()
         except HungUpError:
@@ -66,7 +70,23 @@ class Player:
             # A transfer fails, and REST finds no call, if the other party has just hung up.
             if not office.is_cut_short:
                 return [*faults, f"audio: at {move}:{target}: {error}", *audit(office, [money])]
-        return faults + self.check_end() + audit(office)
+        # A crash splits the recording in two.
+        checks = [check for check in CHECKS if not (crash and check is recorded)]
+        return faults + self.check_end() + audit(office, checks)
+
+    def interrupt(self, pair, crash):
+        """Both parties keep their audio and codecs through a crash, and when each one holds."""
+        before = [leg.sound.codec.name for leg in pair]
+        if crash:
+            crash()
+            talk(*pair, within=30)
+        for leg in pair:
+            for holds in True, False:
+                leg.hold(holds)
+                wait_for("a 200 to the re-INVITE", lambda it=leg: it.answers.get("INVITE") == 200)
+        talk(*pair, within=15)
+        after = [leg.sound.codec.name for leg in pair]
+        return [] if after == before else [f"codecs: {before} have become {after}"]
 
     def quit_later(self, leg):
         def quit():

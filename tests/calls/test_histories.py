@@ -14,6 +14,7 @@ from calls.applications import Applications
 from calls.histories import invent, pairs, remote_phones, shrink
 from calls.player import Player
 from rig.office import Office
+from rig.waiting import wait_for
 
 STREAMS, SWITCHES = True, 2
 
@@ -57,6 +58,36 @@ class Killer:
                 self.cluster.settle()
 
 
+class Crasher:
+    """Kills FreeSWITCH once all running histories wait for that: it restores no ringing leg."""
+
+    def __init__(self, switch):
+        self.switch, self.changed = switch, threading.Condition()
+        self.busy = self.waiting = self.crashes = 0
+
+    @contextmanager
+    def playing(self):
+        with self.changed:
+            self.busy += 1
+        try:
+            yield
+        finally:
+            with self.changed:
+                self.busy -= 1
+                self.changed.notify_all()
+
+    def crash(self):
+        with self.changed:
+            self.waiting, before = self.waiting + 1, self.crashes
+            self.changed.wait_for(lambda: self.crashes > before or self.waiting == self.busy)
+            if self.crashes == before:
+                self.waiting, self.crashes = 0, before + 1
+                self.changed.notify_all()
+                self.switch.kill()
+                time.sleep(1)
+                wait_for("the switch is back", self.switch.is_ready, 60)
+
+
 def capture(file, history, office):
     talks = [sorted(leg.party for leg in legs) for legs in office.talks]
     content = {"history": history, "talks": talks, "records": office.own_records()}
@@ -85,7 +116,9 @@ def results(request, provider):
     options, applications = request.config.option, Applications()
     # The players that are free, by the phones that their office has at the second switch.
     idle, building, killer = defaultdict(list), threading.Lock(), Killer(provider.cluster)
+    crasher = Crasher(provider.switch)
 
+    @crasher.playing()
     def play(history, cdrs=None):
         remote = remote_phones(history)
         with killer.held_off():
@@ -95,7 +128,7 @@ def results(request, provider):
             player = player or Player(office, applications, patience_s=3 * bool(options.kills))
             moves = player.prepare(history)
         try:
-            faults = player.play(history, moves)
+            faults = player.play(history, moves, options.crashes and crasher.crash)
             if faults:
                 trace(provider.cluster.folder / f"{history.replace(' ', '+')}.json", office)
             elif cdrs:

@@ -122,7 +122,10 @@ def listed(office, _records):
         yield f"timeline: no node has died in {text}"
 
 
-def audit(office, checks=(money, recorded, labeled, listed)):
+CHECKS = (money, recorded, labeled, listed)
+
+
+def audit(office, checks=CHECKS):
     """Hangs up, and returns what is still wrong when the nodes have had time to collect."""
     office.finish()
     faults = []

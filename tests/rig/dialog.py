@@ -5,7 +5,9 @@ import secrets
 import time
 from urllib.parse import quote
 
+from rig.codecs import CODECS
 from rig.media import Sound
+from rig.sdp import BOUNDARY, dtmf, formats, key, media, shared, with_location
 from rig.waiting import wait_for
 
 
@@ -29,6 +31,9 @@ class Dialog:
         self.lamp = "terminated"
         self.began = time.monotonic()
         self.sound = Sound(peer.host, peer.name)
+        self.quirks, self.payloads, self.owes_answer = peer.quirks, {}, False
+        # The CSeq numbers of its INVITEs without SDP.
+        self.late = set()
 
     # What a test asks
 
@@ -65,7 +70,13 @@ class Dialog:
     def hold(self, holds):
         """Puts the call on hold and sends no more sound, or takes it back."""
         self.sound.is_muted = holds
-        self.send("INVITE", body=self.sdp() + ("a=sendonly\r\n" if holds else "a=sendrecv\r\n"))
+        if not holds:
+            body = "" if self.quirks.resumes_without_sdp else self.sdp() + "a=sendrecv\r\n"
+        elif self.quirks.holds_with == "0.0.0.0":
+            body = self.sdp().replace(f"c=IN IP4 {self.peer.host}", "c=IN IP4 0.0.0.0")
+        else:
+            body = self.sdp() + f"a={self.quirks.holds_with}\r\n"
+        self.send("INVITE", body=body)
 
     def transfer(self, number):
         """Sends the other party to a number (blind transfer)."""
@@ -85,15 +96,27 @@ class Dialog:
     # SIP
 
     def sdp(self):
-        """Where this side wants its sound."""
+        """This side's offer, or its answer to the offer that it has just read."""
+        codecs = [self.sound.codec] if self.owes_answer else [*map(CODECS.get, self.quirks.codecs)]
+        self.owes_answer = False
         return (
             f"v=0\r\no=- 1 {self.count + 1} IN IP4 {self.peer.host}\r\ns=-\r\n"
-            f"c=IN IP4 {self.peer.host}\r\nt=0 0\r\nm=audio {self.sound.port} RTP/AVP 0 101\r\n"
-            "a=rtpmap:0 PCMU/8000\r\na=rtpmap:101 telephone-event/8000\r\n"
-        )
+            f"c=IN IP4 {self.peer.host}\r\nt=0 0\r\n"
+        ) + media(self.sound.port, codecs, self.payloads, self.quirks.dtmf_payload)
 
-    def listen_to(self, sdp):
-        """Sends the tone where the other side wants it."""
+    def first_body(self):
+        if self.quirks.offers_late:
+            return ""
+        return with_location(self.sdp()) if self.quirks.is_multipart else self.sdp()
+
+    def listen_to(self, sdp, is_offer=False):
+        """Sends the tone where the other side wants it, in a codec that both have."""
+        listed, sound = formats(sdp), self.sound
+        if codec := shared(self.quirks, listed, is_offer):
+            self.payloads, self.owes_answer = listed, is_offer
+            sound.codec = sound.codec if isinstance(sound.codec, codec) else codec()
+            sound.payload = listed[key(codec)]
+            sound.dtmf_payload = listed.get(dtmf(codec, listed), sound.dtmf_payload)
         port, host = re.search(r"m=audio (\d+)", sdp), re.search(r"c=IN IP4 ([\d.]+)", sdp)
         if port and host:
             # Port 0 rejects the stream.
@@ -108,7 +131,10 @@ class Dialog:
         if method == "INVITE":
             self.invite = (count, branch)
             self.answers.pop(method, None)
+            self.late |= set() if body else {count}
         kind = "text/plain" if self.text else "application/sdp"
+        if body.startswith(f"--{BOUNDARY}"):
+            kind = f"multipart/mixed;boundary={BOUNDARY}"
         lines = [
             f"{method} {self.target} SIP/2.0",
             f"Via: SIP/2.0/UDP {self.peer.address};branch=z9hG4bK{branch}",

@@ -127,6 +127,11 @@ class ManagedSwitch(Switch):
             if Path(f"/proc/{process}/cwd").samefile(self.folder):
                 os.kill(process, signal.SIGKILL)
 
+    def kill(self):
+        """Kills only FreeSWITCH. The keeper restarts it, and restores its calls."""
+        os.kill(self.process, signal.SIGKILL)
+        del self.process
+
     @contextlib.contextmanager
     def dead(self):
         """Kills it without a warning. Afterwards, a new keeper starts it."""

@@ -9,10 +9,10 @@ import threading
 import time
 from bisect import bisect
 
+from rig.codecs import PACKET, SAMPLES, Pcmu
 from rig.tones import PIECE_S, RATE, energy_of, share, wav_of, waves
 
-# The samples and seconds of a packet.
-PACKET, PACKET_S = 160, 0.02
+PACKET_S = PACKET / RATE
 
 # The share of the energy that a tone must have.
 SHARE = 0.6
@@ -50,16 +50,6 @@ KEYS = "0123456789*#ABCD"
 SILENCE, OTHER = "silence", "speech or music"
 
 
-def expand(byte):
-    """The sample that a byte of G.711 (PCMU) stands for."""
-    byte = ~byte & 0xFF
-    size = (((byte & 0x0F) << 3) + 0x84) << ((byte & 0x70) >> 4)
-    return 0x84 - size if byte & 0x80 else size - 0x84
-
-
-SAMPLES = [expand(byte) for byte in range(256)]
-
-
 def tone(name):
     """A second of a party's sound in G.711. Whole numbers of Hz fit a second, so it can repeat."""
     known = sorted((sample, byte) for byte, sample in enumerate(SAMPLES))
@@ -91,11 +81,12 @@ class Sound:
         self.port = self.socket.getsockname()[1]
         self.there, self.is_muted = None, False
         self.sent = 0
+        self.codec, self.payload, self.dtmf_payload = Pcmu(), 0, 101
         # Every how many packets one is lost on the way to the switch, if any.
         self.loses_every = None
         self.pieces, self.names = {}, {}
-        # The RFC 4733 digits that have come, by their timestamps.
-        self.digits = {}
+        # The RFC 4733 digits that have come, and their seconds, by their timestamps.
+        self.digits, self.durations = {}, {}
         # What makes each frame from its number, instead of the tone.
         self.says = None
         # Each frame that has come, with its time, after a test has made this a list.
@@ -108,7 +99,13 @@ class Sound:
             return
         place = self.sent * PACKET % RATE
         tone = STUDIO.tone(self.plays)[place : place + PACKET]
-        self.post(0, self.sent * PACKET, self.says(self.sent) if self.says else tone)
+        frame = self.codec.encode(self.says(self.sent) if self.says else tone)
+        self.post(self.payload, self.sent * self.ticks, frame)
+
+    @property
+    def ticks(self):
+        """How far a packet advances the RTP clock."""
+        return PACKET * self.codec.clock // RATE
 
     def post(self, kind, moment, data):
         """Sends data over RTP."""
@@ -121,12 +118,12 @@ class Sound:
     def press(self, digits):
         """Presses keys, as RFC 4733 describes."""
         for digit in digits:
-            began = self.sent * PACKET
+            began = self.sent * self.ticks
             for step in range(1, 9):
                 is_end = step > 5
                 event = [KEYS.index(digit), 0x80 * is_end | 10]
-                length = min(step, 6) * PACKET
-                self.post(101 | 0x80 * (step == 1), began, bytes(event) + length.to_bytes(2, "big"))
+                length = (min(step, 6) * self.ticks).to_bytes(2, "big")
+                self.post(self.dtmf_payload | 0x80 * (step == 1), began, bytes(event) + length)
                 time.sleep(PACKET_S)
             time.sleep(0.2)
 
@@ -137,14 +134,14 @@ class Sound:
                 data = self.socket.recv(2048)
             except (BlockingIOError, ConnectionRefusedError):
                 return
-            if data[1] & 0x7F == 101:
+            if data[1] & 0x7F == self.dtmf_payload:
                 self.digits[data[4:8]] = KEYS[data[12] % 16]
-            elif data[1] & 0x7F == 0:
+                self.durations[data[4:8]] = int.from_bytes(data[14:16], "big") / self.codec.clock
+            elif data[1] & 0x7F == self.payload:
+                frame = self.codec.decode(data[12:])
                 if self.frames is not None:
-                    self.frames.append((time.monotonic(), data[12:]))
-                self.pieces.setdefault(int((now - self.began) / PIECE_S), bytearray()).extend(
-                    data[12:]
-                )
+                    self.frames.append((time.monotonic(), frame))
+                self.pieces.setdefault(int((now - self.began) / PIECE_S), bytearray()).extend(frame)
 
     def heard(self, since=0.0):
         """What the party heard in each tenth of a second that is over."""

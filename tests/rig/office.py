@@ -1,6 +1,7 @@
 """A prepaid tenant that records all calls, and whose legs a test answers one by one."""
 
 import itertools
+import random
 import re
 import time
 from urllib.parse import quote
@@ -8,6 +9,7 @@ from urllib.parse import quote
 from rig.hearing import talk
 from rig.media import SOUNDS
 from rig.peer import Answer
+from rig.quirks import Quirks, draw
 from rig.tenant import SPREADS_S, Tenant, step
 from rig.waiting import wait_for
 
@@ -54,8 +56,9 @@ class Office(Tenant):
             )
         self.settings = settings
 
-    def begin(self):
-        """Forgets the previous call."""
+    def begin(self, quirk_seed=None):
+        """Forgets the previous call. With a seed, each party has quirks in the next one."""
+        self.quirk_seed = quirk_seed
         self.legs, self.talks, self.tones = [], [], itertools.cycle(TONES)
         self.since_ms, self.balance = time.time() * 1000, self.rest("GET", "credit")["balance"]
         # The recordings that the audit has fetched, by ID.
@@ -64,6 +67,13 @@ class Office(Tenant):
         self.is_cut_short, self.call_count = False, 1
         for phone in self.phones.values():
             phone.received, phone.messages, phone.dialogs, phone.log = [], [], {}, []
+
+    def quirks_of(self, party):
+        if self.quirk_seed is None:
+            return Quirks()
+        # Outside numbers differ from run to run.
+        name = party if party in self.phones else party[-1]
+        return draw(random.Random(f"{self.quirk_seed} {name}"), party not in self.phones)
 
     def wait_for(self, what, condition, seconds=15):
         found = wait_for(what, lambda: self.is_cut_short or condition(), seconds)
@@ -107,11 +117,11 @@ class Office(Tenant):
         """A phone dials a number, or the "customer" the DID of an extension."""
         if self.is_cut_short:
             raise HungUpError
-        tone = next(self.tones)
+        how = {"plays": next(self.tones), "quirks": self.quirks_of(who)}
         if who in self.phones:
-            leg = self.phones[who].call(number, plays=tone)
+            leg = self.phones[who].call(number, **how)
         else:
-            leg = self.provider.trunk.call(self.did + number, None, self.customer, tone)
+            leg = self.provider.trunk.call(self.did + number, None, self.customer, **how)
         leg.party = who if who in self.phones else self.customer
         self.legs.append(leg)
         return leg
@@ -126,9 +136,10 @@ class Office(Tenant):
 
         leg = self.wait_for(f"{party} rings", waiting, seconds)
         peer.received.remove(leg)
-        leg.party = party
+        leg.party, leg.quirks = party, self.quirks_of(party)
         self.legs.append(leg)
-        leg.answer(Answer(0, 180))
+        for status, has_sdp in leg.quirks.alerts:
+            leg.answer(Answer(0, status, sound="ringing" if has_sdp else None))
         return leg
 
     def answer(self, leg):

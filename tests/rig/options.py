@@ -25,6 +25,7 @@ def pytest_addoption(parser):
     add("--lanes", type=int, default=5, help="how many histories run at once")
     add("--cdrs", help="a file for the CDRs of the histories that pass")
     add("--queue-calls", type=int, default=30, help="the length of the queue's shift")
+    add("--crashes", action="store_true", help="kill FreeSWITCH at the end of each history")
     add("--scatter", action="store_true", help="put each phone at a random switch")
 
 

@@ -7,6 +7,7 @@ import time
 from typing import NamedTuple
 
 from rig.dialog import Dialog
+from rig.quirks import Quirks
 from rig.sip import Message, proof
 from rig.waiting import wait_for
 
@@ -47,6 +48,8 @@ def forwards(number, host="office.example", after=0.2):
 
 class Peer:
     """A phone or carrier with an address of its own. `script` says how it answers calls."""
+
+    quirks = Quirks()
 
     def __init__(self, name, user, host, switch, port=0, realm="", password=""):
         self.name, self.user, self.host, self.switch = name, user, host, switch
@@ -107,16 +110,16 @@ class Peer:
         self.forget()
         self.register(0)
 
-    def call(self, number, uri=None, caller=None, plays=None, headers=()):
+    def call(self, number, uri=None, caller=None, plays=None, headers=(), quirks=None):
         """Calls a number, and returns at once."""
         one = Dialog(self)
-        one.number, one.headers = number, headers
+        one.number, one.headers, one.quirks = number, headers, quirks or self.quirks
         one.target = uri or f"sip:{number}@{self.domain}"
         one.remote = f"<sip:{number}@{self.domain}>"
         one.local = f"<sip:{caller or self.user}@{self.realm or self.host}>;tag={one.tag}"
         one.sound.plays = plays or self.name
         self.dialogs[one.id] = one
-        one.send("INVITE", headers, one.sdp())
+        one.send("INVITE", headers, one.first_body())
         return one
 
     def write(self, number, text, sender=None):
@@ -191,10 +194,12 @@ class Peer:
             if answer.status < 300 and answer.header("Contact"):
                 one.target = answer.contact
                 one.route = one.route or answer.all("Record-Route")[::-1]
-            one.send("ACK", count=int(count), branch=branch)
+            has_offer = answer.status < 300 and int(count) in one.late
+            one.listen_to(answer.body, has_offer)
+            one.send("ACK", body=one.sdp() if has_offer else "", count=int(count), branch=branch)
             one.remote = remote
         if answer.status in (401, 407) and method in ("INVITE", "MESSAGE", "REGISTER", "SUBSCRIBE"):
-            body = one.sdp() if method == "INVITE" else one.text
+            body = one.first_body() if method == "INVITE" else one.text
             header = proof(answer, one.target, self.user, self.password)
             if method == "MESSAGE":
                 # With the same From tag, a quick retry can get 500: see assumptions.md.
@@ -208,7 +213,8 @@ class Peer:
     def progresses(self, one, answer):
         """Handles an answer to a call."""
         one.progress.append(answer.status)
-        one.listen_to(answer.body)
+        if answer.status < 200:
+            one.listen_to(answer.body)
         if 100 < answer.status < 300:
             one.remote = answer.header("To")
             one.target = answer.contact if answer.header("Contact") else one.target
@@ -232,7 +238,6 @@ class Peer:
             if not one:
                 self.receives(request)
         elif method == "INVITE" and one:
-            one.listen_to(request.body)
             self.answer(one, Answer(0, 200, sound=one.sound.plays), request)
         else:
             self.post(request.answer("200 OK", tag=tag))
@@ -277,7 +282,7 @@ class Peer:
         body = ""
         if answer.status == 200 or answer.sound:
             one.sound.plays = answer.sound or self.name
-            one.listen_to(request.body)
+            one.listen_to(request.body, is_offer=True)
             body = one.sdp()
             headers.append("Content-Type: application/sdp")
         if answer.status >= 200:

@@ -121,5 +121,6 @@ class Provider:
                 self.phones.pop().ask_to_register(0)
             for trunk in [self.trunk, self.backup]:
                 trunk.messages, trunk.received, trunk.dialogs = [], [], {}
+                trunk.quirks = Peer.quirks
             for gateway in self.gateways():
                 self.switch.ask(f"hash delete/fipple_failures/{gateway}")
