@@ -15,6 +15,12 @@
   <!-- Carriers need no X-FS-Support, nor FreeSWITCH's name in the SDP: see fipple_invite.lua. -->
   <param name="pass-callee-id" value="false"/>
   <param name="username" value="-"/>
+  <!-- An INVITE without SDP gets the offer in the 200, once somebody has answered. -->
+  <param name="enable-3pcc" value="proxy"/>
+  <!-- The lowest that RFC 4028 allows. Some peers do not retry after a 422. -->
+  <param name="minimum-session-expires" value="90"/>
+  <!-- The codec is chosen when the called party has chosen its own. -->
+  <param name="inbound-late-negotiation" value="true"/>
   <!-- TLS with certificate checks. With the star, the file may be missing. -->
   <X-PRE-PROCESS cmd="include" data="$${conf_dir}/sip_profiles/fipple/trunk_tls*.xml"/>
 </include>

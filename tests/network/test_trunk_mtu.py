@@ -89,7 +89,7 @@ def test_a_forwarded_call(site):
 
 
 def test_what_fits_is_passed_on(site):
-    site.office.rest("PATCH", site.inbound.path, {"weight_cost": 1})
+    site.office.rest("PATCH", site.inbound.path, {"weight_cost": 1, "filter_headers": False})
     offer_of_linphone(site, "+17735550100", site.inbound)
     caller = site.desk.call("+17735550100", headers=[*BULK, "X-Ticket: 7"])
     assert fits(site.reaches(caller, site.inbound)).header("X-Ticket") == "7"

@@ -205,6 +205,7 @@ local function ring(account, text, queue, caller, agent, rings, login)
     "ignore_early_media=true,outbound_redirect_fatal=true,force_transfer_context=fipple_phones",
     "originate_timeout=" .. rings + CONFIRM_SECONDS, "fipple_account=" .. account,
     "fipple_origin=" .. (origin ~= "" and origin or caller), "fipple_offer=" .. caller,
+    "media_mix_inbound_outbound_codecs=true,originator_codec=" .. get(caller, "read_codec"),
     "fifo_bridge_uuid=" .. caller, "fipple_offer_queue=" .. queue, recording(account, login),
   }
   -- The caller's own variables must stay as they are.

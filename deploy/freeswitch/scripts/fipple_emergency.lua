@@ -247,6 +247,11 @@ local function dial()
     Common.try(function() Common.script("fipple_offer.lua").prepare("playback", true) end)
   end
   pass_location()
+  api:execute("luarun", "fipple_hold.lua follow " .. uuid)
+  if variable("fipple_late_offer") ~= "" then
+    -- mod_sofia sets up no early media for such a caller's legs, and the bridge would fail.
+    session:setVariable("ignore_early_media", "true")
+  end
   session:setVariable("ringback", RINGBACK)
   session:setVariable("transfer_ringback", RINGBACK)
   session:setVariable("instant_ringback", "true")

@@ -5,7 +5,10 @@
 --          Runs when such a leg gets headers while it is bridged to another one.
 
 -- What the leg of a phone needs that is rung for another switch.
-local FROM_DIRECTORY = { "fipple_party_name", "fipple_party_number", "hold_hangup_xfer_exten" }
+local FROM_DIRECTORY = {
+  "fipple_party_name", "fipple_party_number", "hold_hangup_xfer_exten", "fipple_own_hold",
+  "fipple_prefers_opus",
+}
 
 -- The header with which a switch tells the next one that it records the conversation.
 local RECORDED = "sip_info_h_X-fipple-recorded"
@@ -102,8 +105,13 @@ function Link.prepare(login)
   local uuid = session:get_uuid()
   Common.follow_party(uuid)
   if login then
+    api:execute("luarun", "fipple_hold.lua follow " .. uuid)
     for _, name in ipairs(FROM_DIRECTORY) do
       session:setVariable(name, api:execute("user_data", login .. " var " .. name))
+    end
+    if session:getVariable("fipple_prefers_opus")
+      or Common.variable("originator_codec"):find("opus", 1, true) then
+      Common.script("fipple_offer.lua").to_phone()
     end
     return
   end

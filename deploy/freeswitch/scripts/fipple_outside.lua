@@ -272,6 +272,7 @@ function Outside:watch(uuid, gateway, seconds, variables)
   -- watch how long it rings, so the scheduler does.
   self.rings = uuid
   variables[#variables + 1] = "execute_on_answer_fipple=sched_cancel fipple-ring-" .. uuid
+  variables[#variables + 1] = "api_on_pre_answer_fipple=luarun fipple_silence.lua " .. uuid
   session:setVariable("bridge_early_media", "")
   session:setVariable("hangup_after_bridge", "")
   api:execute("sched_api",

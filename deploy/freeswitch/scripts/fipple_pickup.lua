@@ -137,7 +137,8 @@ else
       local picker = user or session:getVariable("fipple_device") or "-"
       session:execute("lua", table.concat({ "fipple_agents.lua take", queue, caller, picker }, " "))
       return session:hangup("NORMAL_CLEARING")
-    elseif api:execute("uuid_exists", caller) ~= "true" and take_transferred(caller) then
+    elseif api:execute("uuid_exists", caller) ~= "true" and take_transferred(caller)
+      or not Common.script("fipple_offer.lua").answer_other(caller) then
       return
     end
     -- Somebody may answer at this moment.

@@ -48,6 +48,7 @@ function Trunk.dial(features, words)
     session:execute("multiset", "process_cdr=false hangup_after_bridge=true call_timeout=3600")
     local leg = Common.script("fipple_gateway.lua")
       .leg(table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
+    api:execute("luarun", "fipple_hold.lua follow " .. session:get_uuid())
     session:execute("bridge", leg)
     return true
   end

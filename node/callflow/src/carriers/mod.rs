@@ -7,6 +7,7 @@
 mod check;
 mod emergency;
 mod failover;
+mod headers;
 mod invite;
 mod numbers;
 
@@ -17,6 +18,7 @@ pub use check::carrier_problems;
 pub use emergency::EmergencyInvite;
 pub use failover::NO_CREDIT;
 pub(crate) use failover::{Codes, is_final, is_refused_by_carrier};
+pub use headers::{ALLOWED_HEADERS, allowed_headers};
 pub(crate) use invite::Invite;
 pub use invite::{COST, PRICE, RATED_NUMBER, RESALE};
 pub use numbers::NUMBER_FORMATS;

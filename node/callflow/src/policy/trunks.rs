@@ -6,7 +6,7 @@ use fipple_model::{Classifier, Gateway, Trunk};
 use super::destination::{Destination, singles_out};
 use super::rating::Charge;
 use super::{Chain, Purpose, Reason, Request, TrunkRoute, check};
-use crate::carriers::{Codes, Invite, gateway_name};
+use crate::carriers::{ALLOWED_HEADERS, Codes, Invite, allowed_headers, gateway_name};
 use crate::dial::is_number;
 use crate::number::Class;
 use crate::routing::{captured, pattern};
@@ -192,6 +192,7 @@ impl<'a> Offer<'a> {
         let mut variables = Vec::new();
         if !invite.is_emergency {
             variables.extend(invite.identity());
+            variables.extend(allowed_headers(trunk).map(|it| format!("{ALLOWED_HEADERS}={it}")));
             variables.extend(capacity(owner, trunk));
             variables.extend(charge.variables(&request.destination));
         }

@@ -15,6 +15,8 @@
     <configuration name="switch.conf">
       <settings>
 {{core}}
+        <!-- 100 ms. This is how long a digit from an Opus phone lasts. -->
+        <param name="min-dtmf-duration" value="800"/>
         <!-- Out of reach, because this limit refuses emergency calls too. -->
         <param name="sessions-per-second" value="100000"/>
         <!-- One for each registration thread, and FreeSWITCH's usual 50. -->

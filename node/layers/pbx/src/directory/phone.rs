@@ -112,6 +112,8 @@ impl Phone<'_> {
             ),
             ("timezone", party.timezone().map(shown)),
             ("presence_id", self.lamp()),
+            ("fipple_own_hold", self.device.has_own_hold_music().then(|| "true".to_owned())),
+            ("fipple_prefers_opus", self.device.prefers_opus().then(|| "true".to_owned())),
             (SECURE_MEDIA, self.device.requires_encryption().then(|| "mandatory".to_owned())),
             (
                 "fipple_call_recording",
