@@ -20,10 +20,11 @@ const FROM_PIECES = `
 /** The codes that this release never sends, and keeps for older nodes. */
 const OF_OLDER_NODES = `
   an_email_address by_the_document carrier_does_not_know_username carrier_refuses_registration
-  carrier_refuses_username_or_password columns_all_mean_remove_or does_not_answer
-  earlier_prefixes_begin_with_country is_workbook_save_it_as no_row_has_headings_such_as_prefix
-  no_switch_has_gateway_or proxy_needs_operator rows_with_only_remark server_does_not_answer_check
-  server_needs_operator url_is_not_that_of write_first_and_last_name`;
+  carrier_refuses_username_or_password check_machines_network_or_run columns_all_mean_remove_or
+  does_not_answer earlier_prefixes_begin_with_country is_workbook_save_it_as
+  no_row_has_headings_such_as_prefix no_switch_has_gateway_or proxy_needs_operator
+  rows_with_only_remark server_does_not_answer_check server_needs_operator url_is_not_that_of
+  write_first_and_last_name`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);

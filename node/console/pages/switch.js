@@ -38,7 +38,7 @@ const sections = () => [
       [
         "trunk_tls_check",
         t`Certificates of carriers`,
-        t`A wildcard certificate has no exact name.`,
+        t`Wildcard certificates pass the name check.`,
         [
           ["name", t`Check the issuer and the exact name`],
           ["issuer", t`Check only the issuer`],
