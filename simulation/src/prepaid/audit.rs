@@ -48,6 +48,8 @@ struct Leg {
     seconds: u64,
     /// The most that its pot has ever reserved for it.
     paid_seconds: u64,
+    /// How much of that it has given back for new calls while it was running.
+    released_seconds: u64,
     /// When it was first and last seen alive.
     began: Time,
     seen: Time,
@@ -65,6 +67,7 @@ impl Leg {
             price,
             seconds: 0,
             paid_seconds: 0,
+            released_seconds: 0,
             began: seen,
             seen,
             recovered: None,
@@ -163,6 +166,9 @@ impl Audit {
                 if let Some(price) = call.and_then(|call| Price::of(&call.destination)) {
                     let leg = self.legs.entry(uuid.clone()).or_insert(Leg::new(number, price, now));
                     (leg.paid_seconds, leg.is_noted) = (leg.paid_seconds.max(hold.seconds), true);
+                    if call.is_some_and(|call| call.ended.is_none()) {
+                        leg.released_seconds = leg.paid_seconds - hold.seconds;
+                    }
                 }
             }
             disk.pot = pot;
@@ -210,7 +216,7 @@ impl Audit {
     fn cost(&self) -> u64 {
         let seconds = |leg: &Leg| match leg.is_down || leg.recovered.is_some() {
             true if leg.is_unnoted() => 0,
-            true => leg.seconds.min(leg.paid_seconds),
+            true => leg.seconds.min(leg.paid_seconds - leg.released_seconds),
             false => leg.seconds,
         };
         self.legs.values().map(|leg| leg.price.of_seconds(seconds(leg))).sum()
