@@ -1,10 +1,14 @@
 """Machines are replaced, die and lose files. Nothing may be lost, or delivered twice."""
 
+import itertools
 import json
 import os
 import shutil
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from http.client import HTTPException
 
 import pytest
 
@@ -238,6 +242,47 @@ def test_leave_is_refused_if_nobody_can_take_the_data_unless_forced(cluster):
     forced = leave(old, "--force")
     assert forced.returncode == 0 and "may be lost" in forced.stderr
     eventually("the loss is remembered", lambda: copies(new)["lost"] == ["old"])
+
+
+def test_writes_that_a_leaving_node_has_acknowledged_survive(cluster):
+    old, new = cluster.start(["old", "new"])
+
+    def write(client):
+        statuses = {}
+        with suppress(OSError, HTTPException):
+            for number in itertools.count():
+                path = f"/v2/databases/notes/documents/{client}-{number}"
+                statuses[path] = old.raw("PUT", path, b'{"data": {"text": "kept"}}')[0]
+        return statuses
+
+    with ThreadPoolExecutor() as pool:
+        clients = pool.map(write, range(4))
+        try:
+            retire(old, "leave", [new])
+        finally:
+            old.process.kill()
+    statuses = {path: status for client in clients for path, status in client.items()}
+    written = [path for path, status in statuses.items() if status == 201]
+    assert [path for path in written if new.raw("GET", path)[0] != 200] == []
+    assert set(statuses.values()) == {201, 503}
+
+
+@pytest.mark.root
+def test_leave_is_refused_until_another_member_has_the_documents(cluster):
+    (old,) = cluster.start(["old"])
+    new = cluster.node("new").small_disk().join(old)
+    wait_until_repaired(old, new)
+    new.fill_disk()
+    eventually("it steps back", lambda: new.raw("GET", "/ready")[0] == 503)
+    paths = [f"/v2/databases/notes/documents/{number}" for number in range(100)]
+    for path in paths[1:]:
+        old.ask("PUT", path, {"text": os.urandom(10_000).hex()})
+    refused = leave(old)
+    assert refused.returncode == 4 and "changes to the database notes" in refused.stderr
+    old.ask("PUT", paths[0], {"text": "It takes writes again."})
+    new.free_disk()
+    eventually("it leaves", lambda: old.run("leave"), 120)
+    assert all(new.ask("GET", path) for path in paths)
 
 
 def test_an_interrupted_leave_changes_nothing_and_can_be_repeated(cluster):

@@ -75,9 +75,7 @@ pub(super) fn warn_of_loss(node: &str, member: &ChangedMember) {
             "warning: {lost} may be lost: only {node} is known to have had them. Keep its data \
              directory, or restore a backup"
         ),
-        None => eprintln!(
-            "warning: it is not known whether {node} had the only copy of any records or audio"
-        ),
+        None => eprintln!("warning: it is not known whether {node} had the only copy of any data"),
     }
 }
 

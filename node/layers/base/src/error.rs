@@ -160,6 +160,9 @@ pub enum Error {
     /// Too many writes are waiting for the disk; this one was not done.
     #[error("too many writes are waiting for the disk: try again, more slowly")]
     StoreBusy,
+    /// This node has handed over its data, so it would take a new write with it.
+    #[error("this node is leaving the cluster: use another node")]
+    Leaving,
 
     // --- The command line ---
     /// No node answers where one should run.

@@ -6,7 +6,6 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_cluster::planted::Planted;
-use fipple_control::calls::Calls;
 use fipple_services::copies::Leaving;
 use fipple_store::journal::Counts;
 use tokio::time::sleep;
@@ -54,19 +53,29 @@ async fn accept_loss(
     copies(State(state)).await
 }
 
-/// Takes calls again if the request fails, or its client goes away.
-struct Resume(Option<Calls>);
+/// Takes calls and writes again if the request fails, or its client goes away.
+struct Resume {
+    state: Arc<ApiState>,
+    was_serving: bool,
+    has_left: bool,
+}
 
 impl Drop for Resume {
     fn drop(&mut self) {
-        if let Some(calls) = &self.0 {
-            calls.resume();
+        if self.has_left {
+            return;
+        }
+        self.state.documents.set_closed(false);
+        self.state.log.set_closed(false);
+        self.state.sounds.set_closed(false);
+        if self.was_serving {
+            self.state.calls.resume();
         }
     }
 }
 
 /// Leaves, and returns what was left behind by force; none if that is not known.
-pub(crate) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts>, Failure> {
+pub(crate) async fn leave(state: &Arc<ApiState>, force: bool) -> Result<Option<Counts>, Failure> {
     let leaving = state.copies.begin_leaving().ok_or_else(|| {
         conflict("handing_over", "This node is already handing over its data.".to_owned())
     })?;
@@ -76,13 +85,16 @@ pub(crate) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts
         crate::switches::added::check_idle(state, &switch.name).await?;
     }
     let was_serving = state.cluster.members().borrow().is_alive(state.cluster.local());
-    let mut resume = Resume(was_serving.then(|| state.calls.clone()));
+    let mut resume = Resume { state: Arc::clone(state), was_serving, has_left: false };
     state.ask_calls(|calls| async move { calls.drain().await }).await;
-    let closed = (state.log.close(), state.sounds.close());
+    state.log.set_closed(true);
+    state.sounds.set_closed(true);
     if state.log.all_waiting().await.is_ok_and(|accounts| !accounts.is_empty()) {
         sleep(DELIVERY_PAUSE).await;
     }
     let left = hand_over(state, &leaving, force).await?;
+    state.documents.set_closed(true);
+    let are_documents_safe = hand_over_documents(state, force).await?;
     if left.is_none_or(|left| left.cdrs + left.log_entries > 0) {
         let node = state.cluster.local();
         let loss = state.log.loss_of(node, state.copies.name_of(node));
@@ -91,12 +103,29 @@ pub(crate) async fn leave(state: &ApiState, force: bool) -> Result<Option<Counts
     let cluster = state.cluster.clone();
     let farewell = async move {
         cluster.leave().await.map(|()| {
-            resume.0 = None;
-            drop((resume, closed));
+            resume.has_left = true;
+            drop(resume);
         })
     };
     state.calls.on_control_thread(farewell).await?;
-    Ok(left)
+    Ok(left.filter(|left| are_documents_safe || left.total() > 0))
+}
+
+/// Returns whether other members are known to have all changes.
+async fn hand_over_documents(state: &ApiState, force: bool) -> Result<bool, Failure> {
+    let problem = match state.documents.hand_over_all(&state.cluster).await {
+        Ok(None) => return Ok(true),
+        Ok(Some(database)) => format!(
+            "No other member has confirmed the latest changes to the database {database}. Check \
+             that one that keeps it is up, and that both nodes can write to their disks"
+        ),
+        Err(error) => format!("This node cannot hand over its documents: {error}"),
+    };
+    if !force {
+        return Err(last_copy(&problem));
+    }
+    tracing::warn!(problem, "leaving by force, so changes to documents may be lost");
+    Ok(false)
 }
 
 async fn hand_over(
@@ -113,11 +142,15 @@ async fn hand_over(
         Ok(left) => format!("This node has the only copy of {left}: {}", obstacles(state)),
         Err(error) => format!("This node cannot hand over its data: {error}"),
     };
+    Err(last_copy(&problem))
+}
+
+fn last_copy(problem: &str) -> Failure {
     let message = format!(
-        "{problem}. It is still a member. Fix this and try again, or run `fipple leave --force` \
-         to leave and lose that data."
+        "{problem}. This node is still a member. Fix this and try again, or run `fipple leave \
+         --force` to leave and lose that data."
     );
-    Err(conflict("last_copy", message))
+    conflict("last_copy", message)
 }
 
 /// Why each of the other full members has not taken it.

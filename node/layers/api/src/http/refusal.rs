@@ -220,6 +220,7 @@ impl From<Error> for Failure {
             Error::Io { source, .. } if source.kind() == ErrorKind::StorageFull => {
                 try_again("disk_failed", format!("{message} Ask another node, or try again."))
             }
+            Error::Leaving => try_again("not_ready", message),
             Error::SecretsLocked => try_again("secrets_locked", message),
             Error::NotKept { .. } | Error::NotAllKept { .. } => {
                 not_found("database_elsewhere", message)

@@ -55,15 +55,6 @@ impl Repair {
     }
 }
 
-/// Refuses new audio, until it is dropped.
-pub struct Closed(Sounds);
-
-impl Drop for Closed {
-    fn drop(&mut self) {
-        self.0.inner.repair.locked().is_closed = false;
-    }
-}
-
 /// After which keys the next sample continues.
 #[derive(Default)]
 struct Cursors {
@@ -255,9 +246,8 @@ impl Sounds {
         Ok(left)
     }
 
-    /// For the end of a handover.
-    pub fn close(&self) -> Closed {
-        self.inner.repair.locked().is_closed = true;
-        Closed(self.clone())
+    /// While closed, for the end of a handover, this node refuses new audio.
+    pub fn set_closed(&self, is_closed: bool) {
+        self.inner.repair.locked().is_closed = is_closed;
     }
 }

@@ -152,6 +152,10 @@ impl Documents {
 
     fn elsewhere(&self, cluster: &Cluster, database: &str) -> Error {
         let (scope, members) = (self.scope(cluster), cluster.members().borrow().clone());
+        // A former member keeps nothing, but a client must not take its documents for deleted.
+        if matches!(scope.registry().standing(cluster.local()), Standing::Excluded(_)) {
+            return Error::Leaving;
+        }
         let keepers = members.all.values().filter(|member| scope.keeps_all(member.id, database));
         let mut keepers: Vec<&str> = keepers.map(|member| member.name.as_str()).collect();
         keepers.sort_unstable();

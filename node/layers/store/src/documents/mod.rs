@@ -15,6 +15,7 @@ mod erasing;
 pub mod fetching;
 mod format;
 mod former_zones;
+mod handover;
 pub mod keeping;
 mod keys;
 pub(crate) mod lately;
@@ -40,6 +41,7 @@ mod zones;
 
 use std::any::Any;
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 pub use backup::{BACKUP_FORMAT, Backup, BackupKeys, Restored, SavedDocument};
@@ -101,6 +103,8 @@ struct Inner {
     keyring: secrets::Keyring,
     metrics: Metrics,
     waiting: Mutex<Vec<writing::Waiting>>,
+    /// See [`Documents::set_closed`].
+    is_closed: AtomicBool,
     /// Held while the first key for secrets is created.
     creating_key: tokio::sync::Mutex<()>,
     /// Room for [`Documents::in_bulk`].
@@ -183,6 +187,7 @@ impl Documents {
             ),
             metrics: Metrics::default(),
             waiting: Mutex::default(),
+            is_closed: AtomicBool::new(false),
             creating_key: tokio::sync::Mutex::default(),
             bulk: Semaphore::new(bulk::BULK_JOBS),
             lately: Mutex::default(),

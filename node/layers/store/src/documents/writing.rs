@@ -1,5 +1,7 @@
 //! Group commit: writes that arrive while the disk is busy with one commit join the next.
 
+use std::sync::atomic::Ordering;
+
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
 use fipple_cluster::planted::Planted;
@@ -19,7 +21,7 @@ type Outcomes = Vec<Result<Written, fipple_crdt::Error>>;
 pub(super) struct Waiting {
     group: Vec<Write>,
     time_ms: Option<u64>,
-    done: oneshot::Sender<Result<Outcomes, fipple_crdt::Error>>,
+    done: oneshot::Sender<Result<Outcomes, Error>>,
 }
 
 /// Writes documents, and returns when they are on the disk.
@@ -63,6 +65,11 @@ impl Inner {
     /// Commits all waiting writes.
     fn commit(&self) {
         let waiting = std::mem::take(&mut *self.waiting.locked());
+        // Checked on the store thread, so that a handover sees every write that has succeeded.
+        if self.is_closed.load(Ordering::Relaxed) {
+            waiting.into_iter().for_each(|one| drop(one.done.send(Err(Error::Leaving))));
+            return;
+        }
         let time_ms = waiting.first().and_then(|first| first.time_ms);
         let (groups, done): (Vec<_>, Vec<_>) =
             waiting.into_iter().map(|one| (one.group, one.done)).unzip();
@@ -97,7 +104,7 @@ impl Inner {
             Err(error) => {
                 let writes = groups.iter().flatten().count();
                 tracing::error!(%error, writes, "cannot write documents");
-                done.into_iter().for_each(|done| drop(done.send(Err(error.clone()))));
+                done.into_iter().for_each(|done| drop(done.send(Err(error.clone().into()))));
             }
         }
     }

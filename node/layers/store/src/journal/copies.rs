@@ -49,7 +49,8 @@ impl Log {
     /// can be deleted. What is to be sent goes to [`Log::send`].
     ///
     /// # Errors
-    /// If the disk cannot take them. Storing them again then changes nothing but that.
+    /// If the disk cannot take them, or this node is leaving and cannot copy them. Storing them
+    /// again is safe.
     pub async fn append(&self, entries: &[Entry]) -> Result<(), Error> {
         self.keep(Series::Log, entries.iter().map(Entry::fields).collect()).await
     }
@@ -75,6 +76,10 @@ impl Log {
         let lines: Vec<_> = stored.values().flat_map(|day| &day.lines).cloned().collect();
         if !self.copy(series, &lines).await {
             self.mark_uncopied(series, &stored).await?;
+            // No repair may follow, so the caller has to keep the source.
+            if self.is_closed() {
+                return Err(Error::Leaving);
+            }
         }
         Ok(())
     }

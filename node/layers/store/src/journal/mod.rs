@@ -111,7 +111,7 @@ struct Inner {
     census: Mutex<census::Census>,
     repair: tokio::sync::Mutex<repair::Repair>,
     repair_due: Notify,
-    /// See [`Log::close`].
+    /// See [`Log::set_closed`].
     is_closed: AtomicBool,
     questions: Mutex<Questions>,
     answering: Arc<Semaphore>,

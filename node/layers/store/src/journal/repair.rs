@@ -94,15 +94,6 @@ impl Repair {
     }
 }
 
-/// Refuses new copies and stops sending, until it is dropped.
-pub struct Closed(Log);
-
-impl Drop for Closed {
-    fn drop(&mut self) {
-        self.0.inner.is_closed.store(false, Ordering::Relaxed);
-    }
-}
-
 impl Log {
     pub(super) fn repair_soon(&self) {
         self.inner.repair_due.notify_one();
@@ -143,10 +134,9 @@ impl Log {
         }
     }
 
-    /// For the end of a handover.
-    pub fn close(&self) -> Closed {
-        self.inner.is_closed.store(true, Ordering::Relaxed);
-        Closed(self.clone())
+    /// While closed, for the end of a handover, the log refuses new copies and sends nothing.
+    pub fn set_closed(&self, is_closed: bool) {
+        self.inner.is_closed.store(is_closed, Ordering::Relaxed);
     }
 
     pub(super) fn is_closed(&self) -> bool {
