@@ -168,7 +168,7 @@ pub(super) enum Command {
     /// Hand this node's calls and data to other nodes, leave the cluster for good, and stop the
     /// node and its managed switch
     Leave {
-        /// Leave even with records or audio that no other member can take, and lose them
+        /// Leave even with data that no other member can take, and lose it
         #[arg(long)]
         force: bool,
     },

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Host;
-use fipple_model::{Device, fields, no_fields};
+use fipple_model::{Device, Document, no_fields, view};
 use fipple_pbx::provisioning::mac_address;
 use serde_json::json;
 
@@ -115,12 +115,19 @@ pub(super) async fn again(client: &Client, wanted: Again, json: bool) -> Result<
     print("the phone can fetch its configuration again: restart it")
 }
 
+view! {
+    /// The response of `admin_password`.
+    struct AdminLogin {
+        password: Option<&'a str> = "password";
+    }
+}
+
 pub(super) async fn config(client: &Client, wanted: Config, json: bool) -> Result<(), Error> {
     let account = find_account(client, &wanted.account).await?;
     let path = find_phone(client, &account, &wanted.phone).await?.path;
     // First, because an older node lacks this route, and would store the lines without using them.
     let login = client.get(&format!("{path}/admin_password")).await?;
-    let password = login.as_object().and_then(|login| fields::nonempty(login, "password"));
+    let password = AdminLogin(Document::of(&login).0).password();
     let device = match wanted.lines {
         Some(file) => {
             let text = files::read(&file)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
 use fipple_cluster::net::{InterfaceAddress, address_towards, interface_addresses};
-use fipple_pbx::sip_health::phone_profiles;
+use fipple_pbx::phone_profiles;
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::{Listener, Profile};
 use fipple_services::managed::settings::{Choice, Settings};

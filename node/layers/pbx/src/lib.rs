@@ -22,6 +22,7 @@ mod features;
 pub mod history;
 pub mod location;
 pub mod media;
+pub mod phone_profiles;
 pub mod provisioning;
 pub mod rates;
 pub mod records;

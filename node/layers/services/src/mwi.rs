@@ -94,14 +94,14 @@ impl SwitchService for Lamps {
     }
 
     fn event(&self, switch: &str, event: Event<'_>) {
-        let text = |name: &str| event.get(name).map(|value| value.text().into_owned());
-        let phone = match text(names::EVENT_SUBCLASS) {
-            None => text("Message-Account")
-                .and_then(|address| subscribed(&address, text("VM-sub-call-id"))),
+        let header = |name: &str| event.get(name).map(|value| value.text().into_owned());
+        let phone = match header(names::EVENT_SUBCLASS) {
+            None => header("Message-Account")
+                .and_then(|address| subscribed(&address, header("VM-sub-call-id"))),
             Some(_) => {
-                let name = text("from-user").unwrap_or_default();
+                let name = header("from-user").unwrap_or_default();
                 // To the switch, a restart is a refresh too. Only the Call-ID is new.
-                let is_new = self.remember((switch, &name, &text("call-id").unwrap_or_default()));
+                let is_new = self.remember((switch, &name, &header("call-id").unwrap_or_default()));
                 registered(&name).filter(|_| is_new || event.get("update-reg").is_none())
             }
         };

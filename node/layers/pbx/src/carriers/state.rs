@@ -235,7 +235,7 @@ mod tests {
         );
         assert_eq!(states("x", json!({ "gateways": [login], "enabled": false })), ["- disabled"]);
         let found = states("x", json!({ "gateways": [{ "server": "192.0.2.1" }] }));
-        assert!(found[0].starts_with("- unusable without a registration"), "{found:?}");
+        assert!(found[0].starts_with("- unusable it does not register"), "{found:?}");
     }
 
     #[test]

@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::Directory;
 use super::phone::{is_name, registered_name};
-use crate::sip_health::phone_profiles;
+use crate::phone_profiles;
 
 /// When a phone is looked up again a second time. An answer that was on its way during the change
 /// reaches the switch's cache later, at most after the timeout of two seconds in

@@ -183,8 +183,7 @@ async fn the_switch_is_told_what_to_forget_and_whom_to_log_out() {
     lab.patch("a0", "ada", json!({ "enabled": false })).await;
     let log_out = |device: &str, account: &str| {
         let flush = format!("flush_inbound_reg {device}*{account}@${{domain}}");
-        crate::sip_health::phone_profiles::ALL
-            .map(|name| format!("expand sofia profile {name} {flush}"))
+        crate::phone_profiles::ALL.map(|name| format!("expand sofia profile {name} {flush}"))
     };
     let commands = next().await.commands;
     assert_eq!(commands.len(), 15, "{commands:?}");
@@ -225,7 +224,7 @@ async fn only_a_deleted_account_loses_its_copy() {
     lab.edit("a0", "a0", Edit::Delete).await;
     assert_eq!(lab.offline_copy("fs1", "a0").await.unwrap().unwrap(), "");
     let logouts = lab.logouts("fs1", ["phone101*a0"].into_iter()).await.unwrap();
-    assert_eq!(logouts.len(), 2);
+    assert_eq!(logouts.len(), crate::phone_profiles::ALL.len());
 }
 
 #[tokio::test(start_paused = true)]

@@ -7,7 +7,6 @@
 mod address;
 mod backups;
 mod monitor;
-pub mod phone_profiles;
 mod phones;
 mod profiles;
 mod report;

@@ -16,7 +16,7 @@ use tokio::time::sleep;
 
 use super::Report;
 use crate::directory::{Directory, device_of_registration, registered_name};
-use crate::sip_health::phone_profiles;
+use crate::phone_profiles;
 
 /// Since when phones have been unreachable, in Unix milliseconds, by registration name.
 pub(crate) type Unreachable = BTreeMap<String, u64>;

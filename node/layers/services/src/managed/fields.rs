@@ -10,7 +10,7 @@ use std::str::FromStr;
 
 use fipple_control::switch::files::site_number;
 use fipple_control::switch::trunk_tls::Check;
-use fipple_pbx::sip_health::phone_profiles;
+use fipple_pbx::phone_profiles;
 use ipnet::IpNet;
 use rustls::pki_types::DnsName;
 

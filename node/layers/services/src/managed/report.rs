@@ -3,7 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use fipple_pbx::catalog::Sip;
-use fipple_pbx::sip_health::phone_profiles;
+use fipple_pbx::phone_profiles;
 use fipple_rest::operator::{SipProfile, SwitchProblem, SwitchStatus};
 use serde::{Deserialize, Serialize};
 
