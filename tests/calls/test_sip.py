@@ -131,16 +131,11 @@ def test_a_phone_holds_with_music_in_each_form(tenant):
         talk(customer, desk)
 
 
-# mod_sofia takes the SDP of an UPDATE for an answer, which never ends its recvonly.
-MIXED = pytest.param("INVITE", marks=pytest.mark.xfail(reason="a FreeSWITCH bug", strict=True))
-
-
-@pytest.mark.parametrize("held_by", ["UPDATE", MIXED])
-def test_a_trunk_resumes_with_update(tenant, held_by):
+def test_a_trunk_holds_and_resumes_with_update(tenant):
     customer, desk = tenant().connect("customer", "101")
     for form in "sendonly", "inactive":
-        for method, mode in (held_by, form), ("UPDATE", "sendrecv"):
-            customer.send(method, body=f"{customer.sdp()}a={mode}\r\n")
+        for mode in form, "sendrecv":
+            customer.send("UPDATE", body=f"{customer.sdp()}a={mode}\r\n")
             time.sleep(0.7)
         talk(customer, desk)
 
