@@ -11,7 +11,7 @@ from network.lab.linphone import Linphone
 from rig.waiting import wait_for
 
 NAME, MOBILE, DID = "acme-office.pstn.ashburn.telco.test", "+13125550177", "+13125550102"
-BYTES_MAX, OPUS_RATE = 1300, 48000
+BYTES_MAX = 1300
 BULK = [f"Identity: {'e' * 400};info=<https://telco.test/a>", f"X-Trace: {'t' * 300}"]
 
 DROPS_FRAGMENTS = """nft 'table ip mtu { chain fragments {
@@ -114,7 +114,6 @@ def test_linphone_is_heard_through_a_real_carrier(site, internet):
     site.office.rest("DELETE", site.inbound.path)
     mobile = site.office.connect_carrier(internet)
     next(host for host in internet.lab.hosts if host.name == "telco").sh(DROPS_FRAGMENTS)
-    site.linphone.rate = OPUS_RATE
     site.linphone.do("dial", "911")
     wait_for("the call is up", site.linphone.is_talking)
     talk((site.linphone, mobile))
