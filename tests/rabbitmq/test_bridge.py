@@ -169,7 +169,9 @@ def test_an_unreadable_backlog_is_reported_and_kept(machines):
     backlog = node.dir / "rabbitmq.backlog"
     backlog.write_bytes(damaged := b'{"id":"1"}\n\xff')
     bridging = node.command("rabbitmq", f"amqp://guest:guest@127.0.0.1:{broker.port}")
-    ended = subprocess.run(bridging, capture_output=True, text=True, timeout=60, check=False)
+    ended = subprocess.run(
+        bridging, env=environment(), capture_output=True, text=True, timeout=60, check=False
+    )
     assert ended.returncode != 0
     assert str(backlog) in ended.stderr
     assert backlog.read_bytes() == damaged
