@@ -30,7 +30,7 @@ pub(super) fn routes() -> Vec<Route> {
             list_refused,
             "List refused inbound calls",
         )
-        .describe("The latest come first. A switch forgets them when it restarts.")
+        .describe("Newest first. A switch forgets them when it restarts.")
         .returns(List("RefusedCall"))
         .errors(&[503]),
         account_route(Method::GET, path, AccountAdmin, status, "List the states of the gateways")
