@@ -44,8 +44,6 @@ class Softphone:
     """A subclass says where it runs."""
 
     config, control, inside, stop_seconds = CONFIG, 4444, nullcontext, 60
-    # Of its recordings, which follows from the codec.
-    rate = RATE
 
     def __init__(self, name, folder, login, tone, seconds):
         """Its tone lasts for `seconds` in each call."""
@@ -171,12 +169,12 @@ class Softphone:
 
     def heard(self, tone, since=None):
         """For how many seconds it has heard a tone, since `recorded` returned `since`."""
-        size, pieces = 2 * int(self.rate * PIECE_S), 0
+        size, pieces = 2 * int(RATE * PIECE_S), 0
         for file in self.recorded():
             data = file.read_bytes()[max((since or {}).get(file, 0), WAV_HEADER_BYTES) :]
             for start in range(0, len(data) - size, size):
                 piece = array.array("h", data[start : start + size])
-                pieces += has_tone(piece[:: self.rate // RATE], tone, SHARE, LOUD)
+                pieces += has_tone(piece, tone, SHARE, LOUD)
         return pieces * PIECE_S
 
 
