@@ -1,6 +1,6 @@
 //! Questions to other nodes, each answered by a message of its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -25,6 +25,9 @@ const SILENCE: Duration = Duration::from_secs(60);
 pub struct Questions<Answer> {
     /// [`ANSWER_TIMEOUT`], except in tests, which must not depend on the speed of the machine.
     pub timeout: Duration,
+    /// How long a node may take that has answered too late before, if that is any longer.
+    slow_timeout: Duration,
+    slow: BTreeSet<NodeId>,
     last: u64,
     waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Answer>>,
     /// When a node last did not answer in time, and whether it had failed before it was asked.
@@ -33,16 +36,24 @@ pub struct Questions<Answer> {
 
 impl<Answer> Default for Questions<Answer> {
     fn default() -> Self {
-        Self { timeout: ANSWER_TIMEOUT, last: 0, waiting: BTreeMap::new(), silent: BTreeMap::new() }
+        Self::for_slow_links(Duration::ZERO)
     }
 }
 
 impl<Answer> Questions<Answer> {
+    /// For messages so large that a slow link would never deliver one in time.
+    pub fn for_slow_links(slow_timeout: Duration) -> Self {
+        let (slow, waiting, silent) = Default::default();
+        Self { timeout: ANSWER_TIMEOUT, slow_timeout, slow, last: 0, waiting, silent }
+    }
+
     /// Hands an answer to the task that waits for it.
     pub fn answered(&mut self, from: NodeId, number: u64, answer: Answer) {
         if let Some(waiting) = self.waiting.remove(&(from, number)) {
             // The caller may have stopped waiting.
             let _ = waiting.send(answer);
+        } else if self.slow_timeout > self.timeout && self.silent.remove(&from).is_some() {
+            self.slow.insert(from);
         }
     }
 
@@ -85,7 +96,8 @@ pub async fn ask<Answer>(
         questions.last += 1;
         let number = questions.last;
         questions.waiting.insert((to, number), sender);
-        (number, questions.timeout)
+        let is_slow = questions.slow.contains(&to);
+        (number, if is_slow { questions.slow_timeout } else { questions.timeout })
     };
     let _waiting = Waiting { questions, asked: (to, number) };
     if !send(number) {
@@ -94,6 +106,7 @@ pub async fn ask<Answer>(
     let has_failed = questions.locked().silent.contains_key(&to);
     let answer = timeout(patience, answer).await;
     if answer.is_err() {
+        questions.locked().slow.remove(&to);
         questions.locked().silent.insert(to, (Instant::now(), has_failed));
     } else {
         questions.locked().silent.remove(&to);
@@ -115,5 +128,18 @@ mod tests {
         assert!(!questions.locked().is_silent(node));
         lost().await;
         assert!(questions.locked().is_silent(node));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_node_that_has_answered_too_late_gets_more_time() {
+        let questions = Mutex::new(Questions::for_slow_links(3 * ANSWER_TIMEOUT));
+        let node = NodeId::from_bytes([1; 16]);
+        for (number, expected) in [(1, None), (2, Some(())), (3, Some(()))] {
+            let slowly = async {
+                tokio::time::sleep(2 * ANSWER_TIMEOUT).await;
+                questions.locked().answered(node, number, ());
+            };
+            assert_eq!(join(ask(&questions, node, |_| true), slowly).await.0, expected);
+        }
     }
 }

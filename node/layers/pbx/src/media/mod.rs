@@ -38,6 +38,7 @@ pub mod wav;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
@@ -63,6 +64,9 @@ use crate::catalog::Catalog;
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it
 /// fetches it.
 pub const SOUND_MAX_BYTES: usize = 32 * 1024 * 1024;
+
+/// Enough for one piece of a recording at 70 kbit/s.
+const SLOW_PIECE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
 const ANSWERING_MAX: usize = 16;
@@ -146,7 +150,7 @@ impl Sounds {
             attached: Mutex::default(),
             transfers: Mutex::default(),
             missing_media: Mutex::default(),
-            questions: Mutex::default(),
+            questions: Mutex::new(Questions::for_slow_links(SLOW_PIECE_TIMEOUT)),
             answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
             reported: Mutex::default(),
             reported_more: Notify::new(),
