@@ -23,8 +23,8 @@ pub const AUDIO_FILES_FORMAT: u32 = 3;
 /// That of a node that also knows a queue's `permanent_agents`.
 pub const PERMANENT_AGENTS_FORMAT: u32 = 4;
 
-/// That of a node that also knows a trunk's settings for inbound calls.
-pub const TRUNK_SETTINGS_FORMAT: u32 = 5;
+/// That of a node that also knows the SIP settings that 0.3.0 gave trunks, phones and switches.
+pub const SIP_SETTINGS_FORMAT: u32 = 5;
 
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;

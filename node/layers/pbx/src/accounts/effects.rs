@@ -4,7 +4,7 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_cluster::{PERMANENT_AGENTS_FORMAT, TRUNK_SETTINGS_FORMAT};
+use fipple_cluster::{PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT};
 use fipple_model::{CallForward, Device, Document, Fields, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
@@ -19,7 +19,7 @@ fn forward_of(party: &Fields) -> Option<&str> {
     Device::new("", party).settings().forwarding().map(CallForward::number)
 }
 
-/// The fields of a document that need [`TRUNK_SETTINGS_FORMAT`].
+/// The fields of a document that need [`SIP_SETTINGS_FORMAT`].
 fn recent_settings(kind: &str, fields: &Fields) -> Vec<&'static str> {
     let (trunk, device) = (Trunk::new("", fields), Device::new("", fields));
     let all: &[_] = match kind {
@@ -42,7 +42,7 @@ impl Accounts {
     /// A default in the schema would change existing trunks too.
     pub(super) fn filter_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
         if place.kind.name == "resource"
-            && self.documents().members_behind(TRUNK_SETTINGS_FORMAT).is_empty()
+            && self.documents().members_behind(SIP_SETTINGS_FORMAT).is_empty()
         {
             fields.entry("filter_headers").or_insert(true.into());
         }
@@ -77,7 +77,7 @@ impl Accounts {
         }
         let [had, has] = [before, after].map(|fields| recent_settings(place.kind.name, fields));
         if let Some(field) = has.into_iter().find(|it| !had.contains(it))
-            && let Some(node) = self.documents().members_behind(TRUNK_SETTINGS_FORMAT).first()
+            && let Some(node) = self.documents().members_behind(SIP_SETTINGS_FORMAT).first()
         {
             let why =
                 message!("start or upgrade node {0} first: it would ignore this setting", node);

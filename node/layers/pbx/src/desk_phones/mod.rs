@@ -10,4 +10,4 @@ pub(crate) use line::Line;
 
 /// Members with an older document format provision neither custom lines nor admin passwords, and
 /// route no call to a key's name.
-pub(crate) const FORMAT: u32 = fipple_cluster::TRUNK_SETTINGS_FORMAT;
+pub(crate) const FORMAT: u32 = fipple_cluster::SIP_SETTINGS_FORMAT;

@@ -4,7 +4,7 @@
 //! An edge may write no document there but its own, so that has its switch's settings in a field.
 
 use fipple_base::Error;
-use fipple_cluster::TRUNK_SETTINGS_FORMAT;
+use fipple_cluster::SIP_SETTINGS_FORMAT;
 use fipple_crdt::{Edit, Write};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::catalog::Listed;
@@ -131,7 +131,7 @@ pub async fn change(
 pub fn check_members(documents: &Documents, old: &Settings, new: &Settings) -> Result<(), Invalid> {
     let (old, new) = (old.customized(), new.customized());
     let field = RECENT.into_iter().find(|it| new.contains_key(*it) && !old.contains_key(*it));
-    let behind = documents.members_behind(TRUNK_SETTINGS_FORMAT);
+    let behind = documents.members_behind(SIP_SETTINGS_FORMAT);
     field.zip(behind.first()).map_or(Ok(()), |(field, node)| {
         let why = format!("start or upgrade node {node} first: it may not know this setting");
         Err(Invalid { field: field.into(), why })
