@@ -47,7 +47,7 @@ def test_a_new_trunk_passes_only_allowed_headers(tenant, provider, extension):
 
 
 def test_a_trunk_without_the_filter_passes_all(tenant, provider):
-    change(provider, "--filter-headers", "false")
+    change(provider, "--filter-headers", "off")
     for invite in calls(tenant(), "101"):
         assert invite.header("X-Secret") == "1"
 

@@ -1,6 +1,7 @@
 //! The settings that `fipple carrier add` and `fipple carrier change` share.
 
 use clap::Args;
+use clap::builder::BoolishValueParser;
 use fipple_model::{Document, Fields, IdentityHeader, Transport};
 use fipple_pbx::carriers::Server;
 use serde_json::{Value, json};
@@ -79,8 +80,9 @@ pub(super) struct TrunkFlags {
     /// The extension for inbound calls that match no callflow
     #[arg(long, value_name = "EXTENSION")]
     default_destination: Option<String>,
-    /// Whether only allowed SIP headers cross between this trunk and other legs [default: true]
-    #[arg(long)]
+    /// Whether only allowed SIP headers cross between this trunk and other legs [default: on]
+    #[arg(long, value_name = "on|off", value_parser = BoolishValueParser::new())]
+    #[arg(hide_possible_values = true)]
     filter_headers: Option<bool>,
     /// A header to allow besides Identity, Diversion and privacy. Repeat it for more
     #[arg(long, value_name = "HEADER", value_delimiter = ',')]
