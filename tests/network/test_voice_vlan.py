@@ -120,6 +120,9 @@ def test_trunks_move_to_their_own_line_during_a_call(internet, office, desks, mo
     line = internet.wire(pbx.host, 90, "eth2")
     # Only the carrier is behind it.
     pbx.host.sh("ip route add 203.0.113.1 via 192.168.10.1")
+    assert f"leaves from {line}, but trunks use {LAN}" in pbx.sh(
+        "fipple carrier test Office telco || true"
+    )
     with connected(desks[0], desks[1].extension, desks[1]):
         pbx.fipple(f"switch set --trunk-address {line}")
         pbx.wait_for_trunk(line)

@@ -7,6 +7,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_base::message::{Coded, Message};
+use fipple_cluster::net::address_towards;
 use fipple_control::calls::Calls;
 use fipple_control::switch::scripts::{self, Command, Script};
 use fipple_control::switch::trunk_tls::{self, Check};
@@ -145,13 +146,39 @@ impl Test<'_> {
             (None, Ok((server, proxy))) => proxy.unwrap_or(server),
         };
         let (dns, addresses) = self.dns(&next_hop, gateway.transport()).await?;
+        let detour = addresses.first().and_then(|first| self.other_interface(*first));
+        let is_down = self.states(gateway).await?.iter().any(|it| it.state == "down");
         let connection = self.connection(&next_hop, addresses, gateway.transport()).await?;
+        let connection = match (connection, detour) {
+            (failed @ Failed(_), _) => failed,
+            (_, Some(why)) if is_down => Failed(why),
+            (_, Some(why)) => Skipped(why),
+            (verdict, None) => verdict,
+        };
         let registration = self.registration(gateway).await?;
         Ok(vec![
             step("dns", dns),
             step("connection", connection),
             step("registration", registration),
         ])
+    }
+
+    /// Says so if this node's request has another source than its switch's, and so proves nothing.
+    fn other_interface(&self, server: SocketAddr) -> Option<Message> {
+        let state = &self.request.state;
+        let switches = state.catalog.now();
+        let own = switches.managed_by(state.cluster.local())?;
+        let trunks = own.sip.trunks.filter(|_| own.name == self.switch && own.pair.is_none())?.ip();
+        let source = address_towards(&server.to_string()).ok().filter(|it| !it.is_loopback())?;
+        (source != trunks).then(|| {
+            message!(
+                "the route to {0} leaves from {1}, but trunks use {2}: see --trunk-address in \
+                 docs/operator/addresses.md",
+                server.ip(),
+                source,
+                trunks
+            )
+        })
     }
 
     async fn dns(
