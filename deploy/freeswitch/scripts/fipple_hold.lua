@@ -10,6 +10,9 @@
 --   API: luarun fipple_hold.lua pause <leg>
 --          Stops the RTP while the leg holds with the address 0.0.0.0 (RFC 2543). FreeSWITCH would
 --          send it to that port of its own machine, where another call may listen.
+--   Application: lua fipple_hold.lua early
+--          Runs when a trunk starts early media. mod_sofia would ignore a different SDP in the 200,
+--          so the hooks `response` and `answered` compare the two, and send a re-INVITE.
 
 local POLL_MS = 20
 
@@ -43,7 +46,12 @@ local function prepare()
     set(leg, "rtp_disable_hold", "true")
     set(leg, "sip_unhold_nosdp", "true")
     set(leg, "media_timeout_audio", tostring(HOLD_TIMEOUT_MS))
-    api:execute("luarun", "fipple_hold.lua pause " .. leg)
+    -- A flood of requests must not start a thread each.
+    local started = get(leg, "fipple_hold_check")
+    if started == "" or Common.ms_since(started) > SDP_WAIT_MS then
+      set(leg, "fipple_hold_check", ("%.0f"):format(Common.tick() or 0))
+      api:execute("luarun", "fipple_hold.lua pause " .. leg)
+    end
   end
 end
 
@@ -62,7 +70,8 @@ local function wait_until(holds, most_ms)
 end
 
 local function pause()
-  if not wait_until(true, SDP_WAIT_MS) or get(leg, "fipple_paused") ~= "" then
+  -- This also covers the requests that start no thread of their own.
+  if not wait_until(true, 2 * SDP_WAIT_MS) or get(leg, "fipple_paused") ~= "" then
     return
   end
   set(leg, "fipple_paused", "true")
@@ -75,6 +84,16 @@ local function pause()
   set(leg, "fipple_paused", "")
 end
 
+-- A hash of the address, port, first codec and SRTP key in the last SDP that mod_sofia has read.
+---@return string
+local function remote_media()
+  local sdp = get(leg, "switch_r_sdp")
+  local port, payload = sdp:match("m=audio (%d+) %S+ (%d+)")
+  local address, key = sdp:match(".*c=IN IP%d ([%w.:-]+)"), sdp:match("inline:([%w+/]+)")
+  local parts = { address or "", port or "", payload or "", key or "" }
+  return api:execute("md5", table.concat(parts, ","))
+end
+
 if verb == "request" then
   prepare()
 elseif verb == "bridged" then
@@ -83,4 +102,17 @@ elseif verb == "follow" then
   follow(leg)
 elseif verb == "pause" then
   pause()
+elseif verb == "early" then
+  leg = session:get_uuid()
+  set(leg, "api_on_sip_extra_headers_sdp", "lua fipple_hold.lua response " .. leg)
+elseif verb == "response" then
+  set(leg, "fipple_early_media", remote_media())
+  set(leg, "api_on_answer_sdp", "lua fipple_hold.lua answered " .. leg)
+elseif verb == "answered" then
+  set(leg, "api_on_sip_extra_headers_sdp", "")
+  set(leg, "api_on_answer_sdp", "")
+  local codecs = get(leg, "ep_codec_string")
+  if codecs ~= "" and get(leg, "fipple_early_media") ~= remote_media() then
+    api:execute("uuid_media_reneg", leg .. " =" .. codecs)
+  end
 end
