@@ -128,8 +128,10 @@ const TIES: &str = r#"<extension name="fipple_ties">
 </condition>
 <condition field="${fipple_onward}" expression=".">
 <action application="multiset" data="process_cdr=false hangup_after_bridge=true call_timeout=3600"/>
+<action application="set"
+  data="fipple_leg=sip_auto_answer=${sip_auto_answer_detected},alert_info=${alert_info}"/>
 <action application="bridge"
-  data="{sip_auto_answer=${sip_auto_answer_detected},sip_auto_answer_suppress_notify=true,alert_info=${alert_info}}${fipple_onward}"/>
+  data="{${fipple_leg},sip_auto_answer_suppress_notify=true}${fipple_onward}"/>
 </condition>
 </extension>
 "#;
