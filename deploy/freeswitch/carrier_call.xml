@@ -2,6 +2,10 @@
      call to a plain number waits for its node right there, as it would in the extension
      fipple_account. That saves the switch the transfers. -->
 <include>
+  <!-- As fipple_optional_srtp, which such a call never reaches. -->
+  <condition field="${rtp_secure_media}:${switch_r_sdp}" expression="^:[\s\S]*m=audio \d+ RTP/AVP .*\n(?:[^m].*\n)*a=crypto:" break="never">
+    <action application="multiset" data="^^;rtp_allow_crypto_in_avp=true;rtp_secure_media=forbidden"/>
+  </condition>
   <!-- $1 is the gateway, or else $2 is the carrier's address. $3 is the domain. -->
   <condition field="${fipple_epoch}|${sip_gateway}|${sip_network_ip}|${sip_req_host}|${destination_number}" expression="^\|(?:([^|]+)\|[^|]*|\|([^|]+))\|([\w.:\[\]-]*)\|\+?[\w.*#-]{1,64}$" break="on-true">
     <!-- default/00_fipple.xml explains why the argument of park sets the variables. -->

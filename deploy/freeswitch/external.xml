@@ -21,6 +21,9 @@
   <param name="minimum-session-expires" value="90"/>
   <!-- The codec is chosen when the called party has chosen its own. -->
   <param name="inbound-late-negotiation" value="true"/>
+  <!-- Relayed timestamps jump after ringback, hold or a transfer, while the SSRC stays. Some peers
+       then drop all audio as late. -->
+  <param name="rtp-rewrite-timestamps" value="true"/>
   <!-- TLS with certificate checks. With the star, the file may be missing. -->
   <X-PRE-PROCESS cmd="include" data="$${conf_dir}/sip_profiles/fipple/trunk_tls*.xml"/>
 </include>

@@ -91,6 +91,8 @@ class Sound:
         self.says = None
         # Each frame that has come, with its time, after a test has made this a list.
         self.frames = None
+        # Decides by a whole RTP packet whether its audio is played.
+        self.accepts = bool
         STUDIO.add(self)
 
     def send(self):
@@ -137,7 +139,7 @@ class Sound:
             if data[1] & 0x7F == self.dtmf_payload:
                 self.digits[data[4:8]] = KEYS[data[12] % 16]
                 self.durations[data[4:8]] = int.from_bytes(data[14:16], "big") / self.codec.clock
-            elif data[1] & 0x7F == self.payload:
+            elif data[1] & 0x7F == self.payload and self.accepts(data):
                 frame = self.codec.decode(data[12:])
                 if self.frames is not None:
                     self.frames.append((time.monotonic(), frame))

@@ -305,6 +305,7 @@ function Outside:add(target, own, is_alone, watcher)
   local uuid, held = api:execute("create_uuid"):match("%S+"), #self.taken
   local variables = own ~= "" and { own } or {}
   variables[#variables + 1] = "outbound_redirect_fatal=true,origination_uuid=" .. uuid
+  variables[#variables + 1] = "execute_on_pre_answer_sdp=lua fipple_hold.lua early"
   local refusal = self:take_places(uuid, own, variables, watcher)
   if refusal then
     self:free_places(held + 1)
