@@ -35,6 +35,21 @@ def test_no_call_is_lost(cluster, order):
     company.account.remove_carriers()
 
 
+def test_an_older_node_takes_no_call_from_an_unapproved_server(cluster):
+    """It would not check whose DID that is."""
+    company = Company(cluster, 1)
+    prepare(cluster.switch, cluster.folder, FIPPLE)
+    server, noted = company.stranger, f"hash select/fipple_servers/{company.elsewhere}"
+    company.account.add_carrier("own", server.address, "--username", "own", "--password", "secret")
+    wait_for("its address is noted", lambda: "=" in cluster.switch.ask(noted), 60)
+    company.account.ask("PUT", f"phone_numbers/{(did := company.account.number('desk'))}", {})
+    company.phone("101")
+    call = server.call(did, caller="+491701111111")
+    assert wait_for("the call gets a final response", lambda: call.status) == 404
+    cluster.run("carrier", "remove", company.account.id, "own")
+    company.account.remove_carriers()
+
+
 def upgraded(company, part, program):
     """Upgrades one part while people talk, ring, choose from a menu and are parked."""
     cluster = company.cluster

@@ -26,10 +26,13 @@ const DOCUMENTS_MISSING_FOR: Duration = Duration::from_secs(10);
 /// The realm that `servers.xml` gives its calls.
 const UNAPPROVED: &str = "[unapproved]";
 
+/// Without this variable, `fipple_step.lua` refuses such a call.
+const VETTED: &str = "fipple_vetted";
+
 /// How a call begins.
 pub(super) enum Entry {
-    /// With a variable for its first step.
-    Callflow(Position, Option<(String, String)>),
+    /// With variables for its first step.
+    Callflow(Position, Vec<(String, String)>),
     /// It is refused, or the switch first has to store what the INVITE has turned out to mean.
     Steps(Vec<DecidedStep>),
 }
@@ -72,6 +75,8 @@ impl Router {
         }
         let headers = sender.as_ref().and_then(|sender| sender.allowed_headers.clone());
         let headers = headers.map(|list| (fipple_callflow::ALLOWED_HEADERS.to_owned(), list));
+        let vetted = (call.origin.realm == UNAPPROVED).then(|| (VETTED.into(), "true".into()));
+        let of_trunk: Vec<_> = headers.into_iter().chain(vetted).collect();
         let mut variables = Vec::new();
         if did != call.channel.destination_number {
             variables.push((DID_VARIABLE.to_owned(), did.clone()));
@@ -87,9 +92,9 @@ impl Router {
         }
         let position = self.start(call, selection, route).await?;
         if variables.is_empty() {
-            return Ok(Entry::Callflow(position, headers));
+            return Ok(Entry::Callflow(position, of_trunk));
         }
-        variables.extend(headers);
+        variables.extend(of_trunk);
         variables.extend(self.voice(call, &account).await?.map(|it| ("sound_prefix".into(), it)));
         variables.push(("fipple_account".to_owned(), account.id));
         let mut steps =

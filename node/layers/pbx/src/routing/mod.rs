@@ -209,7 +209,7 @@ impl Router {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
         let ((mut program, mut cursor), of_trunk) = match &call.place {
-            Some(place) => (self.resume(call, &place.cursor).await?, None),
+            Some(place) => (self.resume(call, &place.cursor).await?, Vec::new()),
             None => {
                 let number = call.channel.destination_number.clone();
                 let route = Route { number, ..Route::default() };
@@ -217,11 +217,11 @@ impl Router {
                 // A transferred caller has already talked to somebody in the account.
                 if account.is_empty() || (device.is_empty() && actor.is_empty()) {
                     match Box::pin(self.receive(call, route)).await? {
-                        Entry::Callflow(position, variable) => (position, variable),
+                        Entry::Callflow(position, variables) => (position, variables),
                         Entry::Steps(steps) => return Ok(steps),
                     }
                 } else {
-                    (self.begin(call, &self.account(account).await?, route).await?, None)
+                    (self.begin(call, &self.account(account).await?, route).await?, Vec::new())
                 }
             }
         };
