@@ -60,6 +60,16 @@ def test_two_opus_phones_use_opus_and_get_each_others_digits(office):
     wait_for("the digits arrive", lambda: all(len(leg.sound.digits) == 2 for leg in legs), 5)
 
 
+def test_a_phone_without_g711_gets_calls_from_a_trunk(office):
+    desk = office.phones["101"]
+    desk.quirks, desk.script = Quirks(("G722",)), []
+    caller = office.call("customer", "101")
+    desk.gets_call().answer(Answer(0, 488))
+    (called := desk.gets_call()).answer(Answer(0, 200))
+    assert " G722/" in called.request.body
+    talk(caller, called)
+
+
 def test_early_media_decides_too(office, provider):
     provider.trunk.script = [Answer(0.1, 183, sound="announcement"), Answer(1, 200)]
     assert codecs(office.connect("101", MOBILE)) == ["PCMU"] * 2

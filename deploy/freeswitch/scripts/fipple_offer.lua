@@ -3,6 +3,8 @@
 --
 --   Application: lua fipple_offer.lua phone
 --          Runs on a new leg to a phone before its INVITE.
+--   Application: lua fipple_offer.lua widen
+--          The same if that phone has refused an offer, and so may lack G.711.
 
 -- The payload type of DTMF at 8 kHz, and the first one that FreeSWITCH gives to anything else.
 local DTMF_PAYLOAD, FIRST_PAYLOAD = 101, 102
@@ -44,12 +46,34 @@ local function prefer(names)
   end
 end
 
+-- The 200 to a late offer always has the local address and UDP in its Contact. Behind NAT, or with
+-- another transport, the ACK finds the switch only through a Record-Route.
+local function record_route()
+  local transport, peer = variable("sip_via_protocol"), variable("sip_network_ip")
+  local own, port = variable("sofia_profile_url"):match("@(.+):(%d+)$")
+  local networks = variable("fipple_managed") == "true" and " fipple_local" or " rfc1918.auto"
+  local is_local = peer:find("^127%.") or peer:find(":")
+    or api:execute("acl", peer .. networks) == "true"
+  local host = is_local and own or variable("sip_local_network_addr")
+  if transport == "tls" then
+    port = api:execute("sofia", "xmlstatus profile " .. variable("sofia_profile_name"))
+      :match("<tls%-url>[^<]*:(%d+)")
+  end
+  if port and not transport:find("^ws") and (host ~= own or transport ~= "udp") then
+    -- Sofia then no longer copies the proxies' entries.
+    local proxies = variable("sip_invite_route_uri"):gsub("^.", ",%0")
+    session:setVariable("sip_rh_Record-Route",
+      ("<sip:%s:%s;transport=%s;lr>%s"):format(host, port, transport, proxies))
+  end
+end
+
 ---@param application string the next one to run
 ---@param is_for_pstn boolean? whether the call is sure to go to a trunk
 function Offer.prepare(application, is_for_pstn)
   if variable("endpoint_disposition") == "RECEIVED_NOSDP" then
     if variable("fipple_late_offer") == "" then
       session:setVariable("fipple_late_offer", "true")
+      record_route()
       -- Sofia would answer its re-INVITEs without mod_sofia. A caller takes this from each new leg.
       session:setVariable("sip_enable_soa", "false")
       session:setVariable("export_vars", "sip_enable_soa," .. variable("export_vars"))
@@ -110,7 +134,17 @@ function Offer.to_phone()
     "uuid_setvar " .. session:get_uuid() .. " rtp_append_audio_sdp")
 end
 
+-- Without Opus, because a phone that only wants SRTP would choose it.
+local function widen()
+  local own, more = variable("codec_string"), variable("global_codec_prefs"):gsub("OPUS[^,]*,?", "")
+  if own ~= "" then
+    session:setVariable("codec_string", own .. "," .. more)
+  end
+end
+
 if argv and argv[1] == "phone" then
   Offer.to_phone()
+elseif argv and argv[1] == "widen" then
+  widen()
 end
 return Offer
