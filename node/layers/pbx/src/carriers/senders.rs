@@ -31,6 +31,7 @@ pub(crate) struct Sender {
     pub(crate) home: String,
     /// The trunk's ID.
     pub(crate) trunk: String,
+    weight: u64,
     logins: Vec<String>,
     pub(crate) did_source: Option<String>,
     pub(crate) default_destination: Option<String>,
@@ -54,6 +55,7 @@ impl Sender {
             account: account.to_owned(),
             home: home.to_owned(),
             trunk: trunk.id.to_owned(),
+            weight: trunk.weight().unwrap_or(Trunk::USUAL_WEIGHT),
             logins: gateways.iter().filter_map(|it| Some(it.username()?.trim().into())).collect(),
             did_source: trunk.did_source().map(str::to_owned),
             default_destination: trunk.default_destination().map(str::to_owned),
@@ -89,7 +91,7 @@ fn is_at(gateway: Gateway<'_>, servers: &[String]) -> bool {
 
 impl Carriers {
     /// The accounts' trunks for a `carrier` as the switch names it: a gateway or an address.
-    /// `servers` are those that have this address.
+    /// `servers` are those that have this address. The trunks are in the order for outbound calls.
     pub(crate) async fn senders(
         &self,
         carrier: &str,
@@ -112,7 +114,9 @@ impl Carriers {
                 Sender::new(proof, (account, home), trunk, &gateways)
             })
         });
-        Ok(all.collect())
+        let mut all: Vec<_> = all.collect();
+        all.sort_by_key(|sender| sender.weight);
+        Ok(all)
     }
 
     /// None if the gateway is the operator's: those of accounts begin with the account's ID.
