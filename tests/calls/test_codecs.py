@@ -75,6 +75,15 @@ def test_early_media_decides_too(office, provider):
     assert codecs(office.connect("101", MOBILE)) == ["PCMU"] * 2
 
 
+def test_a_trunk_that_resumes_without_sdp_stays_narrowband(office, provider):
+    office.phones["101"].quirks = Quirks(("PCMA",))
+    provider.trunk.quirks = Quirks(("G722", "PCMA"), has_own_order=True, resumes_without_sdp=True)
+    for legs in office.connect("101", MOBILE), office.connect("customer", "101"):
+        for _ in range(2):
+            hold_and_resume(legs)
+            assert codecs(legs) == ["PCMA"] * 2
+
+
 def test_a_party_can_still_change_its_codec(office):
     legs = office.connect("101", MOBILE)
     legs[1].quirks = Quirks(("PCMA",))

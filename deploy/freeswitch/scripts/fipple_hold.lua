@@ -38,11 +38,11 @@ local function prepare()
     return
   end
   local others = get(leg, "global_codec_prefs") .. "," .. Common.g711():gsub(":", ",")
-  set(leg, "codec_string", "=" .. codec .. "," .. others)
-  set(leg, "rtp_codec_negotiation", "greedy")
   -- mod_sofia's hold would never end if the call is resumed without SDP.
   if get(leg, "sofia_profile_name"):find("^external") or get(leg, "fipple_own_hold") ~= ""
     or get(leg, "fipple_late_offer") ~= "" then
+    -- Such a re-INVITE is offered all of them, and a peer could pick a wideband one.
+    others = others:gsub("OPUS[^,]*,", ""):gsub("G722,", "")
     set(leg, "rtp_disable_hold", "true")
     set(leg, "sip_unhold_nosdp", "true")
     set(leg, "media_timeout_audio", tostring(HOLD_TIMEOUT_MS))
@@ -53,6 +53,8 @@ local function prepare()
       api:execute("luarun", "fipple_hold.lua pause " .. leg)
     end
   end
+  set(leg, "codec_string", "=" .. codec .. "," .. others)
+  set(leg, "rtp_codec_negotiation", "greedy")
 end
 
 -- Returns false if the time runs out.
