@@ -118,7 +118,9 @@ def listed(office, _records):
     text = " | ".join(moment["text"] for story in stories for moment in story["moments"])
     if left := [name for name in talkers if not re.search(rf"(?<!\d){re.escape(name)}\b", text)]:
         yield f"timeline: {left} are not in {text}"
-    if "takes the call over" in text and not office.cluster.killed:
+    # A restored call gets its owner anew, even if a merge had moved it.
+    has_reason = office.cluster.killed or office.provider.switch.killed
+    if "takes the call over" in text and not has_reason:
         yield f"timeline: no node has died in {text}"
 
 

@@ -131,6 +131,7 @@ class ManagedSwitch(Switch):
         """Kills only FreeSWITCH. The keeper restarts it, and restores its calls."""
         os.kill(self.process, signal.SIGKILL)
         del self.process
+        self.killed += 1
 
     @contextlib.contextmanager
     def dead(self):

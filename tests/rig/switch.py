@@ -18,6 +18,8 @@ from rig.waiting import wait_for
 class Switch:
     """A real FreeSWITCH, as `HOST:PORT:PASSWORD`."""
 
+    killed = 0
+
     def __init__(self, text, name="fs1"):
         self.name = name
         host, port, password = [*text.split(":", 2), "ClueCon"][:3]

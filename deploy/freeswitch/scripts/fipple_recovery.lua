@@ -54,10 +54,15 @@ local function corrected(row)
       variables = variables .. ("<%s>%s</%s>"):format(name, encoded(value), name)
     end
   end
+  local function drop(name)
+    if old(name) then
+      variables = variables:gsub("<" .. name .. ">.-</" .. name .. ">", "")
+    end
+  end
   -- To a phone, the old SSRC with new sequence numbers can look like a replay.
-  local from, to = variables:find("<rtp_use_ssrc>" .. (old("rtp_use_ssrc") or "")
-    .. "</rtp_use_ssrc>", 1, true)
-  variables = from and variables:sub(1, from - 1) .. variables:sub(to + 1) or variables
+  drop("rtp_use_ssrc")
+  -- The re-INVITE would return the caller's own SDP, ahead of the switch's.
+  drop("sip_multipart")
   -- The re-INVITE overwrites these. A transfer copies variables, so the names end like the UUID.
   local own = (old("uuid") or ""):sub(-8):gsub("[^%w]", "_")
   for _, part in ipairs({ "from", "to", "req" }) do

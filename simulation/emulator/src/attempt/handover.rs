@@ -59,8 +59,9 @@ impl Switch {
     /// originator's variables and the rest of its dialplan.
     pub(super) fn take_callers_place(&mut self, held: &Uuid, originator: &Uuid) {
         let Some(from) = self.channels.get(originator) else { return };
-        let kept = from.variables.get("attended_transfer_no_copy").unwrap_or_default();
-        let kept: Vec<&str> = kept.split(',').map(str::trim).collect();
+        let list = "attended_transfer_no_copy";
+        let kept = from.variables.get(list).or(self.config.xml_dialplan.global(list));
+        let kept: Vec<&str> = kept.unwrap_or_default().split(',').map(str::trim).collect();
         let copied = from.variables.iter();
         let copied =
             copied.filter(|(name, _)| !kept.iter().any(|own| own.eq_ignore_ascii_case(name)));

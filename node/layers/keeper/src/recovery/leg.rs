@@ -3,10 +3,18 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
+use fipple_pbx::records::first_variable;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::variables::{PHONE_IP, SRTP_RECOVERIES, STANDS_IN};
+
+/// The headers that a transfer changes, by their part in `fipple_recovery.lua`'s variables.
+const FIRST: [(&str, &str); 3] = [
+    ("caller", "Caller-Caller-ID-Number"),
+    ("called", "Caller-Destination-Number"),
+    ("dialed", "Other-Leg-Destination-Number"),
+];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Leg {
@@ -36,6 +44,18 @@ impl Leg {
             }
         }
         (leg.header("Answer-State") != "hangup" && !leg.uuid().is_empty()).then_some(leg)
+    }
+
+    /// Keeps the parties of its first reading for its CDR: a dump shows only the latest ones.
+    pub(super) fn keep_first_parties(&mut self, known: &Self) {
+        for (part, header) in FIRST {
+            let name = first_variable(part, self.uuid());
+            let first = known.get(&name).unwrap_or(known.header(header));
+            let is_changed = !first.is_empty() && first != self.header(header);
+            if is_changed && (part != "dialed" || self.is_outbound()) {
+                self.variables.entry(name).or_insert_with(|| first.to_owned());
+            }
+        }
     }
 
     pub(super) fn header(&self, name: &str) -> &str {

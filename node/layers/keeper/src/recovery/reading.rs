@@ -227,7 +227,7 @@ impl Reader<'_> {
             false => None,
         };
         let (mut pending, mut copy) = (self.news.0.locked(), self.keeper.recovery.copy.locked());
-        let Some((leg, due)) = leg.zip(pending.legs.get_mut(&uuid)) else {
+        let Some((mut leg, due)) = leg.zip(pending.legs.get_mut(&uuid)) else {
             pending.legs.remove(&uuid);
             return Some(true);
         };
@@ -235,7 +235,8 @@ impl Reader<'_> {
         if leg.awaits_ack() {
             due.at = Instant::now() + ANSWERED_DELAY;
         }
-        let has_changed = copy.legs.get(&uuid).is_none_or(|known| **known != leg);
+        let known = copy.legs.get(&uuid).inspect(|known| leg.keep_first_parties(known));
+        let has_changed = known.is_none_or(|known| **known != leg);
         if has_changed {
             copy.legs.insert(uuid, Arc::new(leg));
         }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
+use fipple_pbx::records::first_variable;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::leg::Leg;
@@ -97,6 +98,8 @@ pub(super) fn row(leg: &Leg, fate: Fate<'_>, route: Route, occasion: &Occasion) 
         Fate::Talks { partner, is_first } => {
             set(&mut new, "signal_bond", partner);
             set(&mut new, RECOVERED_WITH, partner);
+            let bridged = leg.time("Bridged").to_string();
+            new.entry(first_variable("bridge", partner)).or_insert(bridged);
             if leg.is_holding() {
                 set(&mut new, "temp_hold_music", "silence");
                 set(&mut new, "fipple_recovered_holding", true);

@@ -179,3 +179,15 @@ fn a_cancel_matches_the_invite_and_so_has_no_tag_of_the_phones() {
         "{cancel}"
     );
 }
+
+#[test]
+fn a_leg_keeps_its_first_number_through_transfers() {
+    let readings = ["+4930123", "102", "102", "103"]
+        .map(|number| leg("a", json!({ "Caller-Destination-Number": number })));
+    let last = readings.into_iter().reduce(|known, mut new| {
+        new.keep_first_parties(&known);
+        new
+    });
+    let row = restored(&last.unwrap(), NOW_MS);
+    assert_eq!(variable(&row, "fipple_first_called_a").as_deref(), Some("+4930123"));
+}

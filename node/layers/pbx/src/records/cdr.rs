@@ -23,10 +23,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let time_ms = |us: u64| Some(us / 1_000).filter(|ms| *ms > 0);
 
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
-    // `fipple_recovery.lua` has kept what the recovery of the leg overwrote.
     let first = |part: &str| {
-        let end = end.replace(|it: char| !it.is_ascii_alphanumeric(), "_");
-        Some(variables.named(&format!("fipple_first_{part}_{end}"))).filter(|it| !it.is_empty())
+        Some(variables.named(&facts::first_variable(part, uuid))).filter(|it| !it.is_empty())
     };
     let created_us = first("created").and_then(|us| us.parse().ok());
 

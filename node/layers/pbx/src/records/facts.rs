@@ -149,10 +149,16 @@ fn event(kind: EventKind, at_ms: u64) -> Event {
 fn bridge(record: &Record, variables: CdrVariables<'_>) -> Option<Event> {
     let leg = variables.last_bridged_leg()?.to_owned();
     let earliest_ms = record.answered_at_ms.unwrap_or(record.created_at_ms);
-    Some(Event {
-        leg,
-        ..event(EventKind::Bridged, earliest_ms.max(variables.bridged_us() / 1_000))
-    })
+    let first_us = variables.named(&first_variable("bridge", &leg)).parse();
+    let bridged_ms = first_us.unwrap_or(variables.bridged_us()) / 1_000;
+    Some(Event { leg, ..event(EventKind::Bridged, earliest_ms.max(bridged_ms)) })
+}
+
+/// The variable that keeps what call recovery would overwrite, as in `fipple_recovery.lua`. A
+/// transfer copies variables, so the name ends like the UUID of the leg that it is about.
+pub fn first_variable(part: &str, uuid: &str) -> String {
+    let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
+    format!("fipple_first_{part}_{}", end.replace(|it: char| !it.is_ascii_alphanumeric(), "_"))
 }
 
 /// Records of earlier releases and of legs that died with their switch have no facts. These methods

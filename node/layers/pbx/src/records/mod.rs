@@ -40,6 +40,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 pub(crate) use events::ended;
+pub use facts::first_variable;
 pub(crate) use facts::{Event, EventKind, Facts, LegKind};
 use fipple_base::Error;
 use fipple_cluster::net::{Host, Locked};
