@@ -72,7 +72,10 @@ def test_a_phone_without_g711_gets_calls_from_a_trunk(office):
 
 def test_early_media_decides_too(office, provider):
     provider.trunk.script = [Answer(0.1, 183, sound="announcement"), Answer(1, 200)]
-    assert codecs(office.connect("101", MOBILE)) == ["PCMU"] * 2
+    # Now and then, FreeSWITCH answers the caller before it has read the 183.
+    for _ in range(5):
+        assert codecs(legs := office.connect("101", MOBILE)) == ["PCMU"] * 2
+        legs[0].hang_up()
 
 
 def test_a_trunk_that_resumes_without_sdp_stays_narrowband(office, provider):

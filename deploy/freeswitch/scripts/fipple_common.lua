@@ -131,6 +131,13 @@ function Common.set(uuid, name, value)
   api:execute("uuid_setvar", uuid .. " " .. name .. " " .. value)
 end
 
+-- The command for a trunk leg's first early media: see fipple_hold.lua. It runs before the leg has
+-- a codec, so the time that a script takes would have the caller answered in another one.
+function Common.early_media_hook(leg)
+  local hook = "api_on_sip_extra_headers_sdp lua fipple_hold.lua response "
+  return "uuid_setvar " .. leg .. " " .. hook .. leg
+end
+
 -- The leg itself, or the one at the other end of its loopback.
 function Common.beyond_loopback(uuid)
   local twin = Common.variable_of(uuid, "other_loopback_leg_uuid")

@@ -36,7 +36,7 @@ local REORDER = "tone_stream://%(250,250,480,620);loops=40"
 -- A caller who was transferred may use a codec that the gateway lacks, or have withheld the number.
 local COMMON = "{no_throttle_limits=true,origination_privacy=screen}"
 local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true,"
-  .. "execute_on_pre_answer_sdp=lua fipple_hold.lua early,codec_string='PCMU,PCMA'"
+  .. "execute_on_originate_sdp=lua fipple_hold.lua early,codec_string='PCMU,PCMA'"
 
 local api, uuid = freeswitch.API(), session:get_uuid()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")

@@ -11,7 +11,7 @@
 --          Stops the RTP while the leg holds with the address 0.0.0.0 (RFC 2543). FreeSWITCH would
 --          send it to that port of its own machine, where another call may listen.
 --   Application: lua fipple_hold.lua early
---          Runs when a trunk starts early media. mod_sofia would ignore a different SDP in the 200,
+--          Runs on a new trunk leg. mod_sofia ignores a 200's SDP that differs from the 183's,
 --          so the hooks `response` and `answered` compare the two, and send a re-INVITE.
 
 local POLL_MS = 20
@@ -106,7 +106,7 @@ elseif verb == "pause" then
   pause()
 elseif verb == "early" then
   leg = session:get_uuid()
-  set(leg, "api_on_sip_extra_headers_sdp", "lua fipple_hold.lua response " .. leg)
+  set(leg, "api_on_pre_answer_sdp", Common.early_media_hook(leg))
 elseif verb == "response" then
   set(leg, "fipple_early_media", remote_media())
   set(leg, "api_on_answer_sdp", "lua fipple_hold.lua answered " .. leg)

@@ -1,5 +1,5 @@
 -- Prepares a leg's first SDP exchange, if it may involve Opus or the caller has sent no SDP.
--- fipple_step.lua and fipple_emergency.lua load this file before the caller has media.
+-- Other scripts load this file before the caller has media.
 --
 --   Application: lua fipple_offer.lua phone
 --          Runs on a new leg to a phone before its INVITE.

@@ -271,6 +271,11 @@ function Outside:watch(uuid, gateway, seconds, variables)
   -- The switch connects both at the first sound that the carrier sends. From then on it does not
   -- watch how long it rings, so the scheduler does.
   self.rings = uuid
+  local codecs = self:variable("read_codec") == "" and self:variable("ep_codec_string") or ""
+  if codecs:find("G722") then
+    -- mod_sofia reports early media just before it has the codec, so the caller can miss that.
+    Common.script("fipple_offer.lua").prepare("bridge", true)
+  end
   variables[#variables + 1] = "execute_on_answer_fipple=sched_cancel fipple-ring-" .. uuid
   variables[#variables + 1] = "api_on_pre_answer_fipple=luarun fipple_silence.lua " .. uuid
   session:setVariable("bridge_early_media", "")
@@ -305,7 +310,7 @@ function Outside:add(target, own, is_alone, watcher)
   local uuid, held = api:execute("create_uuid"):match("%S+"), #self.taken
   local variables = own ~= "" and { own } or {}
   variables[#variables + 1] = "outbound_redirect_fatal=true,origination_uuid=" .. uuid
-  variables[#variables + 1] = "execute_on_pre_answer_sdp=lua fipple_hold.lua early"
+  variables[#variables + 1] = "api_on_pre_answer_sdp=" .. Common.early_media_hook(uuid)
   local refusal = self:take_places(uuid, own, variables, watcher)
   if refusal then
     self:free_places(held + 1)

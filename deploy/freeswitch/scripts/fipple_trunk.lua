@@ -5,7 +5,7 @@
 -- trunk's switch only passes the call on.
 
 local ONWARD = "process_cdr=false,outbound_redirect_fatal=true,sip_sticky_contact=false,"
-  .. "execute_on_pre_answer_sdp=lua fipple_hold.lua early,"
+  .. "execute_on_originate_sdp=lua fipple_hold.lua early,"
   .. "media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA',sdp_m_per_ptime=false"
 
 -- Besides X- and P- headers. Any other, such as Route, could send the trunk's login elsewhere.
