@@ -77,7 +77,10 @@ local function write(name, text)
   if read(name) == text then
     return false
   end
-  local reply = Files.replace(folder .. "/" .. name, text)
+  -- Two threads would share the temporary file.
+  local _, reply = Common.with_lock("fipplelock/" .. name, function()
+    return Files.replace(folder .. "/" .. name, text)
+  end)
   return assert(reply:find("^%+OK"), reply)
 end
 
