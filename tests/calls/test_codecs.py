@@ -74,7 +74,8 @@ def test_early_media_decides_too(office, provider):
     provider.trunk.script = [Answer(0.1, 183, sound="announcement"), Answer(1, 200)]
     # Now and then, FreeSWITCH answers the caller before it has read the 183.
     for _ in range(5):
-        assert codecs(legs := office.connect("101", MOBILE)) == ["PCMU"] * 2
+        legs = office.connect("101", MOBILE)
+        assert codecs(legs) == ["PCMU"] * 2
         legs[0].hang_up()
 
 
