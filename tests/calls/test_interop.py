@@ -142,12 +142,13 @@ def test_the_answer_has_another_port_than_early_media(tenant, provider, is_forke
 
 
 # https://github.com/LubosD/twinkle/issues/242
-def test_the_answer_has_another_codec_than_early_media(tenant, provider):
+@pytest.mark.parametrize(("early", "final"), [("G722", "PCMA"), ("PCMA", "G722")])
+def test_the_answer_has_another_codec_than_early_media(tenant, provider, early, final):
     office = tenant()
-    office.phones["101"].quirks = provider.trunk.quirks = Quirks(codecs=("G722", "PCMA"))
+    office.phones["101"].quirks = provider.trunk.quirks = Quirks(codecs=(early, final))
     desk, mobile = with_early_media(office, provider.trunk)
-    assert mobile.sound.codec.name == "G722"
-    mobile.quirks = Quirks(codecs=("PCMA",))
+    assert mobile.sound.codec.name == early
+    mobile.quirks = Quirks(codecs=(final,))
     mobile.count += 1
     mobile.answer(Answer(0, 200))
     talk(desk, mobile)

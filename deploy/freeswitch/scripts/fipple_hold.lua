@@ -41,7 +41,7 @@ local function prepare()
   -- mod_sofia's hold would never end if the call is resumed without SDP.
   if get(leg, "sofia_profile_name"):find("^external") or get(leg, "fipple_own_hold") ~= ""
     or get(leg, "fipple_late_offer") ~= "" then
-    -- Such a re-INVITE is offered all of them, and a peer could pick a wideband one.
+    -- A re-INVITE without SDP is offered all of these, and could pick a wideband one.
     others = others:gsub("OPUS[^,]*,", ""):gsub("G722,", "")
     set(leg, "rtp_disable_hold", "true")
     set(leg, "sip_unhold_nosdp", "true")
