@@ -131,13 +131,19 @@ def test_a_phone_holds_with_music_in_each_form(tenant):
         talk(customer, desk)
 
 
-def test_a_trunk_holds_and_resumes_with_update(tenant):
-    customer, desk = tenant().connect("customer", "101")
+@pytest.mark.parametrize("methods", ["UPDATE-UPDATE", "INVITE-UPDATE", "UPDATE-INVITE"])
+@pytest.mark.parametrize("is_called", [False, True])
+def test_a_trunk_holds_and_resumes_with_update(tenant, is_called, methods):
+    legs = tenant().connect(*(("101", MOBILE) if is_called else ("customer", "101")))
+    far = legs[is_called]
     for form in "sendonly", "inactive":
-        for mode in form, "sendrecv":
-            customer.send("UPDATE", body=f"{customer.sdp()}a={mode}\r\n")
+        for method, mode in zip(methods.split("-"), (form, "sendrecv"), strict=True):
+            far.send(method, body=f"{far.sdp()}a={mode}\r\n")
             time.sleep(0.7)
-        talk(customer, desk)
+        talk(*legs)
+    hold(far, True)
+    hold(far, False)
+    talk(*legs)
 
 
 def test_a_silent_hold_outlasts_the_rtp_timeout(tenant, provider):

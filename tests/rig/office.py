@@ -38,6 +38,8 @@ class Office(Tenant):
         for peer in [*self.phones.values(), provider.trunk]:
             peer.script = []
         self.numbers, self.settings = set(), set()
+        # The phones that are set up as PBXs, because they resume as one does.
+        self.pbxs = set()
         self.begin()
 
     def username(self, extension):
@@ -67,6 +69,10 @@ class Office(Tenant):
         self.is_cut_short, self.call_count = False, 1
         for phone in self.phones.values():
             phone.received, phone.messages, phone.dialogs, phone.log = [], [], {}, []
+        pbxs = {name for name in self.phones if self.quirks_of(name).resumes_without_sdp}
+        for name in pbxs ^ self.pbxs:
+            self.change(f"devices/{self.devices[name]}", media={"own_hold_music": name in pbxs})
+        self.pbxs = pbxs
 
     def quirks_of(self, party):
         if self.quirk_seed is None:

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from rig.dialog import Dialog
 from rig.quirks import Quirks
+from rig.sdp import direction_for
 from rig.sip import Message, proof
 from rig.waiting import wait_for
 
@@ -283,7 +284,7 @@ class Peer:
         if answer.status == 200 or answer.sound:
             one.sound.plays = answer.sound or self.name
             one.listen_to(request.body, is_offer=True)
-            body = one.sdp()
+            body = one.sdp() + direction_for(request.body)
             headers.append("Content-Type: application/sdp")
         if answer.status >= 200:
             one.status = one.status or answer.status

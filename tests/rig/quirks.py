@@ -39,7 +39,6 @@ def draw(dice, is_carrier):
         offers_late=dice.random() < 0.2,
         is_multipart=is_carrier and dice.random() < 0.3,
         holds_with=dice.choice(HOLDS),
-        # A phone that does so needs a setting.
-        resumes_without_sdp=is_carrier and dice.random() < 0.5,
+        resumes_without_sdp=dice.random() < (0.5 if is_carrier else 0.2),
         alerts=dice.choice(ALERTS if is_carrier else ALERTS[:1]),
     )

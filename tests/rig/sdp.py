@@ -52,3 +52,9 @@ def with_location(sdp):
     parts = {"sdp": sdp, "pidf+xml": '<presence entity="pres:caller@telco.example"/>'}
     part = "--{}\r\nContent-Type: application/{}\r\n\r\n{}\r\n"
     return "".join(part.format(BOUNDARY, *it) for it in parts.items()) + f"--{BOUNDARY}--\r\n"
+
+
+def direction_for(offer):
+    """The line that answers an offer's direction (RFC 3264)."""
+    answers = {"sendonly": "recvonly", "recvonly": "sendonly", "inactive": "inactive"}
+    return "".join(f"a={answer}\r\n" for asked, answer in answers.items() if f"a={asked}" in offer)

@@ -10,17 +10,25 @@
 --   API: luarun fipple_hold.lua pause <leg>
 --          Stops the RTP while the leg holds with the address 0.0.0.0 (RFC 2543). FreeSWITCH would
 --          send it to that port of its own machine, where another call may listen.
+--          During any other hold, it waits for a resume by UPDATE.
 --   Application: lua fipple_hold.lua early
 --          Runs on a new trunk leg. mod_sofia ignores a 200's SDP that differs from the 183's,
 --          so the hooks `response` and `answered` compare the two, and send a re-INVITE.
 
-local POLL_MS = 20
+local POLL_MS, HELD_POLL_MS = 20, 300
 
 -- How long a busy switch may take to read the SDP, and a lost ACK to come again.
 local SDP_WAIT_MS = 1000
 
 -- How long a leg may be silent on hold, as in the profiles.
 local HOLD_TIMEOUT_MS = 1800000
+
+-- While the switch's direction is one of these, it sends no audio.
+local MUTE = { recvonly = true, inactive = true }
+
+-- mod_sofia takes an UPDATE's SDP for an answer, and an answer of `sendrecv` never changes its own
+-- direction. From each direction, the answer to this offer leads toward `sendrecv`.
+local DETOUR = { inactive = "recvonly", recvonly = "inactive", sendonly = "inactive" }
 
 local api, verb, leg = freeswitch.API(), argv[1], argv[2]
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -58,12 +66,12 @@ local function prepare()
 end
 
 -- Returns false if the time runs out.
----@param holds boolean
+---@param is_so fun(): boolean
 ---@param most_ms integer
 ---@return boolean
-local function wait_until(holds, most_ms)
+local function wait_until(is_so, most_ms)
   for _ = 1, most_ms / POLL_MS do
-    if (get(leg, "remote_media_ip") == "0.0.0.0") == holds then
+    if is_so() then
       return true
     end
     freeswitch.msleep(POLL_MS)
@@ -71,19 +79,68 @@ local function wait_until(holds, most_ms)
   return false
 end
 
+local function has_no_address()
+  return get(leg, "remote_media_ip") == "0.0.0.0"
+end
+
 local function pause()
-  -- This also covers the requests that start no thread of their own.
-  if not wait_until(true, 2 * SDP_WAIT_MS) or get(leg, "fipple_paused") ~= "" then
-    return
-  end
-  set(leg, "fipple_paused", "true")
   api:execute("uuid_pause", leg .. " on")
   -- A paused leg has no media timeout.
-  if not wait_until(false, HOLD_TIMEOUT_MS) then
+  if not wait_until(function() return not has_no_address() end, HOLD_TIMEOUT_MS) then
     api:execute("uuid_kill", leg .. " MEDIA_TIMEOUT")
   end
   api:execute("uuid_pause", leg .. " off")
-  set(leg, "fipple_paused", "")
+end
+
+---@param uuid string
+---@param direction string
+local function offer(uuid, direction)
+  local before = get(uuid, "remote_audio_media_flow")
+  set(uuid, "origination_audio_mode", direction)
+  api:execute("uuid_media_reneg", uuid)
+  wait_until(function() return get(uuid, "remote_audio_media_flow") ~= before end, SDP_WAIT_MS)
+  -- Its own direction changes just after the peer's.
+  freeswitch.msleep(POLL_MS)
+end
+
+-- Restarts the audio to a leg that wants it and gets none.
+---@param uuid string
+local function unmute(uuid)
+  for _ = 1, 2 do
+    -- A re-INVITE passes through this state.
+    freeswitch.msleep(POLL_MS)
+    local wants_audio = get(uuid, "remote_audio_media_flow") == "sendrecv"
+    if not (wants_audio and MUTE[get(uuid, "audio_media_flow")]) then
+      return
+    end
+  end
+  for _ = 1, 2 do
+    local detour = DETOUR[get(uuid, "audio_media_flow")]
+    if detour then
+      offer(uuid, detour)
+    end
+  end
+  offer(uuid, "sendrecv")
+end
+
+local function await_resume()
+  while MUTE[get(leg, "audio_media_flow")] and get(leg, "remote_audio_media_flow") ~= "sendrecv" do
+    freeswitch.msleep(HELD_POLL_MS)
+  end
+  unmute(leg)
+  -- A called party's UPDATE also sets the direction of the caller's leg.
+  unmute(get(leg, "signal_bond"))
+end
+
+local function attend_hold()
+  -- This also covers the requests that start no thread of their own.
+  local pauses = wait_until(has_no_address, 2 * SDP_WAIT_MS)
+  local mark = pauses and "fipple_paused" or "fipple_held"
+  if get(leg, mark) == "" then
+    set(leg, mark, "true")
+    Common.try(pauses and pause or await_resume)
+    set(leg, mark, "")
+  end
 end
 
 -- A hash of the address, port, first codec and SRTP key in the last SDP that mod_sofia has read.
@@ -103,7 +160,7 @@ elseif verb == "bridged" then
 elseif verb == "follow" then
   follow(leg)
 elseif verb == "pause" then
-  pause()
+  attend_hold()
 elseif verb == "early" then
   leg = session:get_uuid()
   set(leg, "api_on_pre_answer_sdp", Common.early_media_hook(leg))
