@@ -9,7 +9,8 @@ import pytest
 
 from rig.hearing import accept, hears, talk
 from rig.media import Sound
-from rig.peer import Answer, answers, forwards
+from rig.peer import RINGS, Answer, Peer, answers, forwards
+from rig.provider import TRUNK_HOST
 from rig.quirks import Quirks
 from rig.sdp import formats
 from rig.tenant import MOBILE, step
@@ -47,6 +48,18 @@ def edit_offers(monkeypatch):
         monkeypatch.setattr(peer, "post", post)
 
     return install
+
+
+@pytest.fixture
+def server_at(provider, request):
+    """Starts a SIP server that is no trunk."""
+
+    def start(host):
+        server = Peer("mobile", "other", host, provider.trunk.switch)
+        request.addfinalizer(server.forget)
+        return server
+
+    return start
 
 
 def reinvite(leg, holds=False):
@@ -217,15 +230,13 @@ def test_a_mobile_network_offers_dtmf_at_two_clock_rates(tenant, provider, edit_
 
 # https://github.com/signalwire/freeswitch/issues/3150
 @pytest.mark.parametrize("codec", ["PCMU", "G722"])
-def test_without_autofix_a_carrier_can_change_its_ptime(tenant, provider, request, codec):
-    provider.switch.ask("global_setvar rtp_media_autofix_timing=false")
-    request.addfinalizer(lambda: provider.switch.ask("global_setvar rtp_media_autofix_timing="))
+def test_a_carrier_changes_its_ptime_unannounced(tenant, provider, codec):
     office, provider.trunk.script = tenant(), []
     office.phones["101"].quirks = Quirks(codecs=(codec,))
     desk, mobile = office.call("101", MOBILE), provider.trunk.gets_call()
     packetizer = mobile.sound.post = Packetizer(mobile.sound, ptime=40)
     mobile.answer(Answer(0, 200))
-    for ptime in 40, 20:
+    for ptime in 40, 20, 40, 20:
         packetizer.ptime = ptime
         talk(desk, mobile)
         talk_without_gaps(desk, mobile)
@@ -261,10 +272,47 @@ def test_a_carriers_sendonly_is_answered_with_recvonly(tenant, provider):
 
 
 # https://github.com/onsip/SIP.js/issues/1005
-def test_a_carriers_redirect_sends_the_call_to_the_next_trunk(tenant, provider):
-    provider.trunk.script = forwards("announcement", provider.trunk.address)
+@pytest.mark.parametrize("user", [MOBILE, "announcement"])
+def test_a_carriers_redirect_is_followed(tenant, provider, server_at, user):
+    server = server_at(TRUNK_HOST)
+    provider.trunk.script = forwards(user, server.address)
+    desk, mobile = tenant().call("101", MOBILE), server.gets_call()
+    assert mobile.number == user
+    talk(desk, mobile)
+    hold_and_talk(mobile, desk)
+    assert not provider.backup.received
+
+
+def test_groups_and_emergency_calls_follow_it_to_an_approved_address(tenant, provider, server_at):
+    office, server = tenant(), server_at("127.0.61.2")
+    addresses = ["--address", TRUNK_HOST, "--address", server.host]
+    for name in "first", "second":
+        provider.cluster.run("carrier", "change", provider.id, name, *addresses)
+    office.phones["102"].script = [RINGS]
+    members = [{"id": office.users[it], "endpoint_type": "user"} for it in ("102", "109")]
+    group = office.flow(step("ring_group", endpoints=members))
+    provider.trunk.script = provider.backup.script = forwards("operator", server.address)
+    time.sleep(2)
+    provider.switch.ask(f"global_setvar fipple_emergency_gateway={provider.gateways()[0]}")
+    for number in "112", MOBILE, group:
+        desk, called = office.call("101", number), server.gets_call()
+        if number == group:
+            accept(called)
+        talk(desk, called)
+
+
+@pytest.mark.parametrize(("user", "host"), [("+4990012345", TRUNK_HOST), (MOBILE, "127.0.61.3")])
+def test_no_redirect_reaches_another_number_or_server(tenant, provider, server_at, user, host):
+    server = server_at(host)
+    provider.trunk.script = forwards(user, server.address)
     talk(tenant().call("101", MOBILE), provider.backup.gets_call())
-    assert len(provider.trunk.received) == 1
+    assert not server.received
+
+
+def test_a_redirect_loop_ends_at_the_next_trunk(tenant, provider):
+    provider.trunk.script = forwards(MOBILE, provider.trunk.address)
+    talk(tenant().call("101", MOBILE), provider.backup.gets_call())
+    assert len(provider.trunk.received) == 3
 
 
 # https://github.com/BelledonneCommunications/linphone-android/issues/662

@@ -103,6 +103,17 @@ def test_a_gateway_behind_an_outbound_proxy_needs_no_dns(site):
         assert "911@never.test" in site.reaches(site.caller.call("911"), site.backup, 1).start
 
 
+def test_an_ordinary_call_skips_such_a_name_in_time(site):
+    first = site.trunk("customer", weight_cost=1)
+    with own_gateway(site, "ordinary"):
+        place = f"account.{site.office.id} {first.path.split('/')[1]}"
+        site.pbx.fipple(f"""docs put {place} --merge '{{"pvt_gateways": ["ordinary"]}}'""")
+        second = site.trunk("second mobile", weight_cost=2)
+        site.reaches(site.caller.call("+13125550177"), second, within=FAILOVER_SECONDS)
+    for trunk in first, second:
+        site.office.rest("DELETE", trunk.path)
+
+
 def test_the_same_holds_after_a_reboot_and_without_nodes(site, internet):
     copy = Path(site.pbx.api("global_getvar storage_dir"), f"fipple_phones.{site.office.id}.xml")
     wait_for("the last test's gateway is gone", lambda: "proxied" not in copy.read_text(), 70)

@@ -32,12 +32,19 @@ def site(kind, internet):
         for rank, server in enumerate([site.first, site.second]):
             records.append(f"_sip._udp.{NAME} 1 IN SRV {rank} 1 5060 s{rank}.{NAME}")
             records.append(f"s{rank}.{NAME} 1 IN A {server.host}")
+        site.plain = [Carrier("mobile", internet.host(f"p{it}", it), NAME, True) for it in (53, 54)]
+        site.peers += site.plain
+        for rank, server in enumerate(reversed(site.plain)):
+            records += [f"{name}.test 1 IN A {server.host}" for name in ("equal", f"p{rank}")]
+            for weight in 0, 1:
+                service = f"_sip._udp.ranked-{weight}.test"
+                records.append(f"{service} 1 IN SRV {rank} {weight} 5060 p{rank}.test")
         site.extra = site.router.host("extra", 21)
         records.append("_sip._udp.own.test 1 IN SRV 1 1 5060 lan.test")
         records.append("_sip._udp.own.test 1 IN SRV 2 1 5060 extra.test")
         internet.publish("\n".join([*records, f"extra.test 1 IN A {site.extra.ip}"]), ttl=1)
         site.spare = site.trunk("customer")
-        flags = f"--server {NAME} --username a --password b --order 1 --expires 600 --no-ping"
+        flags = f"--server {NAME} --username a --password b --order 2 --expires 600 --no-ping"
         site.gateway = site.pbx.json(f"carrier add Office telco {flags}")["gateways"][0]["gateway"]
         lifeline = f"{site.gateway}-lifeline"
         wait_for("it has a lifeline", lambda: lifeline in site.pbx.api("sofia status"))
@@ -67,6 +74,22 @@ def test_two_silent_addresses_take_no_longer_than_one(site):
     site.reaches(site.desk.call(MOBILE), site.first)
     fails_over(site)
     site.reaches(site.desk.call(MOBILE), site.second)
+
+
+@pytest.mark.parametrize("name", ["equal.test", "ranked-0.test", "ranked-1.test"])
+def test_the_same_holds_without_a_registration(site, request, name):
+    backup, best = site.plain
+    flags = f"--server {name} --address {best.host} --order 1 --no-ping"
+    site.pbx.fipple(f"carrier add Office plain {flags}")
+    request.addfinalizer(lambda: site.pbx.fipple("carrier remove Office plain"))
+    time.sleep(SETTLE_SECONDS)
+    backup.has_power = best.has_power = True
+    if name.startswith("ranked"):
+        # The first call shows which address has priority.
+        for _ in range(2):
+            site.reaches(site.desk.call(MOBILE), best)
+    backup.has_power = best.has_power = False
+    site.reaches(site.desk.call(MOBILE), site.second, within=NEXT_TRUNK_SECONDS)
 
 
 def test_calls_use_the_remembered_addresses(site, internet):

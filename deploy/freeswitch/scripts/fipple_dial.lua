@@ -37,6 +37,14 @@ function Dial.is_final(leg, cause, report)
   return status ~= "403" and not status:find("^5") and report:find("^%d+ %S+ rang") ~= nil
 end
 
+---@param target string
+---@param report string?
+---@return string? variables as fipple_redirect.lua returns them, if the leg was redirected
+function Dial.redirect(target, report)
+  local contact = (report or ""):match("^[^|]* >(%x+)")
+  return contact and Common.script("fipple_redirect.lua")(target, Common.from_hex(contact))
+end
+
 -- Returns the answered leg, or nil and the cause. `variables` are those of the leg.
 function Dial.directly(variables, target)
   local common = "ignore_early_media=true,absolute_codec_string=^^:PCMA:PCMU"
@@ -58,9 +66,9 @@ function Dial.legs_of(account, places)
 end
 
 -- `Dial.directly` through one gateway. A third result is the report of a leg that has failed.
-local function attempt(variables, own, target)
+local function attempt(variables, own, target, redirect)
   local uuid = own:match(",origination_uuid=([%x-]+)")
-  local dial_string = Common.script("fipple_gateway.lua").leg(own, target)
+  local dial_string = Common.script("fipple_gateway.lua").leg(own, target, redirect)
   reports("insert", uuid, "dialing")
   local leg, cause = Dial.directly(variables, dial_string)
   for _ = 1, HOOK_MS / POLL_MS do
@@ -78,14 +86,15 @@ end
 -- and are tried in turn. Also returns whether the switch has dialled at all, and the last SIP
 -- response that ended a leg.
 function Dial.outside(variables, account, places, dial_strings)
-  local cause, has_dialled, response
-  for _, hex in ipairs(dial_strings) do
+  local index, cause, has_dialled, response, redirect = 1, nil, nil, nil, nil
+  variables = variables .. ",fipple_account=" .. account
+  while dial_strings[index] do
     local outside = Dial.legs_of(account, places)
-    local sent, target = Dial.from_hex(hex):match("^%[(.-)%](.*)$")
+    local sent, target = Dial.from_hex(dial_strings[index]):match("^%[(.-)%](.*)$")
     local own, leg, report
     own, cause = outside:add(target, sent, false, "hash")
     if own then
-      leg, cause, report = attempt(variables .. ",fipple_account=" .. account, own, target)
+      leg, cause, report = attempt(variables, own, target, redirect)
       if leg then
         return leg, nil, true
       end
@@ -96,6 +105,8 @@ function Dial.outside(variables, account, places, dial_strings)
     if Dial.is_final(sent, cause, report) then
       break
     end
+    redirect = not redirect and Dial.redirect(target, report) or nil
+    index = redirect and index or index + 1
   end
   return nil, cause, has_dialled, response
 end

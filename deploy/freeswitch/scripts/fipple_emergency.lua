@@ -188,8 +188,19 @@ local function attempt(route, gateway, via)
     -- mod_lua pastes arguments into Lua source, and this can be an outside caller's number.
     api:execute("luarun", "fipple_callback.lua expect " .. caller:gsub("%D", ""))
   end
-  local leg = Gateway.dial_string(route.own, gateway, table.concat(variables, ","), number)
-  return bridge(route, leg)
+  local last, attempts = #variables + 1, route.attempts
+  for _ = 0, Gateway.REDIRECTS_MAX do
+    local leg = Gateway.dial_string(route.own, gateway, table.concat(variables, ","), number)
+    local redirected = Gateway.expect_redirect("sofia/gateway/" .. route.name .. "/" .. number)
+    -- After a redirect, it is still the same attempt.
+    route.attempts = attempts
+    local is_over, has_run, redirect = bridge(route, leg), Common.try(redirected)
+    if is_over or not (has_run and redirect) then
+      return is_over
+    end
+    variables[last] = redirect
+  end
+  return false
 end
 
 -- The same through each switch that has the gateway.

@@ -9,6 +9,9 @@
 -- next address, and whether fipple_resolver.lua is registering it again.
 local REGISTRARS, TURNS, MOVING = "fipple_registrar", "fipple_turns", "fipple_moving"
 
+-- The realm with the address that has priority, for gateways that do not register.
+local PREFERRED = "fipple_preferred"
+
 -- Enough for a REGISTER to give up on a silent address, before and after its challenge. No gateway
 -- moves more often than this.
 local MOVE_SECONDS = 15
@@ -29,6 +32,9 @@ local ANSWER_MS, HANGING_MS = 2000, 10000
 -- After this long, calls return to a name's first address.
 local TURN_SECONDS = 300
 
+-- How often a call is dialed again after a redirect. The first time may only be to read it.
+local REDIRECTS_MAX = 2
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Files = Common.script("fipple_files.lua")
@@ -40,7 +46,8 @@ local Files = Common.script("fipple_files.lua")
 
 local Gateway = {
   REGISTRARS = REGISTRARS, MOVING = MOVING, MOVE_SECONDS = MOVE_SECONDS, LOOKUPS = LOOKUPS,
-  DNS_MS = DNS_MS, DNS_NEEDED_MS = DNS_NEEDED_MS,
+  DNS_MS = DNS_MS, DNS_NEEDED_MS = DNS_NEEDED_MS, PREFERRED = PREFERRED,
+  REDIRECTS_MAX = REDIRECTS_MAX,
 }
 
 ---@param kind string
@@ -167,6 +174,14 @@ end
 function Gateway.registrar(gateway)
   return gateway.registers and Common.hash("select", REGISTRARS, gateway.name):match("^%S+:%d+$")
     or nil
+end
+
+-- Scripts cannot see SRV priorities, only where FreeSWITCH has sent a REGISTER or a call.
+---@param gateway Gateway
+---@return string? address
+function Gateway.preferred(gateway)
+  return Gateway.registrar(gateway)
+    or Common.hash("select", PREFERRED, gateway.name .. "@" .. gateway.server):match("^%S+:%d+$")
 end
 
 -- Where a pinned gateway may send calls: to this switch's registrar, then to those of others.
@@ -345,6 +360,39 @@ function Gateway.dial_string(gateway, name, variables, number)
   return "[" .. table.concat(all, ",") .. "]" .. target
 end
 
+-- Whether the carrier has redirected a call lately.
+---@param target string
+---@return boolean
+function Gateway.redirects(target)
+  return Common.hash("select/fipple_redirects", target:match("^sofia/gateway/([^/]*)") or "") == "1"
+end
+
+-- Call this before a `bridge` to one gateway, and its result afterward. If the carrier has
+-- redirected the leg, that returns what fipple_redirect.lua does.
+---@param target string
+---@return fun(): string?
+function Gateway.expect_redirect(target)
+  local cause, is_expected = "last_bridge_proto_specific_hangup_cause", Gateway.redirects(target)
+  session:setVariable(cause, "")
+  if is_expected then
+    -- Only the leg's CDR has the Contact, and that is too costly for all trunks.
+    session:setVariable("failed_xml_cdr_prefix", "fipple_failed")
+  end
+  return function()
+    local cdr = Common.variable("fipple_failed_1")
+    if is_expected then
+      session:setVariable("failed_xml_cdr_prefix", "")
+      session:setVariable("fipple_failed_1", "")
+      session:setVariable("fipple_failed_total", "")
+    end
+    if Common.variable(cause):find("^sip:30") and session:ready() then
+      local contact = cdr:match("<sip_redirected_to>(.-)<")
+      contact = contact and contact:gsub("%%(%x%x)", Common.from_hex)
+      return Common.script("fipple_redirect.lua")(target, contact)
+    end
+  end
+end
+
 -- Waits for the outcome of a move. Returns the next hop as `pinned_hop` does.
 ---@param gateway Gateway
 ---@param as_proxy boolean?
@@ -370,10 +418,9 @@ local function ordinary_hop(gateway, turn, is_last)
   end
   local login, via = Gateway.hop(gateway, turn, function(is_needed)
     local found, has_several = Gateway.look_up(gateway, is_needed and DNS_NEEDED_MS or DNS_MS)
-    -- Only a registration shows which address has priority. Otherwise FreeSWITCH chooses.
-    local registrar = has_several and not is_last and Gateway.registrar(gateway)
+    local preferred = has_several and not is_last and Gateway.preferred(gateway)
     for index, address in ipairs(found or {}) do
-      if address == registrar then
+      if address == preferred then
         table.insert(found, 1, table.remove(found, index))
         return found, true
       end
@@ -392,17 +439,23 @@ end
 -- The dial string of an ordinary leg.
 ---@param variables string
 ---@param target string any but a gateway stays as it is
+---@param redirect string? from fipple_redirect.lua
 ---@return string
 ---@return (fun(status: string?): boolean)? fails_over for a leg to one address: takes the leg's SIP
 --- status, and says whether to dial it again, as FreeSWITCH would try a name's next address
-function Gateway.leg(variables, target)
+function Gateway.leg(variables, target, redirect)
   local name, number = target:match("^sofia/gateway/([^/]+)/(.*)$")
   if not name then
     return "[" .. variables .. "]" .. target
   end
-  local gateway = Gateway.find_managed(name)
+  local gateway = Gateway.find(name)
+  local function dial_string(login, more)
+    local all = { variables, more }
+    all[#all + 1] = redirect
+    return Gateway.dial_string(gateway, login, table.concat(all, ","), number)
+  end
   if not (gateway and gateway.needs_dns) then
-    return Gateway.dial_string(gateway, name, variables, number)
+    return dial_string(name)
   end
   local is_last = not variables:find(",fipple_may_rest=true", 1, true)
   local turn = not gateway.is_pinned and tonumber(Common.hash("select", TURNS, name)) or 0
@@ -410,9 +463,12 @@ function Gateway.leg(variables, target)
   if not login then
     return "[" .. variables .. "]error/GATEWAY_DOWN"
   elseif not via then
-    return Gateway.dial_string(gateway, login, variables, number)
+    local uuid = not (redirect or Gateway.preferred(gateway))
+      and variables:match(",origination_uuid=([%x-]+)")
+    local hook = "api_on_answer_hop=luarun fipple_resolver.lua answered %s %s"
+    return dial_string(login, uuid and hook:format(name, uuid) or nil)
   end
-  return Gateway.dial_string(gateway, login, variables .. "," .. via, number), function(status)
+  return dial_string(login, via), function(status)
     if status ~= "408" and status ~= "503" then
       return false
     elseif not gateway.is_pinned then

@@ -104,7 +104,8 @@ local function load_credit()
   return Common.script("fipple_credit.lua")
 end
 
--- Tells the script that waits for a leg how it has ended: "<SIP status or 0> <cause>[ rang]".
+-- Tells the script that waits for a leg how it has ended:
+-- "<SIP status or 0> <cause>[ rang][ ><a redirect's Contact in hex>]".
 local function report_to(watcher, key)
   local function variable(name) return env:getHeader("variable_" .. name) end
   local status = variable("sip_invite_failure_status")
@@ -112,6 +113,8 @@ local function report_to(watcher, key)
   -- The switch's own CANCEL says nothing about the carrier.
   local report = (phrase ~= "CANCEL" and status or "0") .. " " .. (cause or "NO_ANSWER")
     .. (variable("fipple_report_rang") and " rang" or "")
+  local contact = variable("sip_redirected_to")
+  report = report .. (contact and " >" .. Common.to_hex(contact) or "")
   -- After an answer, the status is that of a challenge. Nobody is called twice for not confirming.
   if (tonumber(env:getHeader("Caller-Channel-Answered-Time") or "") or 0) > 0 then
     report = "0 NO_ANSWER"

@@ -16,6 +16,8 @@
 --          Stores a gateway's registrar: see fipple_gateway.lua.
 --   API: luarun fipple_resolver.lua register <gateway>
 --          The same after a new registration, which needs no node.
+--   API: luarun fipple_resolver.lua answered <gateway> <leg>
+--          Notes the address that FreeSWITCH has chosen for this leg.
 --   API: lua fipple_resolver.lua list
 --          Answers +OK, then "<gateway> <server> <address>..." for each gateway that has been up
 --          with its present server.
@@ -49,6 +51,9 @@ local SERVER_KEPT_MS = 720000
 -- How old a lookup may be if no call depends on it.
 local RECENT_MS = 60000
 
+-- After this long, FreeSWITCH chooses again: the best address may have been down.
+local PREFERRED_SECONDS = 86400
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Gateway = Common.script("fipple_gateway.lua")
@@ -61,10 +66,21 @@ end
 
 local answers = {}
 
+---@param gateway Gateway
+---@param address string? nil to forget it
+local function prefer(gateway, address)
+  local key = Gateway.PREFERRED .. "/" .. gateway.name .. "@" .. gateway.server
+  if not address then
+    Common.hash("delete", key)
+  elseif Common.claim(key, PREFERRED_SECONDS) then
+    Common.hash("insert", key, address)
+  end
+end
+
 -- Each `address:port` (RFC 3263), and whether there may be more. Blocks while DNS is silent.
 --
--- sofia_dig does not reliably sort by SRV priority, and omits records of weight 0. So the address
--- at which the gateway is registered comes first, or else the one that came first last time.
+-- sofia_dig does not reliably sort by SRV priority, and omits records of weight 0. So the preferred
+-- address comes first, or else the one that came first last time.
 local function resolve(gateway)
   if not gateway.needs_dns then
     local port = gateway.transport == "tls" and ":5061" or ":5060"
@@ -74,10 +90,10 @@ local function resolve(gateway)
   local scheme = gateway.transport == "tls" and " sips:" or " sip:"
   local question = gateway.family .. " --" .. gateway.transport .. scheme .. gateway.server
   answers[question] = answers[question] or api:execute("sofia_dig", question)
-  local registrar = Gateway.registrar(gateway)
-  local best = registrar or remembered(gateway)[1]
+  local preferred = Gateway.preferred(gateway)
+  local best = preferred or remembered(gateway)[1]
   local is_partial = answers[question]:find(" 0%.000\t") ~= nil
-  local addresses, has_best = {}, is_partial and registrar
+  local addresses, has_best = {}, is_partial and preferred
   for port, ip in answers[question]:gmatch("%a\t *(%d+)\t *([%x.:]+)\n") do
     local address = (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port
     if address == best then
@@ -90,6 +106,12 @@ local function resolve(gateway)
   table.sort(addresses)
   if has_best then
     table.insert(addresses, 1, best)
+  elseif addresses[1] then
+    prefer(gateway, nil)
+  end
+  if addresses[2] and not (is_partial or answers[question]:find("\n *2\t")) then
+    -- All have the same priority.
+    prefer(gateway, addresses[1])
   end
   return addresses, is_partial
 end
@@ -242,6 +264,14 @@ local function registered(name)
   end
 end
 
+local function answered(name, leg)
+  local gateway, ip = find(name), Common.variable_of(leg, "sip_reply_host")
+  if gateway and ip ~= "" then
+    local port = Common.variable_of(leg, "sip_reply_port")
+    prefer(gateway, (ip:find(":") and "[" .. ip .. "]" or ip) .. ":" .. port)
+  end
+end
+
 local function register(name)
   local events = freeswitch.EventConsumer("CUSTOM", "sofia::gateway_state")
   local began, state = Common.tick(), nil
@@ -306,6 +336,8 @@ elseif command == "registered" and argv[2] then
   registered(argv[2])
 elseif command == "register" and argv[2] then
   register(argv[2])
+elseif command == "answered" and argv[3] then
+  answered(argv[2], argv[3])
 elseif command == "ask" and argv[2] then
   lookup(argv[2])
 elseif command == "addresses" and argv[2] then
@@ -316,7 +348,7 @@ elseif command == "lookup" and argv[4] then
 else
   reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway> | register[ed] <gateway>"
     .. " | dig <transport> <server> | lookup <gateway> <uuid> <variable>"
-    .. " | ask <gateway> | addresses <gateway>"
+    .. " | ask <gateway> | addresses <gateway> | answered <gateway> <leg>"
 end
 if stream then
   stream:write(reply .. "\n")

@@ -29,7 +29,7 @@ local function seconds(leg, name)
   return tonumber(setting(leg, name) or "") or 0
 end
 
--- Waits until a leg has ended. Returns its cause, and whether the next gateway should be tried.
+-- Waits until a leg has ended. Returns its cause, whether to try the next gateway, and its report.
 local function outcome(caller, placeholder, leg)
   local name = "fipple_standby_" .. setting(leg, "origination_uuid")
   if get(caller, name) == "" then
@@ -41,7 +41,7 @@ local function outcome(caller, placeholder, leg)
   end
   local report = get(caller, name)
   local cause = report:match("^%d+ (%S+)")
-  return cause, cause and not script("fipple_dial.lua").is_final(leg, cause, report)
+  return cause, cause and not script("fipple_dial.lua").is_final(leg, cause, report), report
 end
 
 -- Returns whether somebody has taken the call.
@@ -65,18 +65,25 @@ local function dial(caller, placeholder)
   local first, spares = get(caller, "fipple_standby_" .. placeholder):match("^([^|]*)(.*)$")
   set(caller, "fipple_standby_" .. placeholder, "")
   local timeout, delay = seconds(spares, "leg_timeout"), seconds(spares, "leg_delay_start")
+  local report
   local Dial, begins, cause, tries_next = script("fipple_dial.lua"), now() + delay, nil, true
   if first ~= "" then
-    cause, tries_next = outcome(caller, placeholder, first)
+    cause, tries_next, report = outcome(caller, placeholder, first)
   end
   -- FreeSWITCH starts the placeholder's state machine when the member's delay is over.
   while api:execute("eval", "uuid:" .. placeholder .. " ${Channel-State}") == "CS_NONE" do
     freeswitch.msleep(POLL_MS)
   end
   local ends = math.min(begins, now()) + timeout
-  for spare, target in spares:gmatch("|%[(.-)%]([^|]*)") do
+  local following = spares:gmatch("|%[(.-)%]([^|]*)")
+  local redirect, spare, target = nil, following()
+  while true do
+    redirect = not redirect and Dial.redirect(target, report) or nil
+    if not redirect then
+      spare, target = following()
+    end
     local rings = ends - now()
-    if not (tries_next and rings > 0 and exists(placeholder)) then
+    if not (spare and tries_next and rings > 0 and exists(placeholder)) then
       break
     end
     -- Otherwise the node would try this gateway again when the group has stopped ringing.
@@ -86,13 +93,13 @@ local function dial(caller, placeholder)
     local outside = Dial.legs_of(get(caller, "fipple_account"), get(caller, "fipple_places"))
     outside.waiting.caller = { ready = function() return exists(placeholder) end }
     own, cause = outside:add(target, own, false, caller)
-    local leg = own and script("fipple_gateway.lua").leg(own, target)
+    local leg = own and script("fipple_gateway.lua").leg(own, target, redirect)
     if not leg then
-      tries_next = not Dial.is_final(spare, cause)
+      tries_next, report = not Dial.is_final(spare, cause), nil
     elseif exists(placeholder) and originate(caller, placeholder, leg, rings) then
       return
     else
-      cause, tries_next = outcome(caller, placeholder, leg)
+      cause, tries_next, report = outcome(caller, placeholder, leg)
     end
   end
   api:execute("uuid_kill", placeholder .. " " .. (cause or "NO_ANSWER"))
@@ -117,8 +124,10 @@ if argv and (argv[0] or ""):find("fipple_standby.lua", 1, true) then
 end
 
 -- Returns the variables and the target of a placeholder. `first` is the leg that rings before it in
--- the same bridge, if any. `spares` are the node's dial strings, each after a |.
-return function(session, first, spares)
+-- the same bridge, if any. `spares` are the node's dial strings, each after a |. `original` is the
+-- one for `first`, which a redirect needs. An older fipple_legs.lua does not pass it.
+return function(session, first, spares, original)
+  spares = (original or spares:match("^|[^|]*")) .. spares
   local uuid = api:execute("create_uuid"):match("%S+")
   local number = spares:match("%]sofia/gateway/[^/]*/([^|]*)")
   session:setVariable("fipple_standby_" .. uuid, (first or "") .. spares)

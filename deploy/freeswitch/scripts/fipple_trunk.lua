@@ -47,10 +47,22 @@ function Trunk.dial(features, words)
       variables[#variables + 1] = is_for_carrier(words[index]) and words[index] or nil
     end
     session:execute("multiset", "process_cdr=false hangup_after_bridge=true call_timeout=3600")
-    local leg = Common.script("fipple_gateway.lua")
-      .leg(table.concat(variables, ","), "sofia/gateway/" .. gateway .. "/" .. number)
+    local Gateway, own = Common.script("fipple_gateway.lua"), table.concat(variables, ",")
+    local target, redirect = "sofia/gateway/" .. gateway .. "/" .. number, nil
+    -- The cause of a redirect.
+    session:setVariable("continue_on_fail", "REQUESTED_CHAN_UNAVAIL")
     api:execute("luarun", "fipple_hold.lua follow " .. session:get_uuid())
-    session:execute("bridge", leg)
+    for _ = 0, Gateway.REDIRECTS_MAX do
+      local redirected = Gateway.expect_redirect(target)
+      session:execute("bridge", (Gateway.leg(own, target, redirect)))
+      redirect = redirected()
+      if not redirect then
+        break
+      end
+    end
+    if session:ready() then
+      session:hangup("REQUESTED_CHAN_UNAVAIL")
+    end
     return true
   end
 end

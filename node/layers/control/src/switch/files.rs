@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 62] = [
+pub const SCRIPTS: [(&str, Packed); 64] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
@@ -15,9 +15,11 @@ pub const SCRIPTS: [(&str, Packed); 62] = [
     ("fipple_offer.lua", packed!("fipple_offer.lua")),
     ("fipple_silence.lua", packed!("fipple_silence.lua")),
     ("fipple_hold.lua", packed!("fipple_hold.lua")),
+    ("fipple_ptime.lua", packed!("fipple_ptime.lua")),
     ("fipple_headers.lua", packed!("fipple_headers.lua")),
     ("fipple_invite.lua", packed!("fipple_invite.lua")),
     ("fipple_gateway.lua", packed!("fipple_gateway.lua")),
+    ("fipple_redirect.lua", packed!("fipple_redirect.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_standby.lua", packed!("fipple_standby.lua")),

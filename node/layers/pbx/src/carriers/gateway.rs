@@ -22,6 +22,9 @@ use super::server::Server;
 /// The most gateways of a carrier. The text of each has up to 4 KB.
 const GATEWAYS_MAX: usize = 10;
 
+/// The approved networks to which a carrier can redirect calls. More would not fit those 4 KB.
+const APPROVED_MAX: usize = 16;
+
 /// How many characters a username and its password can have together. FreeSWITCH cuts what does not
 /// fit 256 bytes, in which there is also the realm of the carrier.
 const LOGIN_MAX: usize = 160;
@@ -258,6 +261,8 @@ pub(super) fn gateway(
     let wildcard_uri = next_hop.wildcard_uri().filter(|_| has_wildcard);
     let (is_pinned, next_hop) = (next_hop.is_pinned_by(trunk), next_hop.to_string());
     let registrars: Vec<_> = trunk.registrars(&next_hop).iter().map(ToString::to_string).collect();
+    let networks = trunk.trusted_addresses().filter_map(|it| it.parse::<Network>().ok());
+    let approved: Vec<_> = networks.take(APPROVED_MAX).map(|it| it.to_string()).collect();
     let domain = settings.realms().map(str::trim).find_map(Server::host);
     let (shows_caller, is_pinged) = (settings.has_caller_in_from(), settings.is_pinged());
     let (transport, seconds) = (settings.transport(), settings.expire_seconds());
@@ -304,7 +309,8 @@ pub(super) fn gateway(
         });
         // `outbound-proxy` keeps the real name, by which mod_sofia accepts challenges.
         let route = wildcard_uri.clone().map(|uri| Outbound("sip_route_uri", uri));
-        params.chain(variables).chain(route).chain(notes.into_iter().flatten())
+        let approved = (!approved.is_empty()).then(|| Note("fipple-approved", approved.join(" ")));
+        params.chain(variables).chain(route).chain(notes.into_iter().flatten()).chain(approved)
     };
     let password = (settings.password().unwrap_or(&Value::Null), secret);
     let probe = (is_pinged && registers)
