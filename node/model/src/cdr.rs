@@ -80,6 +80,38 @@ view! {
         recorded_ms: u64 = "record_ms";
         /// The term in which a pair has restored it.
         term: u64 = "fipple_leg_term";
+        /// The SIP Call-ID.
+        sip_call_id: &'a str = "sip_call_id";
+        /// Where the peer's SIP came from.
+        peer_ip: &'a str = "sip_network_ip";
+        /// Its last codec.
+        codec: &'a str = "rtp_use_codec_name";
+        /// The peer's last SDP.
+        remote_sdp: &'a str = "switch_r_sdp";
+        /// The SDP of the peer's last re-INVITE that changed anything.
+        reinvite_sdp: Option<&'a str> = "sip_reinvite_sdp";
+        /// The direction in the peer's last SDP, such as `sendonly`.
+        remote_direction: &'a str = "remote_audio_media_flow";
+        /// How long its phone held the call.
+        held_seconds: u64 = "hold_accum_seconds";
+        /// Whether its phone was told to answer by itself. Some then mute their microphone.
+        is_auto_answered: bool = "sip_auto_answer";
+        /// Whether a new switch has restored it. Its packet counts begin then.
+        is_recovered: bool = "recovered";
+        /// Whether it changed to T.38.
+        has_t38: bool = "has_t38";
+        /// All RTP packets received; none without an RTP stream.
+        packets_in: Option<u64> = "rtp_audio_in_packet_count";
+        /// Those with audio.
+        audio_packets_in: u64 = "rtp_audio_in_media_packet_count";
+        /// Their bytes, as far as they could be decrypted.
+        audio_bytes_in: u64 = "rtp_audio_in_media_bytes";
+        /// Those with comfort noise.
+        comfort_noise_in: u64 = "rtp_audio_in_cng_packet_count";
+        /// All RTP packets that the machine accepted for sending.
+        packets_out: u64 = "rtp_audio_out_packet_count";
+        /// Those with audio.
+        audio_packets_out: u64 = "rtp_audio_out_media_packet_count";
         /// How many fax pages were transferred.
         fax_pages: u64 = "fax_document_transferred_pages";
         /// How spandsp describes the fax's result.
@@ -219,6 +251,24 @@ impl<'a> CdrVariables<'a> {
     /// Whether its fax arrived in full.
     pub fn is_fax_complete(self) -> bool {
         self.named("fax_success") == "1"
+    }
+
+    /// Whether its party called an emergency number, and not the test number.
+    pub fn is_emergency(self) -> bool {
+        !self.named("fipple_emergency_number").is_empty()
+            && self.named("fipple_emergency_test") != "true"
+    }
+
+    /// The address and port in the switch's SDP.
+    pub fn local_media(self) -> (&'a str, &'a str) {
+        let ip = self.first_of(&["advertised_media_ip", "local_media_ip"]);
+        (ip.unwrap_or_default(), self.named("local_media_port"))
+    }
+
+    /// The address and port to which the switch sent RTP.
+    pub fn remote_media(self) -> (&'a str, &'a str) {
+        let ip = self.first_of(&["remote_audio_ip", "remote_media_ip"]);
+        ip.zip(self.first_of(&["remote_audio_port", "remote_media_port"])).unwrap_or_default()
     }
 
     /// A statistic of inbound RTP audio, such as `mos`.

@@ -380,6 +380,16 @@ fn person(number: &str, name: &str) -> String {
     if name.is_empty() || name == number { number } else { format!("{number} {name}") }
 }
 
+fn callee(record: &Record) -> String {
+    if record.is_between_switches() {
+        return "(between switches)".to_owned();
+    }
+    // A phone is called under the name of its contact.
+    let number =
+        if record.is_outbound() { record.party_number() } else { &record.callee_id_number };
+    person(number, record.callee_id_name.trim_start_matches("Outbound Call"))
+}
+
 fn table_of(records: &[Value], timezone: &str) -> Result<String, Error> {
     let mut table = Table::new([
         "ENDED", "FROM", "TO", "RESULT", "RINGING", "BILLED", "CAUSE", "HUNG UP", "SOUND",
@@ -399,7 +409,7 @@ fn table_of(records: &[Value], timezone: &str) -> Result<String, Error> {
             },
             // With --follow, each part of the table is aligned by itself.
             format!("{:<20}", person(&record.caller_id_number, &record.caller_id_name)),
-            format!("{:<20}", person(&record.callee_id_number, &record.callee_id_name)),
+            format!("{:<20}", callee(&record)),
             format!("{:<9}", cell(result)),
             format!("{:<7}", seconds(record.ringing_seconds)),
             format!("{:<7}", seconds(record.billing_seconds)),

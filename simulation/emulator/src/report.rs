@@ -127,7 +127,7 @@ fn set_durations(channel: &mut Channel, durations: [(&str, u64); 7]) {
     }
 }
 
-/// Twenty milliseconds a packet, none of them received: the callers are silent.
+/// Twenty milliseconds a packet, none of them received: the callers suppress their silence.
 fn add_rtp_counts(channel: &mut Channel, media_micros: u64) {
     const ZEROS_IN: [&str; 4] = ["raw_bytes", "media_bytes", "packet_count", "media_packet_count"];
     const COUNTS_IN: [&str; 5] = [
@@ -158,6 +158,8 @@ fn add_rtp_counts(channel: &mut Channel, media_micros: u64) {
     ZEROS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0"));
     set("rtp_audio_in_skip_packet_count".into(), &(media_micros / 20_000).to_string());
     COUNTS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0"));
+    set("rtp_audio_in_packet_count".into(), "1");
+    set("rtp_audio_in_cng_packet_count".into(), "1");
     RATES_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0.00"));
     set("rtp_audio_in_flaw_total".into(), "0");
     set("rtp_audio_in_quality_percentage".into(), "100.00");

@@ -91,7 +91,7 @@ pub struct AudioQuality {
     pub text: String,
     /// The verdict as a keyword.
     #[cfg_attr(test, schemars(extend("enum" = [
-        "clear", "some_gaps", "hard_to_understand",
+        "clear", "some_gaps", "hard_to_understand", "no_audio", "one_way", "interrupted",
     ])))]
     pub sound: String,
     /// The share of lost or late packets.

@@ -383,6 +383,8 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         "jitter_ms": record.jitter_ms,
         "mos": record.mos,
     });
+    cdr["sip_call_id"] = json!(record.sip_call_id);
+    cdr["media"] = json!(record.media);
     if record.price.is_some() {
         cdr["currency"] = json!(record.currency);
         cdr["charged_seconds"] = json!(record.charged_seconds);

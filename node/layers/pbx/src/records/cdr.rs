@@ -1,11 +1,12 @@
 //! Reads the files that mod_json_cdr writes.
 
 use fipple_cluster::EARLIEST_UNIX_MS;
+use fipple_control::switch::LIFELINE;
 use fipple_model::{CdrVariables, SwitchCdr};
 use serde_json::Value;
 
 use super::record::{Record, source};
-use super::{charges, damaged, facts};
+use super::{charges, damaged, facts, media};
 use crate::carriers::{DID_VARIABLE, caller_forms};
 
 /// How far the switch's clock may be ahead, in milliseconds. Beyond that it is wrong, and its
@@ -78,7 +79,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
             false => variables.account_id().to_owned(),
         },
         device: variables.device_id().to_owned(),
-        carrier: variables.carrier().unwrap_or_default().to_owned(),
+        carrier: variables.carrier().unwrap_or_default().trim_end_matches(LIFELINE).to_owned(),
         call: variables.call_id().unwrap_or(uuid).to_owned(),
         other_leg: variables.other_leg().unwrap_or_default().to_owned(),
         switch: switch.to_owned(),
@@ -91,6 +92,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         from: from.to_owned(),
         to: address(to),
         request: address(first("req").unwrap_or(variables.sip_request())),
+        sip_call_id: variables.sip_call_id().to_owned(),
+        emergency: variables.is_emergency(),
         created_at_ms: time_ms(created_us.unwrap_or(variables.created_us())).unwrap_or(ended_at_ms),
         answered_at_ms: time_ms(variables.answered_us()),
         hangup_cause: variables.hangup_cause().to_owned(),
@@ -112,7 +115,6 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         record.queue = queue.to_owned();
         record.queue_wait_seconds = times.map(|(taken_s, since_s)| taken_s.saturating_sub(since_s));
     }
-    read_quality(&mut record, variables);
     facts::read(&mut record, cdr);
     if is_outbound {
         // `billsec` counts the seconds that the clock has shown, so 0.2 s can be one.
@@ -126,6 +128,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let duration_seconds = variables.duration_seconds().filter(|_| created_us.is_none());
     record.duration_seconds = duration_seconds.unwrap_or(record.duration_seconds);
     record.billing_seconds = variables.billing_seconds().unwrap_or(record.billing_seconds);
+    media::read(&mut record, variables);
     correct_clock(&mut record, now_ms);
     record.clean()
 }
@@ -162,28 +165,6 @@ fn is_ack_timeout(variables: CdrVariables<'_>) -> bool {
     variables.term_cause() == 31
         && variables.term_status().is_none()
         && variables.hangup_disposition().is_empty()
-}
-
-/// How many packets of sound are enough to judge a leg: those of a second.
-const JUDGED_PACKETS: f32 = 50.0;
-
-/// Notes how well the sound arrived that this leg's phone or carrier has sent.
-fn read_quality(record: &mut Record, variables: CdrVariables<'_>) {
-    let packets = variables.inbound_rtp("media_packet_count");
-    let Some(packets) = packets.filter(|count| *count >= JUDGED_PACKETS) else {
-        return;
-    };
-    let tenths = |value: f32| (value * 10.0).round() / 10.0;
-    // Both count too much: flaws include a penalty for losses in a row, and the switch also skips
-    // while a phone sends nothing on purpose. A switch without an RTP timer never skips.
-    let flaws = variables.inbound_rtp("flaw_total").unwrap_or_default();
-    let skipped = variables.inbound_rtp("skip_packet_count").filter(|count| *count > 0.0);
-    let lost = skipped.map_or(flaws, |skipped| skipped.min(flaws));
-    record.lost_percent = Some(tenths(100.0 * lost / (packets + lost)));
-    // The switch notes the variance, in square milliseconds.
-    record.jitter_ms =
-        variables.inbound_rtp("jitter_max_variance").map(|variance| variance.sqrt() as u32);
-    record.mos = variables.inbound_rtp("mos").map(tenths);
 }
 
 /// Parses the content of a leg's file, or what is left of it, and says which it was.

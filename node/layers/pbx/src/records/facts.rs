@@ -179,6 +179,11 @@ impl Record {
         }
     }
 
+    /// Whether it only carries a call from or to another switch.
+    pub fn is_between_switches(&self) -> bool {
+        self.kind() == LegKind::Link && !self.to.is_empty()
+    }
+
     pub(crate) fn parent(&self) -> Option<&str> {
         self.facts.as_ref().map(|facts| &*facts.parent).filter(|parent| !parent.is_empty())
     }

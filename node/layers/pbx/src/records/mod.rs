@@ -19,6 +19,7 @@ pub mod export;
 mod facts;
 mod faxes;
 mod lost;
+mod media;
 mod messages;
 #[cfg(feature = "planted")]
 mod planted;
@@ -49,6 +50,7 @@ use fipple_protocol::NodeId;
 use fipple_store::journal::{Key, Log, News, Search};
 use fipple_store::retention::Retention;
 use lost::Lost;
+pub use media::{AudioFault, Media};
 pub use record::Record;
 use serde_json::Value;
 use tokio::sync::{Notify, watch};

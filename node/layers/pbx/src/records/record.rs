@@ -8,10 +8,11 @@ use serde_json::{Map, Value};
 
 use super::charges::Level;
 use super::facts::{Event, Facts};
+use super::media::{AudioFault, Media};
 use super::taxes::Tax;
 
 /// The longest text in a record, in bytes. Callers choose their names, and this is what fipple
-/// keeps of a channel too. A record has at most 16 KB then, and usually 900 bytes.
+/// keeps of a channel too. A record has at most 16 KB then, and usually 1 KB.
 pub(crate) const RECORD_TEXT_MAX_BYTES: usize = 256;
 
 /// The record of one leg. Fields that channels have too have the same names there.
@@ -53,6 +54,12 @@ pub struct Record {
     pub to: String,
     /// The SIP address in the request line of the INVITE.
     pub request: String,
+    /// The SIP Call-ID, by which a carrier finds the leg.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub sip_call_id: String,
+    /// Whether its party called an emergency number.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub emergency: bool,
     /// When the leg was created, in Unix milliseconds.
     pub created_at_ms: u64,
     /// When it was answered, in Unix milliseconds; none if nobody answered.
@@ -82,6 +89,9 @@ pub struct Record {
     /// Who ended the call: `caller`, `callee` or `system`; empty if the switch does not say.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub hung_up_by: String,
+    /// None if it had no RTP stream, or the switch did not report on it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub media: Option<Media>,
     /// How much of the sound from this leg's phone or carrier got lost or came too late; none if
     /// too little came to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -222,8 +232,17 @@ impl Record {
     }
 
     /// How this leg's phone or carrier sounded to the others: `clear`, `some_gaps` or
-    /// `hard_to_understand`.
+    /// `hard_to_understand`. If audio was missing, `no_audio`, `one_way` or `interrupted`.
     pub fn sound(&self) -> Option<&'static str> {
+        match self.audio_fault() {
+            None => self.quality(),
+            Some(AudioFault::NotSent) => Some("one_way"),
+            Some(AudioFault::Interrupted) => Some("interrupted"),
+            Some(_) => Some("no_audio"),
+        }
+    }
+
+    fn quality(&self) -> Option<&'static str> {
         self.mos.map(|mos| match mos {
             4.0.. => "clear",
             3.4.. => "some_gaps",
@@ -233,7 +252,7 @@ impl Record {
 
     /// Whether people have heard gaps in what this leg's phone or carrier sent.
     pub fn sounds_bad(&self) -> bool {
-        self.sound().is_some_and(|sound| sound != "clear")
+        self.audio_fault().is_none() && self.quality().is_some_and(|sound| sound != "clear")
     }
 
     /// Makes all texts short and free of control characters, wherever they come from.
@@ -255,6 +274,7 @@ impl Record {
             &mut self.from,
             &mut self.to,
             &mut self.request,
+            &mut self.sip_call_id,
             &mut self.hangup_cause,
             &mut self.disposition,
             &mut self.queue,
@@ -272,7 +292,9 @@ impl Record {
         let events =
             self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user, &mut it.queue]);
         let levels = self.resale.iter_mut().flat_map(|it| [&mut it.account, &mut it.currency]);
-        for text in texts.into_iter().chain(facts).chain(events).chain(levels) {
+        let media =
+            self.media.iter_mut().flat_map(|it| [&mut it.codec, &mut it.local, &mut it.remote]);
+        for text in texts.into_iter().chain(media).chain(facts).chain(events).chain(levels) {
             text.retain(|letter| !letter.is_control());
             let is_end = |end: &usize| text.is_char_boundary(*end);
             let end = (0..=RECORD_TEXT_MAX_BYTES.min(text.len())).rev().find(is_end);

@@ -3,10 +3,11 @@
 //! `n` precedes a number, `r` the end of one in reverse, `d` a device, `u` a user, `w` a part of a
 //! name, `i` the UUID of the leg or of another one in its call. `x` is the word of legs whose call
 //! may be missed, and `b` of legs with bad audio. `m` precedes each account that pays for or sells
-//! a call. `a` marks an ACK timeout.
+//! a call. `a` marks an ACK timeout, and `s` missing audio. `c` precedes a carrier.
 
 use fipple_store::journal::Term;
 
+use super::media::AudioFault;
 use super::record::Record;
 
 /// How many last digits of a number are indexed: as many as people remember.
@@ -78,6 +79,12 @@ fn of_record(record: &Record) -> Vec<String> {
     if record.sounds_bad() {
         words.push("b".to_owned());
     }
+    if record.audio_fault().is_some_and(|fault| fault != AudioFault::Interrupted) {
+        words.push("s".to_owned());
+    }
+    if !record.carrier.is_empty() {
+        words.push(format!("c{}", record.carrier));
+    }
     if record.ack_timeout {
         words.push("a".to_owned());
     }
@@ -122,6 +129,19 @@ pub(crate) fn missed() -> Vec<Term> {
 /// Finds legs whose sound had gaps.
 pub fn bad_sound() -> Vec<Term> {
     vec![Term::whole("b")]
+}
+
+/// Finds answered legs that had no audio in one direction or both.
+pub fn missing_audio() -> Vec<Term> {
+    vec![Term::whole("s")]
+}
+
+/// Finds the legs of the same phone or carrier.
+pub fn same_peer(leg: &Record) -> Vec<Term> {
+    match leg.carrier.as_str() {
+        "" => devices([leg.device.as_str()].into_iter()),
+        carrier => vec![Term::whole(format!("c{carrier}"))],
+    }
 }
 
 /// Finds legs that were dropped for lack of an ACK.

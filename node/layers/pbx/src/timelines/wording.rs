@@ -131,6 +131,13 @@ pub(super) fn ended(cause: &str) -> Message {
 
 /// How a party sounded, in words and numbers.
 pub(super) fn sound(party: &Message, sound: &str, leg: &Record) -> Message {
+    if let Some(cause) = leg.likely_cause() {
+        return match sound {
+            "one_way" => message!("{0} heard nothing. {1}", party, cause),
+            "interrupted" => message!("{0} was silent for most of the call. {1}", party, cause),
+            _ => message!("No audio from {0}. {1}", party, cause),
+        };
+    }
     let words = match sound {
         "clear" => message!("{0} sounds clear", party),
         "some_gaps" => message!("{0} has some gaps", party),
