@@ -32,14 +32,15 @@ class Carrier(Peer):
     """Wants a digest for each registration and call, unless it `trusts` the switch's address."""
 
     def __init__(self, name, host, realm, trusts=False):
-        self.trusts, self.invites = trusts, []
+        self.trusts, self.invites, self.senders = trusts, [], {}
         self.challenge = f'realm="{realm}", nonce="{uuid.uuid4()}", algorithm=MD5, qop="auth"'
         with host.inside():
             super().__init__(name, "telco", host.ip, None, 5060, realm)
         self.machine = host
 
-    def next_hop(self, _message):
-        return self.sender
+    def next_hop(self, message):
+        """A call stays with its switch, even if another one has just sent a ping."""
+        return self.senders.get(message.header("Call-ID"), self.sender)
 
     def answer(self, one, *rest):
         sound, receive = one.sound, one.sound.receive
@@ -55,6 +56,7 @@ class Carrier(Peer):
 
     def asked(self, one, request):
         method = request.start.split()[0]
+        self.senders[request.header("Call-ID")] = self.sender
         if method == "INVITE":
             self.invites.append(request)
         if self.trusts and method == "REGISTER":
