@@ -33,6 +33,7 @@ import { QueueReport } from "./pages/queue-report.js";
 import { Queues } from "./pages/queues.js";
 import { Retention } from "./pages/retention.js";
 import { RouteTest } from "./pages/route-test.js";
+import { SipTraces } from "./pages/sip.js";
 import { Statements } from "./pages/statements.js";
 import { SwitchSettings } from "./pages/switch.js";
 import { Texts } from "./pages/texts.js";
@@ -227,6 +228,7 @@ const table = () => [
         SwitchSettings,
         t`FreeSWITCH, SIP ports, RTP, Codecs, NAT, STUN`,
       ],
+      ["/sip", "search", t`SIP traces`, SipTraces, t`Ladder, pcap, Wireshark, Call-ID`],
       ["/backups", "copy", t`Backups`, Backups, t`Restore, S3`],
       ["/updates", "update", t`Updates`, Updates, t`Upgrade, Version`],
       ["/email", "email", t`Email`, Email, t`SMTP, Mail server`],

@@ -57,7 +57,7 @@ install_all() {
     local name
     apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
         curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
-        kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console
+        kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark
     for name in base numbering rabbitmq openapi bots storage; do install_for $name; done
     bash "$repository/tests/console/run" install
 }

@@ -44,6 +44,7 @@ local function profile_xml()
     "inbound-codec-prefs G722,PCMU,PCMA,OPUS", "outbound-codec-prefs G722,PCMU,PCMA",
     "inbound-late-negotiation true", "rfc2833-pt 101", "rtp-timer-name soft",
     "hold-music $${hold_music}", "socket-tcp-keepalive " .. KEEPALIVE_SECONDS,
+    "sip-capture $${fipple_sip_capture}",
     -- As in sip_profiles/fipple/external.xml.
     "disable-transfer true", "timer-T1X64 5000", "inbound-reg-in-new-thread true",
   }

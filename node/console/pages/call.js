@@ -8,7 +8,7 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Panel, Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
-import { below, hasRole, isAdmin } from "../session.js";
+import { below, hasRole, isAdmin, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, day, span } from "../times.js";
 import { html, useRef } from "../ui.js";
@@ -39,6 +39,10 @@ export function CallPanel({ id, live }) {
         ended
           ? html`<${Told} call=${call} path="${path}/story" />`
           : html`<p class="hint">${t`The timeline appears here when the call has ended.`}</p>`
+      }
+      ${
+        isOperator() &&
+        html`<a class="link" href="/sip/${encodeURIComponent(id)}">${t`SIP trace`}</a>`
       }
     </${Panel}>`;
 }
@@ -114,7 +118,7 @@ function Told({ call, path }) {
   const messages = useMessages()?.filter((message) => message.call === call.id) ?? [];
   const recordings = useRecordings(call);
   if (!story) return html`<${Waiting} />`;
-  const tones = { clear: "good", some_gaps: "warn", hard_to_understand: "bad" };
+  const tones = { clear: "good", some_gaps: "warn", interrupted: "warn" };
   const textOf = (/** @type {Story["moments"][0]} */ { text, node_name }) =>
     node_name ? t`Node ${node_name} took over the call` : sentence(text);
   return html`
@@ -145,7 +149,7 @@ function Told({ call, path }) {
     <ul class="quality">
       ${story.sound.map(
         ({ sound, text }) => html`
-        <li class="tone-${tones[sound]}"><span class="dot" />${sentence(text)}</li>`,
+        <li class="tone-${tones[sound] ?? "bad"}"><span class="dot" />${sentence(text)}</li>`,
       )}
     </ul>
     <small>${t`Call ID`} <${Copy} text=${call.id} /></small>`;

@@ -95,6 +95,15 @@ const sections = () => [
           ["false", t`Disabled`],
         ],
       ],
+      [
+        "sip_capture",
+        t`SIP capture`,
+        t`Keeps recent SIP messages in memory, for SIP traces.`,
+        [
+          ["true", t`Enabled`],
+          ["false", t`Disabled`],
+        ],
+      ],
       ["log_level", t`Log level`, "warning, notice, info, debug"],
     ],
   ],

@@ -248,6 +248,9 @@ pub(super) enum Command {
         /// Show all answers for the machine of this node or switch
         #[arg(long, value_name = "NAME")]
         machine: Option<String>,
+        /// Exit with 1 if the node is not ready, or anything is critical
+        #[arg(long, conflicts_with = "machine")]
+        check: bool,
     },
     /// Create a support file, without passwords and keys
     #[command(after_help = "Example:\n  fipple support --out fipple-support.txt")]

@@ -233,8 +233,9 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         },
         Command::Export(wanted) => accounts::export(&client()?, wanted, json).await,
         Command::Import(wanted) => accounts::import(&client()?, wanted, json).await,
-        Command::Status { machine: None } => status::status(&client()?, json).await,
-        Command::Status { machine: Some(name) } => failover::show(&client()?, &name, json).await,
+        Command::Status { machine: Some(it), .. } => failover::show(&client()?, &it, json).await,
+        Command::Status { check: true, .. } => status::check(&client()?, json).await,
+        Command::Status { .. } => status::status(&client()?, json).await,
         Command::Support { out } => support::gather(&data_dir, out.as_deref(), json).await,
         Command::Call { uuid, key, action } => {
             call::command(&client()?, &uuid, key, action, json).await

@@ -10,6 +10,7 @@ use hyper::Method;
 use serde_json::{Map, Value, json};
 
 use super::belonging::write_secret;
+use super::carriers;
 use super::client::Client;
 use super::output::{print, print_json};
 use super::status::read_status;
@@ -32,6 +33,8 @@ pub(super) async fn gather(data_dir: &Path, out: Option<&Path>, json: bool) -> R
         },
         Err(error) => parts.extend(read(data_dir, &error)),
     }
+    #[cfg(all(unix, feature = "server"))]
+    parts.extend(managed_switch(data_dir).await.unwrap_or_default());
     let parts = Value::Object(parts);
     let Some(path) = out else {
         return if json { print_json(&parts) } else { print(&render(&parts)) };
@@ -39,8 +42,8 @@ pub(super) async fn gather(data_dir: &Path, out: Option<&Path>, json: bool) -> R
     let text = if json { format!("{parts:#}\n") } else { render(&parts) };
     write_secret(path, text.as_bytes())?;
     print(&format!(
-        "wrote {}. The file contains no passwords or keys, but names and addresses of machines, \
-         and log lines: read it before you share it",
+        "wrote {}. The file contains no passwords or keys, but names and addresses of machines \
+         and trunks, and log lines: read it before you share it",
         path.display()
     ))
 }
@@ -75,7 +78,40 @@ async fn ask(client: &Client) -> Result<Map<String, Value>, Error> {
     if let Value::Object(more) = client.get("/v2/support").await? {
         parts.extend(more);
     }
+    // Neither may cost the other parts: a router or an edge can refuse them.
+    let failed = |error: Error| Value::from(error.to_string());
+    let managed = client.get("/v2/managed_switches").await;
+    parts.insert("managed_switches".into(), managed.unwrap_or_else(failed));
+    parts.insert("trunks".into(), carriers::overview(client).await.map_or_else(failed, Into::into));
     Ok(parts)
+}
+
+/// The managed switch on this machine, which needs no node.
+#[cfg(all(unix, feature = "server"))]
+async fn managed_switch(data_dir: &Path) -> Option<Map<String, Value>> {
+    use fipple_keeper::freeswitch::Control;
+    use fipple_keeper::log_excerpt;
+    use fipple_services::managed::diagnostics::{self, Found, Query};
+    use fipple_services::managed::folder::Folder;
+    use fipple_services::managed::report::Report;
+
+    let (folder, host) = (Folder::of_node(data_dir), Host::without_data().ok()?);
+    let machine = folder.machine().ok()??;
+    let keeper = json!({
+        "is_running": Report::current(&folder).is_some(),
+        "last_report": folder.read::<Report>().ok().flatten(),
+    });
+    let status = async { Control::open(&host, &machine).await?.overview().await }.await;
+    // In the package, only the keeper's user and root can read it.
+    let log = match diagnostics::ask(&host, &folder, &Query::Log).await {
+        Ok(Found::Log(log)) => log,
+        _ => log_excerpt::read(&folder, &machine),
+    };
+    Some(Map::from_iter([
+        ("keeper".into(), keeper),
+        ("freeswitch".into(), status.as_deref().unwrap_or("it does not respond").into()),
+        ("freeswitch_log".into(), log.into()),
+    ]))
 }
 
 /// What the data directory says about a node that does not answer.

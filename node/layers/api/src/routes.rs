@@ -65,6 +65,8 @@ fn of_servers() -> Vec<Route> {
     let declared = [
         #[cfg(unix)]
         super::switches::managed::routes(),
+        #[cfg(unix)]
+        super::calls::sip_traces::routes(),
         super::console::routes(),
         super::billing::ratedecks::routes(),
         super::billing::charges::routes(),

@@ -49,7 +49,7 @@ pub(super) struct Changes<'a> {
 
 impl<'a> Changes<'a> {
     pub(super) fn new(keeper: &'a Keeper<'a>) -> Self {
-        let applied = keeper.folder.read().ok().flatten();
+        let applied = keeper.folder.read().ok().flatten().inspect(|it| keeper.capture.follow(it));
         Self {
             keeper,
             applied,
@@ -68,6 +68,7 @@ impl<'a> Changes<'a> {
         if let Err(error) = self.keeper.folder.write(&plan) {
             tracing::warn!(%error, "the public address will be forgotten at the next restart");
         }
+        self.keeper.capture.follow(&plan);
         self.applied = Some(plan);
     }
 
@@ -214,6 +215,10 @@ impl<'a> Changes<'a> {
         control.run(&format!("fsctl max_sessions {}", new.settings.hard_session_limit())).await?;
         for listener in up {
             control.profile(listener.profile, "rescan").await?;
+        }
+        if new.has_capture != old.has_capture {
+            // A rescan never turns it off, and leaves out the tie lines' profile.
+            control.run(&format!("sofia global capture {}", new.has_capture)).await?;
         }
         if !new.settings.extra_addresses.is_empty() {
             control.run(&Script::PRESENCE.verb("profiles").detached()).await?;

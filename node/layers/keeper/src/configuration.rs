@@ -114,6 +114,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
             ("password", &machine.password),
             ("directory_address", &machine.directory.ip()),
             ("directory_port", &machine.directory.port()),
+            ("capture", &super::capture::address(machine)),
             ("profiles", &lines(&plan.listeners, |listener| profile(plan, *listener))),
             ("music", &music.cloned().unwrap_or_default().display()),
             ("languages", &languages),
@@ -140,6 +141,7 @@ fn variables(plan: &Plan) -> String {
     set(&[
         ("fipple_managed", &true),
         ("fipple_extra_profiles", &extra),
+        ("fipple_sip_capture", &plan.has_capture),
         ("fipple_g711", &g711),
         ("global_codec_prefs", &settings.codecs.join(",")),
         ("fipple_max_sessions", &settings.session_limit(core.rtp_ports)),
@@ -228,12 +230,15 @@ fn profile(plan: &Plan, listener: Listener) -> String {
     )
 }
 
-/// The fragment's `<profile>`, with the same local networks as the other profiles.
+/// The fragment's `<profile>`, with the same local networks and capture as the other profiles.
 fn visitors() -> String {
     let fragment = VISITORS_XML.text();
     let start = fragment.find("<profile ").unwrap_or_default();
-    let networks = params(&[("local-network-acl", &"fipple_local")]) + "</settings>";
-    fragment[start..].replace("</include>", "").replace("</settings>", &networks)
+    let shared = params(&[
+        ("local-network-acl", &"fipple_local"),
+        ("sip-capture", &"$${fipple_sip_capture}"),
+    ]);
+    fragment[start..].replace("</include>", "").replace("</settings>", &(shared + "</settings>"))
 }
 
 /// What the operator of a self-managed switch edits in `deploy/freeswitch/site.xml`.

@@ -46,7 +46,7 @@ pub(super) fn command(
     command.arg("-np");
     command.arg("-base").arg(folder.path()).arg("-mod").arg(&installation.module_folder);
     command.arg("-sounds").arg(&installation.sounds);
-    let databases = databases::folder(folder, machine);
+    let databases = databases::prepare(folder, machine);
     databases.create("")?;
     command.arg("-db").arg(databases.path());
     for name in FOLDERS.split(' ') {
@@ -148,6 +148,11 @@ impl Control {
 
     pub async fn status(&self) -> Option<Running> {
         Running::parse(&self.0.api("status").await.ok()?)
+    }
+
+    /// Its version, load, profiles and gateways, in its own words.
+    pub async fn overview(&self) -> Option<String> {
+        Some(format!("{}\n{}", self.api("status").await?, self.api("sofia status").await?))
     }
 
     /// Those of the profiles that are running.

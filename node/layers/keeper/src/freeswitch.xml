@@ -82,6 +82,7 @@
         <param name="reg-deny-binding-fetch-and-no-lookup" value="true"/>
         <!-- The keeper follows the machine's address, and waits for calls to end. -->
         <param name="auto-restart" value="false"/>
+        <param name="capture-server" value="udp:{{capture}};hep=3"/>
       </global_settings>
       <profiles>
 {{profiles}}

@@ -5,7 +5,7 @@
 //! `freeswitch` in line with it, through the generated `configuration`. The keeper also relays
 //! `directory` lookups, connects the nodes of other machines to the switch, and without a service
 //! manager it restarts the `node`. Both other processes outlive it, and the next keeper adopts
-//! them.
+//! them. It keeps a `capture` of the switch's recent SIP.
 //!
 //! When FreeSWITCH dies or is killed for a `hang`, `recovery` brings its calls back: on this
 //! machine, or on the other one of a `pair`.
@@ -16,6 +16,7 @@
 
 pub mod addresses;
 pub mod anchor;
+mod capture;
 mod changes;
 mod child;
 mod configuration;
@@ -24,6 +25,7 @@ mod directory;
 pub mod freeswitch;
 mod hang;
 pub mod installation;
+pub mod log_excerpt;
 mod node;
 mod node_api;
 mod overrides;
@@ -43,6 +45,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use capture::Capture;
 use fipple_base::Error;
 use fipple_cluster::keeper::Uplink;
 use fipple_cluster::net::Host;
@@ -80,8 +83,9 @@ pub async fn run(folder: &Folder, data_dir: Option<&Path>) -> Result<Infallible,
     let host = Host { disk: Arc::new(folder.create("")?), ..host };
     let (network, switch) = (host.clone(), freeswitch::login(&machine));
     let connect = move |_, node| tunnel::serve(network.clone(), switch.clone(), node).boxed();
-    let (desired, uplink, recovery, half) = Default::default();
-    let keeper = Keeper { host, folder, machine, desired, uplink, recovery, half };
+    let (desired, uplink, recovery, half, capture) = Default::default();
+    let keeper = Keeper { host, folder, machine, desired, uplink, recovery, half, capture };
+    keeper.capture.start(&keeper.host, folder, &keeper.machine);
     let (lookup, node_problem, directory_problem, sip_problem) = Default::default();
     let node = async {
         match data_dir {
@@ -120,6 +124,7 @@ struct Keeper<'a> {
     uplink: Uplink,
     recovery: Recovery,
     half: Half,
+    capture: Capture,
 }
 
 /// Where a task reports what is wrong with its part.
@@ -177,6 +182,7 @@ impl Keeper<'_> {
                 report.status.pair = Some(pair);
                 report.status.problems.extend(problems);
             }
+            report.diagnostics = self.capture.queries();
             if let Err(error) = self.folder.write(&report) {
                 report.status.problems.push(Problem::not_applied(error));
             }

@@ -26,6 +26,9 @@ pub(super) struct Plan {
     /// What trunks advertise instead of `public`.
     pub(super) trunks_public: Option<IpAddr>,
     pub(super) certificate: Option<Certificate>,
+    /// Whether FreeSWITCH copies its SIP to the keeper.
+    #[serde(default)]
+    pub(super) has_capture: bool,
 }
 
 impl File for Plan {
@@ -129,6 +132,7 @@ mod tests {
                 subnets: Vec::new(),
                 public: Some([203, 0, 113, 7].into()),
                 trunks_public: None,
+                has_capture: true,
                 certificate: has_tls
                     .then(|| Certificate { name: "pbx.test".into(), pem: "PEM".into() }),
             }

@@ -11,6 +11,7 @@
     <param name="rtp-timer-name" value="soft"/>
     <param name="rtp-timeout-sec" value="300"/>
     <param name="rtp-hold-timeout-sec" value="1800"/>
+    <param name="sip-capture" value="$${fipple_sip_capture}"/>
     <!-- The keeper retries, and reports the cause. -->
     <param name="bind-attempts" value="0"/>
     <X-PRE-PROCESS cmd="include" data="sip_profiles/fipple/{{kind}}.xml"/>

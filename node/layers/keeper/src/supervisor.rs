@@ -30,6 +30,11 @@ const SILENCE_MAX: Duration = Duration::from_secs(180);
 /// switch does not restart in the middle of a package upgrade.
 const EXAMINE_INTERVAL: Duration = Duration::from_secs(30);
 
+/// An upgraded FreeSWITCH waits for this long a lull, because a restart refuses emergency calls for
+/// some seconds. On a switch that has no such lull in a day, any gap will do.
+const LULL: Duration = Duration::from_secs(900);
+const LULL_WAIT_MAX: Duration = Duration::from_secs(86_400);
+
 /// The first start, and one after each repair. A failure is reported once these are used up.
 const ATTEMPTS_WITH_REPAIRS: u32 = 3;
 
@@ -44,6 +49,9 @@ pub(super) struct Supervisor<'a> {
     installation: Option<Installation>,
     /// What the last examination found, and when.
     examined: (Option<Installation>, Instant),
+    /// Since when a changed installation has been waiting.
+    upgraded: Option<Instant>,
+    last_call: Option<Instant>,
     changes: Changes<'a>,
     tracker: Tracker<'a>,
     /// Set while phones look for the switch at another address. It lasts through the restart.
@@ -67,6 +75,8 @@ impl<'a> Supervisor<'a> {
             is_port_taken: false,
             installation,
             examined: (None, now),
+            upgraded: None,
+            last_call: None,
             changes,
             tracker,
             moved: None,
@@ -160,6 +170,8 @@ impl<'a> Supervisor<'a> {
             subnets: interfaces.subnets(),
             public: *public_address,
             trunks_public: interfaces.trunks_public(&settings, addresses),
+            has_capture: settings.sip_capture
+                && self.keeper.capture.has_port(&self.keeper.machine, problems),
             settings,
             certificate,
         }
@@ -168,6 +180,7 @@ impl<'a> Supervisor<'a> {
     async fn start(&mut self, desired: &Desired, status: &mut Status) -> Result<(), Error> {
         let Keeper { folder, machine, host, recovery, .. } = self.keeper;
         (self.control, self.installation) = (None, Some(examine(self.keeper)?));
+        self.upgraded = None;
         let (interfaces, mut before) =
             (Interfaces::of_switch(machine.pair), self.changes.listeners());
         before.retain(|listener| interfaces.has(listener.address));
@@ -219,12 +232,10 @@ impl<'a> Supervisor<'a> {
             return Ok(false);
         }
         if self.examined.1.elapsed() >= EXAMINE_INTERVAL {
-            let found = examine(self.keeper).ok();
-            if found.is_some() && found == self.examined.0 {
-                self.installation.clone_from(&found);
-            }
-            self.examined = (found, Instant::now());
+            self.look_for_upgrade(desired.settings.restart_hour.is_some());
         }
+        status.problems.extend(self.upgraded.map(|_| Problem::upgrade_pending()));
+        status.problems.extend(databases::problem(self.keeper.folder, &self.keeper.machine));
         let interfaces = Interfaces::of_switch(self.keeper.machine.pair);
         if let (Some(control), Some(running), None) =
             (&self.control, &self.changes.applied, self.keeper.machine.pair)
@@ -240,6 +251,17 @@ impl<'a> Supervisor<'a> {
         self.changes.converge(wanted, &interfaces, status).await
     }
 
+    fn look_for_upgrade(&mut self, has_restart_hour: bool) {
+        let found = examine(self.keeper).ok();
+        let is_new = found.is_some() && found == self.examined.0 && found != self.installation;
+        self.upgraded = is_new.then(|| self.upgraded.unwrap_or_else(Instant::now));
+        let is_time = has_restart_hour || self.last_call.is_none_or(|at| at.elapsed() >= LULL);
+        if self.upgraded.take_if(|at| is_time || at.elapsed() >= LULL_WAIT_MAX).is_some() {
+            self.installation.clone_from(&found);
+        }
+        self.examined = (found, Instant::now());
+    }
+
     fn has_media(&self) -> bool {
         let ports = self.changes.applied.as_ref().map(|plan| plan.core.rtp_ports);
         let sockets = ports.and_then(|(first, last)| hang::rtp_sockets(first..=last));
@@ -252,10 +274,13 @@ impl<'a> Supervisor<'a> {
             Some(control) => control,
             None => Control::open_with_log(&self.keeper.host, &self.keeper.machine).await?,
         };
-        let version = control.status().await?.version;
+        let state = control.status().await?;
+        if state.sessions > 0 {
+            self.last_call = Some(Instant::now());
+        }
         status.profiles = control.running(&self.changes.listeners()).await?;
         control.store_script_error().await?;
-        (status.version, self.control) = (Some(version), Some(control));
+        (status.version, self.control) = (Some(state.version), Some(control));
         Some(())
     }
 }

@@ -7,6 +7,7 @@ mod failover;
 mod logins;
 mod members;
 mod notices;
+mod sip_traces;
 mod storage;
 mod switches;
 
@@ -26,6 +27,7 @@ pub use members::{
     UnheardMember, Zone, ZoneAccount, ZoneAccounts,
 };
 pub use notices::{Notice, Severity, Warning};
+pub use sip_traces::{SipDialog, SipDialogs, SipGap, SipGapReason, SipMessage, SipTrace};
 pub use storage::{AudioFormat, AudioMigration, Copies, CopyCounts, DocumentFormat, Handover};
 pub use switches::{
     AddedSwitch, ManagedSwitch, PairStatus, Readiness, RemovedSwitch, SipProfile, Switch,
@@ -62,6 +64,8 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<RestoreDestination>();
     schemas.subschema_for::<RestoredDocument>();
     schemas.subschema_for::<RestoredLog>();
+    schemas.subschema_for::<SipDialogs>();
+    schemas.subschema_for::<SipTrace>();
     schemas.subschema_for::<StartedCall>();
     schemas.subschema_for::<Switch>();
     schemas.subschema_for::<SwitchApiResult>();

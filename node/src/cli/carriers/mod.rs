@@ -242,6 +242,13 @@ pub(super) async fn carriers(
     print(&table(&states).render())
 }
 
+/// The table of all accounts' carriers, for `fipple support`.
+pub(super) async fn overview(client: &Client) -> Result<String, Error> {
+    let accounts: Vec<_> =
+        Summary::all(&list_accounts(client).await?).map(ListedAccount::of).collect();
+    Ok(table(&states_of(client, &accounts, None).await?).render())
+}
+
 /// An account's name, and the state of one of its gateways.
 type Row<'a> = (&'a str, GatewayState);
 

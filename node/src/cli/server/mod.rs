@@ -14,6 +14,7 @@ mod rabbitmq;
 mod rates;
 mod retention;
 pub(super) mod sink;
+mod sip;
 mod spreadsheets;
 pub(super) mod totals;
 
@@ -64,6 +65,9 @@ pub(super) enum Command {
     /// Test calls: the up-time, delay and loss of each path
     #[command(after_help = probes::EXAMPLES)]
     Probes(probes::Options),
+    /// Show the SIP ladder of a recent call or registration, or save it as a pcap
+    #[command(after_help = sip::HELP)]
+    Sip(sip::Options),
     /// Draw a PDF as a fax. A node runs this for each one
     #[command(name = fipple_services::faxes::COMMAND, hide = true)]
     DrawFax,
@@ -93,6 +97,7 @@ pub(super) async fn run(data_dir: &Path, command: Command, json: bool) -> Result
         Command::Fraud(command) => credit::fraud(&client()?, command, json).await,
         Command::Emergency(command) => emergency::run(&client()?, *command, json).await,
         Command::Probes(wanted) => probes::run(&client()?, wanted, json).await,
+        Command::Sip(wanted) => sip::run(&client()?, wanted, json).await,
         Command::DrawFax => fipple_services::faxes::serve(),
         Command::Retention(wanted) => retention::run(&client()?, wanted, json).await,
         Command::Erase(command) => erase::run(&client()?, command, json).await,

@@ -10,6 +10,8 @@ pub(super) mod history;
 #[cfg(feature = "server")]
 pub(super) mod probes;
 pub(super) mod records;
+#[cfg(all(unix, feature = "server"))]
+pub(super) mod sip_traces;
 #[cfg(feature = "server")]
 pub(super) mod streams;
 pub(super) mod trace;

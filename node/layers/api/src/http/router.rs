@@ -48,7 +48,7 @@ pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
 }
 
 /// What comes after `/v2/` in the paths that Kazoo does not have.
-const OWN_PATHS: [&str; 11] = [
+const OWN_PATHS: [&str; 12] = [
     "backup",
     "calls",
     "channels",
@@ -59,6 +59,7 @@ const OWN_PATHS: [&str; 11] = [
     "phones",
     "records",
     "restore",
+    "sip_traces",
     "support",
 ];
 

@@ -24,7 +24,8 @@ const INHERITED: &str = "inherited";
 pub(super) const GATEWAY: &str = "emergency_gateway";
 
 /// The settings that members of an earlier format would ignore.
-const RECENT: [&str; 4] = ["extra_addresses", "prack", "trunk_address", "trunk_public_address"];
+const RECENT: [&str; 5] =
+    ["extra_addresses", "prack", "sip_capture", "trunk_address", "trunk_public_address"];
 
 /// A copy of another switch's emergency settings.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

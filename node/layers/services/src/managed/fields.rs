@@ -48,7 +48,7 @@ macro_rules! fields {
     };
 }
 
-pub const FIELDS: [Field; 29] = fields! {
+pub const FIELDS: [Field; 30] = fields! {
     address, "address", ipv4_address,
         "The main local IPv4 address for SIP and RTP. `auto` takes the default route's, and keeps \
          it while the machine has it";
@@ -100,6 +100,8 @@ pub const FIELDS: [Field; 29] = fields! {
     call_recovery, "call-recovery", on_or_off,
         "Keep a copy of the calls, and restore them when FreeSWITCH fails: `on` or `off`. A pair \
          always does";
+    sip_capture, "sip-capture", on_or_off,
+        "Keep recent SIP messages in memory, for `fipple sip`: `on` or `off`";
     log_level, "log-level", log_level, "FreeSWITCH's log level: warning, notice, info or debug";
     restart_hour, "restart-hour", restart_hour,
         "The hour, in the machine's time zone, for changes that restart SIP. With `none` they \

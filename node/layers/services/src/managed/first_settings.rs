@@ -10,7 +10,7 @@ use super::document::{self, Place};
 use super::settings::{ADDRESSES, Choice, PhoneAddress, Settings, addresses_in};
 
 /// What holds at any site.
-const OF_CLUSTER: [&str; 9] = [
+const OF_CLUSTER: [&str; 10] = [
     "call_recovery",
     "codecs",
     "emergency_numbers",
@@ -18,6 +18,7 @@ const OF_CLUSTER: [&str; 9] = [
     "log_level",
     "prack",
     "restart_hour",
+    "sip_capture",
     "stun_server",
     "tls",
 ];

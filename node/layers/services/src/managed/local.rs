@@ -7,6 +7,7 @@ use std::time::Duration;
 use fipple_base::Error;
 use fipple_cluster::Cluster;
 use fipple_cluster::keeper::PASS_FILE;
+use fipple_cluster::net::Host;
 use fipple_pbx::catalog::{Catalog, PairClaim, PairMachine, choices};
 use fipple_store::documents::Documents;
 use fipple_store::retention::Retention;
@@ -14,6 +15,7 @@ use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 use tokio::time::sleep;
 
+use super::diagnostics::{self, Answer, Query};
 use super::document::{self, Place};
 use super::first_settings;
 use super::folder::{Certificate, Desired, Folder, Machine, NodeApi, Process, Removed};
@@ -106,6 +108,10 @@ impl LocalSwitch {
         let mut status = Report::current(&self.folder).map_or_else(absent, |report| report.status);
         status.problems.extend(self.problem.borrow().clone());
         status
+    }
+
+    pub async fn ask(&self, host: &Host, query: &Query) -> Answer {
+        diagnostics::ask(host, &self.folder, query).await
     }
 
     /// Keeps the keeper's pass up to date, until it is canceled. If that fails, a notice says that

@@ -1,11 +1,12 @@
 //! A managed switch: the FreeSWITCH that `fipple up` runs beside the node.
 //!
-//! Its `settings` are a `document`. The node and the switch's keeper share a `folder` and nothing
-//! else, so either works while the other is down, and they can run as different users. The node
-//! writes the settings there (`local`), and the keeper writes its `report`. Other members ask
-//! the node for that (`remote`).
+//! Its `settings` are a `document`. The node and the switch's keeper share a `folder`, so either
+//! works while the other is down, and they can run as different users. The node writes the settings
+//! there (`local`), and the keeper writes its `report`. Only `diagnostics` need both at once. Other
+//! members ask the node (`remote`).
 
 mod beside;
+pub mod diagnostics;
 pub mod document;
 pub(crate) mod emergency;
 pub mod fields;

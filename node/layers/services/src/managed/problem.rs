@@ -150,6 +150,14 @@ impl Problem {
         Self { is_critical: is_fatal, ..problem }
     }
 
+    pub fn capture_port_busy(socket: SocketAddr) -> Self {
+        Self {
+            key: "switch_capture".into(),
+            effect: "Calls work, but they have no SIP traces.".into(),
+            ..Self::port_busy(socket, "--sip-capture off", false)
+        }
+    }
+
     pub fn control_port_busy(socket: SocketAddr) -> Self {
         Self {
             effect: "The switch and the node cannot talk to each other.".into(),
@@ -260,6 +268,26 @@ impl Problem {
                 }
                 None => "It applies as soon as no call is up.".into(),
             },
+        )
+    }
+
+    pub fn upgrade_pending() -> Self {
+        Self {
+            remedy:
+                "It applies after 15 minutes without a call. `fipple up` applies it as soon as \
+                     no call is up."
+                    .into(),
+            ..Self::restart_pending(None)
+        }
+    }
+
+    pub fn databases_at_risk() -> Self {
+        Self::new(
+            "databases",
+            "FreeSWITCH cannot keep its databases in /dev/shm",
+            "Nothing, until the disk is full. Then all new calls fail, including emergency calls.",
+            "As a login user, run `loginctl enable-linger`. Otherwise mount a tmpfs on /dev/shm. \
+             Then run `fipple down` and `fipple up`.",
         )
     }
 

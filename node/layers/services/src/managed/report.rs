@@ -1,6 +1,6 @@
 //! What the keeper reports about its switch.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use fipple_pbx::catalog::Sip;
 use fipple_pbx::phone_profiles;
@@ -24,6 +24,8 @@ pub struct Report {
     /// The settings that the keeper has finished with. What it could not apply is in `problems`.
     pub settings: Option<Settings>,
     pub status: Status,
+    /// Where the keeper answers the queries of `diagnostics`.
+    pub diagnostics: Option<SocketAddr>,
 }
 
 impl File for Report {

@@ -78,6 +78,7 @@ pub struct Settings {
     pub proxies: Vec<IpNet>,
     pub max_sessions: u32,
     pub call_recovery: bool,
+    pub sip_capture: bool,
     pub log_level: String,
     pub restart_hour: Option<i8>,
 }
@@ -113,6 +114,7 @@ impl Default for Settings {
             proxies: Vec::new(),
             max_sessions: 1_000,
             call_recovery: true,
+            sip_capture: true,
             log_level: "warning".into(),
             restart_hour: None,
         }

@@ -4,6 +4,8 @@
 //! stored the totals. `documents` deletes documents and histories, and `switches` their files.
 //! `progress` tells the others how far this node is, and `preview` what an order would erase.
 
+#[cfg(all(unix, feature = "server"))]
+mod captures;
 mod closing;
 mod documents;
 mod lines;
@@ -49,6 +51,8 @@ pub struct Purge {
     pub(crate) records: Records,
     pub(crate) sounds: Sounds,
     pub(crate) retention: Retention,
+    #[cfg(all(unix, feature = "server"))]
+    pub(crate) local_switch: Option<(fipple_cluster::net::Host, crate::managed::LocalSwitch)>,
 }
 
 /// What this node has done. Without it, everything is checked again.
@@ -60,6 +64,8 @@ struct State {
     lines: Mark,
     documents: Mark,
     audio: Mark,
+    /// The same for the SIP that the keeper has captured.
+    captures: Mark,
     /// The orders before the documents' file was last rewritten, and whether more is erased since.
     rewritten: Mark,
     needs_rewrite: bool,
@@ -147,6 +153,7 @@ impl Purge {
             self.purge_documents(&rules, state).await,
             self.purge_audio(&rules, state).await,
             self.purge_lines(&rules, state).await.map(|()| None),
+            self.purge_sip(&rules, state).await.map(|()| None),
         ];
         let obstacles = steps.map(|step| {
             step.unwrap_or_else(|error| {
@@ -160,7 +167,9 @@ impl Purge {
             return;
         }
         state.progress.obstacle = obstacles.into_iter().flatten().max();
-        if [state.lines, state.documents, state.audio] == [all; 3] && !state.has_old_audio {
+        if [state.lines, state.documents, state.audio, state.captures] == [all; 4]
+            && !state.has_old_audio
+        {
             state.progress.node = all;
         }
         self.purge_switches(&rules, &mut state.progress).await;
@@ -171,6 +180,13 @@ impl Purge {
 
     fn is_full_member(&self) -> bool {
         self.cluster.is_full(self.cluster.local())
+    }
+
+    async fn purge_sip(&self, rules: &Rules, state: &mut State) -> Result<(), Error> {
+        #[cfg(all(unix, feature = "server"))]
+        self.purge_captures(rules, state.captures).await?;
+        state.captures = Mark::of(rules.orders());
+        Ok(())
     }
 
     async fn purge_audio(

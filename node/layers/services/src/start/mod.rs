@@ -146,6 +146,12 @@ impl Services {
             records: records.clone(),
             sounds: sounds.clone(),
             retention: retention.clone(),
+            #[cfg(all(unix, feature = "server"))]
+            local_switch: settings
+                .server
+                .managed
+                .as_ref()
+                .map(|it| (host.clone(), it.local.clone())),
         };
         tasks.start("retention", purge.clone(), Purge::run);
 
