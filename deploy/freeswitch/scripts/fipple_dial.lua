@@ -45,9 +45,11 @@ function Dial.redirect(target, report)
   return contact and Common.script("fipple_redirect.lua")(target, Common.from_hex(contact))
 end
 
--- Returns the answered leg, or nil and the cause. `variables` are those of the leg.
+-- Returns the answered leg, or nil and the cause. `variables` are those of the leg. Unless they
+-- have a caller's codecs, it offers only G.711.
 function Dial.directly(variables, target)
-  local common = "ignore_early_media=true,absolute_codec_string=^^:PCMA:PCMU"
+  local common = "ignore_early_media=true"
+    .. (variables:find("originator_codec=") and "" or ",absolute_codec_string=^^:PCMA:PCMU")
   local leg = freeswitch.Session(("{%s,%s}%s"):format(common, variables, target))
   if leg:ready() then
     return leg

@@ -6,8 +6,8 @@
 --          turn. Answers `+OK running`, or +OK, the attempt's age in milliseconds, and its result
 --          as JSON: see `Measured` in node/layers/services/src/probes/result.rs.
 --   API: lua fipple_probe.lua ring <attempt> <account> <places or -> <leg>...
---          The same for the test of a trunk. It plays a tone instead of measuring, and its result
---          has the SIP response.
+--          The same for the test of a trunk. It offers what a phone's call would, and needs no
+--          echo: it plays a tone and counts RTP. Its result has the SIP response.
 --   API: lua fipple_probe.lua version
 
 local VERSION = "fipple_probe 1"
@@ -17,6 +17,13 @@ local RINGS_SECONDS = 30
 
 -- How long the far end has after its answer to begin the echo, in milliseconds.
 local SETTLES_MS = 1000
+
+-- A trunk test plays `BEEPS` of these 600 ms rounds. Without audio, it listens for `ROUNDS_MAX`.
+local BEEP, PAUSE = "tone_stream://%(400,200,660)", "silence_stream://600"
+local BEEPS, ROUNDS_MAX = 3, 9
+
+-- Fewer packets may only be meant to open a NAT.
+local PACKETS_MIN = 10
 
 -- How long the switch remembers an attempt. A node takes over within seconds.
 local KEPT_SECONDS = 600
@@ -87,15 +94,66 @@ local function call(attempt, account, places, ...)
   return result
 end
 
+-- The leg's RTP counters.
+local function counts_of(leg)
+  api:execute("uuid_set_media_stats", leg:get_uuid())
+  local function count(name)
+    return tonumber(leg:getVariable("rtp_audio_" .. name) or "") or 0
+  end
+  return {
+    sent = count("out_media_packet_count"), received = count("in_media_packet_count"),
+    decrypted = count("in_media_bytes"), noise = count("in_cng_packet_count"),
+  }
+end
+
+-- Returns a word of `Audio` in node/layers/api/src/console/trunk_test/call.rs.
+local function listen(leg)
+  -- Early media can come from another server.
+  local before, audio = counts_of(leg), nil
+  leg:setVariable("playback_terminators", "none")
+  for round = 1, ROUNDS_MAX do
+    leg:execute("playback", round <= BEEPS and BEEP or PAUSE)
+    if not leg:ready() then
+      return audio == "heard" and audio or "unmeasured"
+    end
+    local now = counts_of(leg)
+    audio = now.sent == before.sent and "not_sent"
+      or now.noise > before.noise and "heard"
+      or now.received - before.received < PACKETS_MIN and "not_received"
+      or now.decrypted == before.decrypted and "undecryptable"
+      or "heard"
+    if audio == "heard" and round >= BEEPS then
+      break
+    end
+  end
+  return audio
+end
+
+-- The variables for the offer of a phone that has all of the switch's audio codecs.
+local function offer_of_phone()
+  local codecs = {}
+  for codec in api:execute("global_getvar", "global_codec_prefs"):gmatch("[%w@.-]+") do
+    codecs[#codecs + 1] = not (codec:find("^VP%d") or codec:find("^H26")) and codec or nil
+  end
+  local laws = Common.g711():gsub(":", ",")
+  return ("originator_codec='%s',codec_string='%s',"):format(table.concat(codecs, ","), laws)
+    .. "media_mix_inbound_outbound_codecs=true,sdp_m_per_ptime=false"
+end
+
 local function ring(_, account, places, ...)
-  local variables = "originate_timeout=" .. RINGS_SECONDS
+  local variables = "originate_timeout=" .. RINGS_SECONDS .. "," .. offer_of_phone()
   local leg, cause, _, response =
     script("fipple_dial.lua").outside(variables, account, places, { ... })
   local result = { cause = cause, response = response }
   if leg then
     result.response, result.codec = "200 OK", leg:getVariable("read_codec")
     result.srtp = leg:getVariable("rtp_has_crypto")
-    leg:execute("playback", "tone_stream://%(400,200,660);loops=3")
+    local function address(ip, port)
+      return (leg:getVariable(ip) or "") .. ":" .. (leg:getVariable(port) or "")
+    end
+    result.own_rtp = address("advertised_media_ip", "local_media_port")
+    result.far_rtp = address("remote_media_ip", "remote_media_port")
+    result.audio = listen(leg)
     leg:hangup("NORMAL_CLEARING")
   end
   return result

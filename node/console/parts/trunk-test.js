@@ -5,6 +5,9 @@ import { html, useState } from "../ui.js";
 import { stated, t } from "../words.js";
 import { Field, Form } from "./form.js";
 
+/** Longer than all steps together. */
+const TEST_SECONDS = 90;
+
 /** @type {Record<string, string>} */
 const TONES = { ok: "good", failed: "bad" };
 
@@ -26,7 +29,7 @@ export function TrunkTest({ id }) {
   const submit = async (/** @type {Record<string, string>} */ { number }) => {
     setSteps([]);
     const wish = { number: number.replace(/\(0\)|[^+\d]/g, "") };
-    setSteps(await ask("POST", below(`resources/${id}/test`), wish));
+    setSteps(await ask("POST", below(`resources/${id}/test`), wish, TEST_SECONDS));
   };
   const row = (/** @type {Doc} */ { server, step, result, detail }) => html`
     <li class="phone tone-${TONES[result] ?? ""}">

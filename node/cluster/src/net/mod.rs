@@ -84,6 +84,11 @@ pub trait Network: Send + Sync {
     /// A TCP connection. The caller sets the time-out.
     async fn connect_tcp(&self, address: SocketAddr) -> io::Result<BoxStream>;
 
+    /// The same from one of this machine's addresses.
+    async fn connect_tcp_from(&self, _source: IpAddr, to: SocketAddr) -> io::Result<BoxStream> {
+        self.connect_tcp(to).await
+    }
+
     /// A connection to a Unix socket of this machine.
     async fn connect_unix(&self, _path: &std::path::Path) -> io::Result<BoxStream> {
         Err(io::ErrorKind::Unsupported.into())

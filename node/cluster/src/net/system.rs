@@ -11,7 +11,7 @@ use std::time::UNIX_EPOCH;
 use async_trait::async_trait;
 use ring::rand::{SecureRandom, SystemRandom};
 use socket2::{Domain, Socket, Type};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
@@ -129,6 +129,12 @@ impl Network for SystemNetwork {
             socket2::SockRef::from(&stream).set_tcp_user_timeout(Some(longest))?;
         }
         Ok(Box::new(stream))
+    }
+
+    async fn connect_tcp_from(&self, source: IpAddr, to: SocketAddr) -> io::Result<BoxStream> {
+        let socket = if source.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        socket.bind((source, 0).into())?;
+        Ok(Box::new(socket.connect(to).await?))
     }
 
     async fn resolve(&self, host_and_port: &str) -> io::Result<Vec<SocketAddr>> {

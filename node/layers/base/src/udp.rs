@@ -2,7 +2,7 @@
 
 use std::future::poll_fn;
 use std::io::{self, IoSliceMut};
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,6 +24,11 @@ impl Socket {
         host.network.bind_udp(address).map(Self)
     }
 
+    /// With a receive buffer as large as the system allows.
+    pub fn bind_for_bursts(host: &Host, address: SocketAddr) -> io::Result<Self> {
+        host.network.bind_udp_for_sound(address).map(Self)
+    }
+
     pub fn address(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }
@@ -38,12 +43,18 @@ impl Socket {
 
     /// The next datagram, and its sender.
     pub async fn receive(&self) -> io::Result<(SocketAddr, Vec<u8>)> {
-        let (mut bytes, mut metas) = (vec![0; DATAGRAM_MAX_BYTES], [RecvMeta::default()]);
-        let mut buffers = [IoSliceMut::new(&mut bytes)];
+        let mut bytes = vec![0; DATAGRAM_MAX_BYTES];
+        let (sender, length) = self.receive_into(&mut bytes).await?;
+        bytes.truncate(length);
+        Ok((sender, bytes))
+    }
+
+    /// The next datagram's sender and length.
+    pub async fn receive_into(&self, bytes: &mut [u8]) -> io::Result<(SocketAddr, usize)> {
+        let (mut buffers, mut metas) = ([IoSliceMut::new(bytes)], [RecvMeta::default()]);
         poll_fn(|context| self.0.poll_recv(context, &mut buffers, &mut metas)).await?;
         // The kernel can join datagrams of one size.
-        bytes.truncate(metas[0].len.min(metas[0].stride));
-        Ok((metas[0].addr, bytes))
+        Ok((metas[0].addr, metas[0].len.min(metas[0].stride)))
     }
 }
 
@@ -55,7 +66,18 @@ pub async fn ask<T>(
     contents: &[u8],
     parse: impl Fn(&[u8]) -> Option<T>,
 ) -> io::Result<T> {
-    let socket = Socket::bind(host, (Ipv4Addr::UNSPECIFIED, 0).into())?;
+    ask_from(host, None, addresses, contents, parse).await
+}
+
+/// The same from one of this machine's addresses, if that is given.
+pub async fn ask_from<T>(
+    host: &Host,
+    source: Option<IpAddr>,
+    addresses: Vec<SocketAddr>,
+    contents: &[u8],
+    parse: impl Fn(&[u8]) -> Option<T>,
+) -> io::Result<T> {
+    let socket = Socket::bind(host, (source.unwrap_or(Ipv4Addr::UNSPECIFIED.into()), 0).into())?;
     for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
         socket.send(destination, contents).await?;
         let response = async {

@@ -3,7 +3,7 @@
 
 use std::fmt::Display;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use fipple_base::{external, udp};
@@ -30,22 +30,26 @@ pub struct Reply {
     pub has_only_wildcard: bool,
 }
 
-/// `id` makes the request unique.
+/// `id` makes the request unique. Without a `source`, the route chooses the address.
 ///
 /// # Errors
 /// If there is no connection, or the certificate is not valid for `server`.
 pub async fn ping(
     host: &Host,
+    source: Option<IpAddr>,
     (server, address): (&Server, SocketAddr),
     transport: Transport,
     id: &str,
 ) -> io::Result<Reply> {
     let request = request(server, transport, id);
     if transport == Transport::Udp {
-        let asked = timeout(TIMEOUT, udp::ask(host, vec![address], request.as_bytes(), response));
+        let asked = timeout(
+            TIMEOUT,
+            udp::ask_from(host, source, vec![address], request.as_bytes(), response),
+        );
         return Ok(Reply { response: asked.await.ok().transpose()?, ..Reply::default() });
     }
-    let connected = timeout(TIMEOUT, connect(host, (server, address), transport)).await;
+    let connected = timeout(TIMEOUT, connect(host, source, (server, address), transport)).await;
     let (mut stream, has_only_wildcard) = connected.map_err(|_| io::ErrorKind::TimedOut)??;
     let exchange = async {
         stream.write_all(request.as_bytes()).await?;
@@ -59,17 +63,21 @@ pub async fn ping(
 
 async fn connect(
     host: &Host,
+    source: Option<IpAddr>,
     (server, address): (&Server, SocketAddr),
     transport: Transport,
 ) -> io::Result<(BoxStream, bool)> {
-    let stream = host.network.connect_tcp(address).await?;
+    let stream = match source {
+        Some(source) => host.network.connect_tcp_from(source, address).await?,
+        None => host.network.connect_tcp(address).await?,
+    };
     if transport != Transport::Tls {
         return Ok((stream, false));
     }
     let stream = external::handshake(stream, server.name()).await?;
     let own = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
     let is_named = own.is_some_and(|own| has_name(own, server.name()));
-    Ok((Box::new(stream), !is_named && server.name().parse::<std::net::IpAddr>().is_err()))
+    Ok((Box::new(stream), !is_named && server.name().parse::<IpAddr>().is_err()))
 }
 
 pub(super) fn has_name(certificate: &[u8], name: &str) -> bool {

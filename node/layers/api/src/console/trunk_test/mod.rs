@@ -1,4 +1,7 @@
-//! Tests a trunk step by step: DNS, the connection, the registration and a call.
+//! Tests a trunk step by step: DNS, the `connection`, the registration and a `call`.
+
+mod call;
+mod connection;
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,20 +10,15 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_base::message::{Coded, Message};
-use fipple_cluster::net::address_towards;
 use fipple_control::calls::Calls;
-use fipple_control::switch::scripts::{self, Command, Script};
-use fipple_control::switch::trunk_tls::{self, Check};
+use fipple_control::switch::scripts::{self, Script};
 use fipple_model::{Gateway, Transport, Trunk};
-use fipple_pbx::accounts::{Caller, Rights};
-use fipple_pbx::carriers::ping::{Reply, ping};
+use fipple_pbx::accounts::Rights;
 use fipple_pbx::carriers::state::states_of_carrier;
 use fipple_pbx::carriers::trunk::is_for;
 use fipple_pbx::carriers::{GatewayPosition, Server, problem};
-use fipple_pbx::routing::outside::{Outgoing, limit_argument, reason_for};
 use fipple_rest::account::{GatewayState, TrunkTestStep};
-use fipple_services::webhooks::{Purpose, permitted};
-use futures_util::future::try_join_all;
+use futures_util::future::{try_join, try_join_all};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
@@ -39,16 +37,13 @@ const POLL: Duration = Duration::from_millis(500);
 const REGISTRATION_START: Duration = Duration::from_millis(1_500);
 const REGISTRATION_MAX: Duration = Duration::from_secs(8);
 
-/// The call rings for 30 seconds. All steps together must fit the 90 that a client waits.
-const CALL_MAX: Duration = Duration::from_secs(45);
-
 const OLD_SCRIPTS: &str = "the switch has older scripts: run `fipple switch install` there";
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/{id}/test";
     vec![
         account_route(Method::POST, path, AccountAdmin, test, "Test a carrier step by step")
-            .describe("The call is charged like any other, and plays three beeps if answered.")
+            .describe("The call is charged like any other. It plays three beeps, and listens.")
             .takes("TrunkTest")
             .returns(List("TrunkTestStep"))
             .errors(&[503]),
@@ -59,17 +54,6 @@ pub(super) fn routes() -> Vec<Route> {
 #[serde(deny_unknown_fields)]
 struct Wish {
     number: Option<String>,
-}
-
-/// What `fipple_probe.lua ring` reports.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Rung {
-    response: Option<String>,
-    cause: Option<String>,
-    obstacle: Option<String>,
-    codec: String,
-    srtp: Option<String>,
 }
 
 enum Verdict {
@@ -146,39 +130,14 @@ impl Test<'_> {
             (None, Ok((server, proxy))) => proxy.unwrap_or(server),
         };
         let (dns, addresses) = self.dns(&next_hop, gateway.transport()).await?;
-        let detour = addresses.first().and_then(|first| self.other_interface(*first));
-        let is_down = self.states(gateway).await?.iter().any(|it| it.state == "down");
-        let connection = self.connection(&next_hop, addresses, gateway.transport()).await?;
-        let connection = match (connection, detour) {
-            (failed @ Failed(_), _) => failed,
-            (_, Some(why)) if is_down => Failed(why),
-            (_, Some(why)) => Skipped(why),
-            (verdict, None) => verdict,
-        };
-        let registration = self.registration(gateway).await?;
+        let (connection, registration) =
+            try_join(self.connection(gateway, &next_hop, addresses), self.registration(gateway))
+                .await?;
         Ok(vec![
             step("dns", dns),
             step("connection", connection),
             step("registration", registration),
         ])
-    }
-
-    /// Says so if this node's request has another source than its switch's, and so proves nothing.
-    fn other_interface(&self, server: SocketAddr) -> Option<Message> {
-        let state = &self.request.state;
-        let switches = state.catalog.now();
-        let own = switches.managed_by(state.cluster.local())?;
-        let trunks = own.sip.trunks.filter(|_| own.name == self.switch && own.pair.is_none())?.ip();
-        let source = address_towards(&server.to_string()).ok().filter(|it| !it.is_loopback())?;
-        (source != trunks).then(|| {
-            message!(
-                "the route to {0} leaves from {1}, but trunks use {2}: see --trunk-address in \
-                 docs/operator/addresses.md",
-                server.ip(),
-                source,
-                trunks
-            )
-        })
     }
 
     async fn dns(
@@ -199,61 +158,6 @@ impl Test<'_> {
             false => Passed(message!("{0} resolves to {1}", server, found.replace(' ', ", "))),
         };
         Ok((verdict, addresses))
-    }
-
-    async fn connection(
-        &self,
-        server: &Server,
-        mut addresses: Vec<SocketAddr>,
-        transport: Transport,
-    ) -> Result<Verdict, Failure> {
-        let (request, state) = (self.request, &self.request.state);
-        if addresses.is_empty() {
-            return Ok(Skipped("there is no address".into()));
-        }
-        if !matches!(request.caller()?, Caller::Operator) && !server.is_trusted_by(self.trunk) {
-            let purpose = Purpose::Server(request.account());
-            addresses = permitted(&state.documents, purpose, addresses).await?;
-        }
-        let Some(&address) = addresses.first() else {
-            return Ok(Skipped("only an operator can test a private address".into()));
-        };
-        let mut check = None;
-        if transport == Transport::Tls {
-            check = Check::of(&self.ask(self.switch, trunk_tls::QUESTION.into()).await?);
-            if check.is_none() {
-                let switch = self.switch;
-                return Ok(Failed(message!(
-                    "{0} has no TLS for trunks: see docs/office/carriers.md",
-                    switch
-                )));
-            }
-        }
-        let needs_own_name = check == Some(Check::Name) && !server.has_wildcard_in(self.trunk);
-        let (id, how) = (state.accounts.new_id()?, transport.word().to_uppercase());
-        Ok(match ping(&state.host, (server, address), transport, &id).await {
-            Err(error) => Failed(message!(
-                "no {0} connection to {1}: {2}",
-                how,
-                address,
-                Message::plain(&error)
-            )),
-            Ok(reply) if reply.has_only_wildcard && needs_own_name => Failed(message!(
-                "the certificate covers {0} only by a wildcard, which the switch refuses: see \
-                 docs/office/carriers.md",
-                server.name()
-            )),
-            Ok(Reply { response: Some(response), .. }) => {
-                Passed(message!("{0} answers OPTIONS over {1} with {2}", address, how, response))
-            }
-            Ok(_) if transport == Transport::Udp => Skipped(message!(
-                "{0} does not answer OPTIONS over UDP. Some carriers never do",
-                address
-            )),
-            Ok(_) => {
-                Passed(message!("{0} takes {1} connections, but ignores OPTIONS", address, how))
-            }
-        })
     }
 
     /// The gateway's state on each switch.
@@ -291,44 +195,5 @@ impl Test<'_> {
             }
             sleep(POLL).await;
         }
-    }
-
-    async fn call(&self, to: &str) -> Result<Verdict, Failure> {
-        let (state, account) = (&self.request.state, self.request.account());
-        let call = Outgoing { account, device: "trunk-test", from: "", to, through: self.trunk.id };
-        let legs = match state.router.authorize(&call).await? {
-            Ok(legs) => legs,
-            Err(denial) => return Ok(Failed(message!("{0} {1}", to, denial.reason.message()))),
-        };
-        let (attempt, limit) = (state.accounts.new_id()?, limit_argument(&legs));
-        let ring = Script::PROBE.verb("ring").arg(attempt).arg(account).arg(limit);
-        let command = legs.dial_strings.iter().fold(ring, Command::hex).line();
-        let until = Instant::now() + CALL_MAX;
-        while Instant::now() < until {
-            let answer = self.ask(self.switch, command.clone()).await?;
-            let Some(result) = scripts::Reply(&answer).text() else {
-                return Ok(Failed(OLD_SCRIPTS.into()));
-            };
-            if let Some((_age, result)) = result.split_once(' ') {
-                return Ok(serde_json::from_str::<Rung>(result).unwrap_or_default().verdict(to));
-            }
-            sleep(POLL).await;
-        }
-        Ok(Failed(message!("no gateway has connected the call in {0} s", CALL_MAX.as_secs())))
-    }
-}
-
-impl Rung {
-    fn verdict(self, to: &str) -> Verdict {
-        if let Some(cause) = self.obstacle.or(self.cause) {
-            let reason = Message::from(reason_for(&cause));
-            return Failed(match self.response {
-                Some(response) => message!("{0} ({1})", reason, response),
-                None => reason,
-            });
-        }
-        let response = self.response.map(|it| format!(" ({it})")).unwrap_or_default();
-        let media = if self.srtp.is_some() { "SRTP" } else { "RTP" };
-        Passed(message!("{0} has answered{1}, with {2} over {3}", to, response, self.codec, media))
     }
 }
