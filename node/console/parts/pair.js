@@ -11,16 +11,25 @@ const MOVE_SECONDS = 45;
 /** @param {{ row: Switch, members: Member[] }} properties */
 export function Standby({ row: { name, pair }, members }) {
   const [isAsking, setAsking] = useState(false);
+  const [force, setForce] = useState(false);
   const standby = members.find((member) => member.id === pair?.standby)?.name;
   if (!standby) return t`It has no standby.`;
   if (!pair?.is_ready) return t`Its standby ${standby} is not ready.`;
   const move = () =>
-    ask("POST", `/v2/managed_switches/${name}/move`, {}, MOVE_SECONDS).then(() =>
-      refresh(/cluster|switches/),
+    ask("POST", `/v2/managed_switches/${name}/move`, { force }, MOVE_SECONDS).then(
+      () => refresh(/cluster|switches/),
+      (/** @type {import("../api.js").Refusal} */ refusal) => {
+        if (refusal.code === "standby_blocked") setForce(true);
+        throw refusal;
+      },
     );
+  const close = () => {
+    setAsking(false);
+    setForce(false);
+  };
   const question = html`
-    <${Confirm} title=${t`Move ${name} to ${standby}?`} button=${t`Move`} action=${move}
-      close=${() => setAsking(false)}>
+    <${Confirm} title=${t`Move ${name} to ${standby}?`} action=${move} close=${close}
+      button=${force ? t`Move anyway` : t`Move`}>
       <p>${t`Calls continue after a second or two of silence. Faxes and browser calls end.`}</p>
     </${Confirm}>`;
   return html`

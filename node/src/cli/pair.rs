@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use clap::Args;
 use fipple_rest::operator::{PairStatus, Readiness};
-use serde_json::json;
+use fipple_rest::read;
+use hyper::Method;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
 use super::client::Client;
 use super::listings::all_switches;
@@ -14,8 +17,8 @@ use crate::Error;
 
 pub(super) const MOVE_HELP: &str = "\
 Answered calls continue after a second or two of silence. The move waits up to 15 s until nothing
-rings, and is refused during an emergency call. Afterward you can upgrade or reboot the machine that
-had the switch. See docs/operator/pair.md.";
+rings. It is refused during an emergency call, and if SIP or RTP does not reach the standby.
+Afterward you can upgrade or reboot the machine that had the switch. See docs/operator/pair.md.";
 
 /// Longer than the node waits for the move.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(45);
@@ -24,6 +27,16 @@ const MOVE_TIMEOUT: Duration = Duration::from_secs(45);
 pub(super) struct Move {
     /// The switch's name, as listed by `fipple switches` [default: the only pair's]
     switch: Option<String>,
+    /// Move without testing the standby's ports
+    #[arg(long)]
+    force: bool,
+}
+
+#[derive(Deserialize)]
+struct Moved {
+    data: Value,
+    #[serde(default)]
+    untested: bool,
 }
 
 pub(super) async fn move_switch(client: Client, wanted: Move, json: bool) -> Result<(), Error> {
@@ -32,9 +45,13 @@ pub(super) async fn move_switch(client: Client, wanted: Move, json: bool) -> Res
         None => only_pair(&client).await?,
     };
     let client = client.with_timeout(MOVE_TIMEOUT);
-    let moved = client.post(&format!("{}/move", path(&name)), json!({})).await?;
+    let (path, wish) = (format!("{}/move", path(&name)), json!({ "force": wanted.force }));
+    let moved: Moved = read(&client.write(Method::POST, &path, &wish, None).await?)?;
+    if moved.untested {
+        eprintln!("warning: the standby's ports could not be tested first: make a test call");
+    }
     if json {
-        return print_json(&moved);
+        return print_json(&moved.data);
     }
     print(&format!("Switch {name} has moved. The machine that had it is now the standby."))
 }

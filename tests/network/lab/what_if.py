@@ -20,3 +20,19 @@ def predicts(asked, machine, **expected):
         wait_for(f"{machine} gets {expected}", matches, 120)
     finally:
         print(asked.fipple("status"))
+
+
+def doubts(asked, machine, words, topics=("phones", "emergency"), seconds=60):
+    """Waits until these topics are unknown for a reason with these words."""
+
+    def matches():
+        answers = asked.json(f"status --machine {machine}")["answers"]
+        found = {
+            it["topic"] for it in answers if it["verdict"] == "unknown" and words in it["text"]
+        }
+        return found >= set(topics)
+
+    try:
+        wait_for(f"{machine} is unknown: {words}", matches, seconds, 2)
+    finally:
+        print(asked.fipple(f"status --machine {machine}"))

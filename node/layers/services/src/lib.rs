@@ -32,6 +32,8 @@ pub mod outbox;
 pub mod probes;
 pub mod purge;
 #[cfg(feature = "server")]
+pub mod reachability;
+#[cfg(feature = "server")]
 pub mod sms;
 pub mod sound_nodes;
 mod standby;

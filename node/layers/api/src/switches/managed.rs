@@ -13,6 +13,7 @@ use fipple_services::managed::LocalSwitch;
 use fipple_services::managed::document::{self, Place};
 use fipple_services::managed::settings::{Invalid, Settings};
 use futures_util::future::try_join_all;
+use serde::Deserialize;
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -38,7 +39,11 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(Data("ManagedSwitch"))
             .errors(&[404, 409, 503]),
         account_route(Method::POST, moves, Operator, move_calls, "Move a switch to its standby")
-            .describe("Waits up to 15 s until nothing rings. Answered calls continue.")
+            .describe(
+                "Tests the standby's ports, and waits up to 15 s until nothing rings. Answered \
+                 calls continue. The envelope has `untested: true` if the test could not run.",
+            )
+            .takes("SwitchMove")
             .returns(Data("ManagedSwitch"))
             .errors(&[404, 409, 503]),
     ]
@@ -119,10 +124,19 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::coded(read(&request.state, name(&request)).await?)?.into_response())
 }
 
+#[derive(Deserialize)]
+struct Move {
+    #[serde(default)]
+    force: bool,
+}
+
 async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
-    place(&request.state, &request.state.catalog.now(), name(&request))?;
-    super::moving::to_standby(&request.state, name(&request)).await?;
-    get(request).await
+    let (state, name) = (&request.state, name(&request));
+    place(state, &state.catalog.now(), name)?;
+    let force = !request.optional_fields()?.is_empty() && request.data::<Move>()?.force;
+    let is_tested = super::moving::to_standby(state, name, force).await?;
+    let moved = Success::coded(read(state, name).await?)?;
+    Ok(if is_tested || force { moved } else { moved.with("untested", true) }.into_response())
 }
 
 async fn change(request: AccountRequest) -> Result<Response, Failure> {

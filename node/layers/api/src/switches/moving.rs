@@ -7,6 +7,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_pbx::catalog::Listed;
+use fipple_services::reachability::Finding;
 use tokio::time::{sleep, timeout};
 
 use crate::http::outcome::Failure;
@@ -16,8 +17,9 @@ use crate::state::ApiState;
 const MOVE_TIMEOUT: Duration = Duration::from_secs(25);
 const POLL: Duration = Duration::from_millis(100);
 
-/// Returns once a node is attached to the switch on its other machine.
-pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failure> {
+/// Returns once a node is attached to the switch on its other machine, and says whether that
+/// machine's ports were tested. An upgrade needs a move while one half is too old for the test.
+pub(super) async fn to_standby(state: &ApiState, name: &str, force: bool) -> Result<bool, Failure> {
     let refused = |code, Message { value, codes }| Failure {
         codes,
         ..Failure::new(StatusCode::CONFLICT, code, value)
@@ -35,6 +37,16 @@ pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failu
         refused("no_standby", message)
     };
     let standby = switch.ready_standby().ok_or_else(not_ready)?;
+    let finding = if force { None } else { state.server.reachability.fresh(standby).await };
+    if let Some(fault) = finding.as_ref().and_then(Finding::fault) {
+        let message = message!(
+            "Calls could fail on the standby. {0}. Open its firewall, or force the move.",
+            fault
+        );
+        let hinted = format!("{} (--force).", message.value.trim_end_matches('.'));
+        return Err(refused("standby_blocked", message).for_commands(&hinted));
+    }
+    let is_tested = finding.is_some_and(|it| it.obstacle().is_none());
     let run = async |command: String| {
         let name = name.to_owned();
         state.ask_calls(|calls| async move { calls.switch_api(&name, &command).await }).await
@@ -53,7 +65,7 @@ pub(super) async fn to_standby(state: &ApiState, name: &str) -> Result<(), Failu
         while run("uptime".into()).await.is_err() {
             sleep(POLL).await;
         }
-        Ok(())
+        Ok(is_tested)
     };
     if let Ok(outcome) = timeout(MOVE_TIMEOUT, moved).await {
         return outcome;

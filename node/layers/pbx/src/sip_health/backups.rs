@@ -1,5 +1,5 @@
-//! Pings the phone ports of the other switches at a site. A backup has no phones until it is
-//! needed, so nobody would notice a firewall in front of it.
+//! Pings the phone ports of the other switches at a site, for the what-if of older members. This
+//! release uses `services/reachability`.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;

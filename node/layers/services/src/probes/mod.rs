@@ -10,6 +10,7 @@ mod definition;
 mod health;
 mod history;
 mod metrics;
+pub(crate) mod outcomes;
 mod paths;
 mod result;
 mod sums;

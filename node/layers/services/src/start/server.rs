@@ -28,6 +28,7 @@ use crate::notifications::Mailer;
 use crate::outbox::{Outbox, Preparation};
 use crate::probes::Probes;
 use crate::purge::Purge;
+use crate::reachability::{self, Reachability};
 use crate::sms::{Inbox, Sms};
 use crate::stewards::{Bells, Stewards};
 use crate::streams::{Endpoint, Port, Transcriber};
@@ -57,10 +58,11 @@ pub struct Prepared {
     sms: Inbox,
     machines: Machines,
     stream_port: Option<Port>,
+    ports: reachability::Inbox,
     #[cfg(unix)]
     remote_switches: RemoteSwitches,
     #[cfg(unix)]
-    managed: Option<Managed>,
+    pub(super) managed: Option<Managed>,
 }
 
 impl Machine {
@@ -88,17 +90,29 @@ impl Machine {
             documents: pbx.store.documents.clone(),
             carriers: pbx.carriers.clone(),
         }));
+        let ports = reachability::Inbox::default();
+        #[cfg(not(unix))]
+        inboxes.subscribe(Topic::Managed, ports.clone(), |it, from, bytes| {
+            _ = it.receive(from, bytes)
+        });
+        #[cfg(unix)]
+        let (_, remote_switches) = inboxes.subscribe(
+            Topic::Managed,
+            (ports.clone(), RemoteSwitches::default()),
+            |(ports, switches), from, bytes| {
+                if !ports.receive(from, bytes) {
+                    switches.receive(from, bytes);
+                }
+            },
+        );
         Ok(Prepared {
+            ports,
             bells,
             sms: inboxes.subscribe(Topic::Texts, Inbox::default(), Inbox::receive),
             machines: inboxes.subscribe(Topic::Backup, machines, Machines::receive),
             stream_port,
             #[cfg(unix)]
-            remote_switches: inboxes.subscribe(
-                Topic::Managed,
-                RemoteSwitches::default(),
-                RemoteSwitches::receive,
-            ),
+            remote_switches,
             #[cfg(unix)]
             managed: self.managed,
         })
@@ -117,6 +131,7 @@ pub struct Server {
     pub outbox: Outbox,
     pub probes: Probes,
     pub purge: Purge,
+    pub reachability: Reachability,
     pub sms: Sms,
     #[cfg(unix)]
     pub local_switch: Option<LocalSwitch>,
@@ -140,9 +155,12 @@ impl Startup<'_> {
             bells: prepared.bells,
         };
         let https = self.https(notices, &stewards);
+        let reachability = self.reachability(prepared.ports);
         #[cfg(unix)]
         if let Some(managed) = &prepared.managed {
             self.managed_switch(managed, &prepared.remote_switches, &https);
+            let parts = (reachability.clone(), managed.local.clone());
+            self.tasks.start("own ports", parts, |(it, local)| it.watch(local));
         }
         let outbox = self.deliveries();
         if let Some(port) = prepared.stream_port {
@@ -150,12 +168,15 @@ impl Startup<'_> {
         }
         let credit = self.credit(&stewards);
         let (backup, backups) = self.backups(prepared.machines, &credit);
+        let sms = self.sms(prepared.sms, &outbox, &stewards, &credit);
+        let probes = self.probes(&stewards);
         Server {
-            sms: self.sms(prepared.sms, &outbox, &stewards, &credit),
-            probes: self.probes(&stewards),
             faxes: self.faxes(&outbox, &stewards),
             fraud: self.fraud(&stewards),
-            failover: self.failover(notices, copies, &credit),
+            failover: self.failover(notices, copies, &credit, &probes, &reachability),
+            sms,
+            probes,
+            reachability,
             backup,
             backups,
             credit,
@@ -201,9 +222,9 @@ impl Startup<'_> {
         tasks.start("emergency settings", parts, |(switch, documents, catalog, calls)| {
             managed::emergency::inherit(switch, documents, catalog, calls)
         });
-        let parts = (remote.clone(), local.clone());
-        tasks.start_with_cluster("switch status", parts, |(remote, local), cluster| {
-            remote.serve(cluster, local)
+        let parts = (remote.clone(), tasks.host.clone(), local.clone());
+        tasks.start_with_cluster("switch status", parts, |(remote, host, local), cluster| {
+            remote.serve(host, cluster, local)
         });
         let shared = (documents.clone(), catalog.clone(), tasks.cluster.clone());
         let parts = (local.clone(), shared, https.clone(), tasks.host.clone(), *find_api);
@@ -316,7 +337,23 @@ impl Startup<'_> {
         fraud
     }
 
-    fn failover(&self, notices: &Notices, copies: &Copies, credit: &Credit) -> Failover {
+    fn reachability(&mut self, inbox: reachability::Inbox) -> Reachability {
+        let Tasks { host, cluster, .. } = self.tasks;
+        let service =
+            Reachability::new(host.clone(), cluster.clone(), self.pbx.catalog.clone(), inbox);
+        self.tasks.start("port checks", service.clone(), Reachability::serve);
+        self.check(service.clone());
+        service
+    }
+
+    fn failover(
+        &self,
+        notices: &Notices,
+        copies: &Copies,
+        credit: &Credit,
+        probes: &Probes,
+        reachability: &Reachability,
+    ) -> Failover {
         let reporter = CopyReporter {
             cluster: self.tasks.cluster.clone(),
             documents: self.pbx.store.documents.clone(),
@@ -324,6 +361,6 @@ impl Startup<'_> {
             copies: copies.clone(),
         };
         self.tasks.start("single copies", reporter, CopyReporter::run);
-        Failover::new(notices.clone(), credit.clone())
+        Failover::new(notices.clone(), credit.clone(), probes.clone(), reachability.clone())
     }
 }

@@ -3,7 +3,7 @@
 use fipple_protocol::NodeId;
 
 use super::facts::Switch;
-use super::outage::Topic::{self, Calls, Node, Phones};
+use super::outage::Topic::{self, Calls, Emergency, Node, Phones, Trunks};
 use super::outage::{ADD_MACHINE, Answer, Answers, Outage, restore_or_add};
 
 pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
@@ -31,6 +31,13 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
         });
     }
     for switch in facts.switches.values() {
+        if let Some(doubt) = switch.standby_doubt.as_ref().filter(|_| switch.place == *outage.place)
+        {
+            for topic in [Calls, Phones, Trunks, Emergency] {
+                answers.add_for(&switch.name, topic.doubted(doubt));
+            }
+            continue;
+        }
         let answer = if switch.place == *outage.place {
             Some(match switch.has_standby {
                 None => Calls.limited("Calls in progress on its switch end."),

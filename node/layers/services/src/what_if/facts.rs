@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_base::message::Message;
 use fipple_control::switch::GatewayState;
 use fipple_pbx::accounts::reviews::Named;
 use fipple_protocol::NodeId;
@@ -50,15 +51,30 @@ pub(super) struct Switch {
     pub(super) nodes: Vec<NodeId>,
     /// Whom a self-managed switch asks about phones. None is an address of no known node.
     pub(super) asks: Vec<Option<NodeId>>,
-    /// The switches whose port for phones cannot be reached from it.
-    pub(super) silent_backups: BTreeSet<String>,
+    /// None if SIP and RTP have reached it from another machine.
+    pub(super) doubt: Option<Doubt>,
+    /// The same for a standby that is ready.
+    pub(super) standby_doubt: Option<Doubt>,
+    /// The trunks through which its probes fail, by `ACCOUNT-CARRIER`.
+    pub(super) trunk_doubts: BTreeMap<String, Doubt>,
     /// For a branch's switch: those at other sites that it has had a tie line to.
     pub(super) hubs: Vec<String>,
     /// None if it did not reply.
     pub(super) gateways: Option<Gateways>,
 }
 
+/// Why something that looks ready may not serve. A firewall could still admit phones and carriers.
+pub(super) struct Doubt {
+    pub(super) text: Message,
+    pub(super) remedy: &'static str,
+}
+
 impl Switch {
+    /// Why its calls through a gateway may fail.
+    pub(super) fn doubt_about(&self, gateway: &str) -> Option<&Doubt> {
+        self.doubt.as_ref().or_else(|| self.trunk_doubts.get(gateway.rsplit_once('-')?.0))
+    }
+
     /// Whether it fails with this machine.
     pub(super) fn depends_on(&self, place: &Place) -> bool {
         self.place == *place && self.has_standby != Some(true)

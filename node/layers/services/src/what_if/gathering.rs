@@ -17,6 +17,7 @@ use futures_util::{StreamExt, stream};
 use tokio::time::timeout;
 
 use super::copies::SingleCopies;
+use super::evidence::Evidence;
 use super::facts::{Facts, Node, Prepaid, Switch, Trunk};
 use super::fleet::Fleets;
 use super::places::Places;
@@ -24,6 +25,9 @@ use super::survey::{self, Survey};
 use super::{Machine, assess};
 use crate::credit::Credit;
 use crate::notices::Notices;
+use crate::probes::Probes;
+use crate::probes::outcomes::Outcomes;
+use crate::reachability::Reachability;
 
 /// How long a request reads accounts, and how long balances. The rest is reported as unknown.
 const READING_MAX: Duration = Duration::from_secs(3);
@@ -37,13 +41,20 @@ pub struct Failover {
     credit: Credit,
     carriers: Carriers,
     fleets: Fleets,
+    probes: Outcomes,
+    reachability: Reachability,
 }
 
 impl Failover {
-    pub(crate) fn new(notices: Notices, credit: Credit) -> Self {
+    pub(crate) fn new(
+        notices: Notices,
+        credit: Credit,
+        probes: Probes,
+        reachability: Reachability,
+    ) -> Self {
         let carriers = Carriers::new(notices.documents.clone());
         let fleets = Fleets::new(notices.documents.clone(), notices.catalog.clone());
-        Self { notices, credit, carriers, fleets }
+        Self { notices, credit, carriers, fleets, probes: Outcomes::new(probes), reachability }
     }
 
     /// What each machine's failure would do. An edge knows only enough about its own zone.
@@ -102,6 +113,9 @@ impl Failover {
             }
             facts.switches.insert(name.clone(), switch);
         }
+        let evidence =
+            Evidence { reachability: &self.reachability, probes: self.probes.all().await? };
+        evidence.add_to(facts, &catalog).await;
         Ok(())
     }
 
@@ -185,7 +199,9 @@ fn switch(
             None if is_managed => Vec::new(),
             None => vec![None],
         },
-        silent_backups: report.map(|it| it.silent_backups.clone()).unwrap_or_default(),
+        doubt: None,
+        standby_doubt: None,
+        trunk_doubts: BTreeMap::new(),
         hubs: Vec::new(),
         gateways: survey.map(|survey| survey.gateways),
         is_managed,

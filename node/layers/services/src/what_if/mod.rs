@@ -1,12 +1,14 @@
 //! Answers "What if this machine fails?" for each machine.
 //!
 //! `gathering` collects the `facts`: the `places` of nodes and switches, a `survey` of each switch,
-//! the accounts' `fleet` of phones, and each node's report of its `copies`. The rest is pure:
-//! `calls`, `phones`, `trunks` and `data` judge the `outage` of one machine.
+//! the `evidence` of tests, the accounts' `fleet` of phones, and each node's report of its
+//! `copies`. The rest is pure: `calls`, `phones`, `trunks` and `data` judge the `outage` of one
+//! machine.
 
 mod calls;
 mod copies;
 mod data;
+mod evidence;
 mod facts;
 mod fleet;
 mod gathering;

@@ -10,7 +10,7 @@ use fipple_rest::operator::FailoverAnswer;
 pub(super) use fipple_rest::operator::FailoverVerdict as Verdict;
 use serde::Serialize;
 
-use super::facts::{Facts, Node, Switch};
+use super::facts::{Doubt, Facts, Node, Switch};
 use super::places::Place;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -49,6 +49,10 @@ impl Topic {
 
     pub(super) fn unknown(self, text: impl Into<Message>, remedy: impl Into<Message>) -> Answer {
         self.answer(Verdict::Unknown, text.into(), Some(remedy.into()))
+    }
+
+    pub(super) fn doubted(self, doubt: &Doubt) -> Answer {
+        self.unknown(doubt.text.clone(), doubt.remedy)
     }
 
     pub(super) fn unreported(self, switch: &str) -> Answer {

@@ -44,19 +44,9 @@ fn remedy_without_backup(outage: &Outage<'_>, phones: &Phones) -> Message {
     }
 }
 
-/// The answer if a backup may be behind a firewall. That could still admit the phones' network.
-fn firewalled(outage: &Outage<'_>, phones: &Phones, backup: &str, topic: Topic) -> Option<Answer> {
-    outage.facts.switches.get(&phones.switch)?.silent_backups.contains(backup).then(|| {
-        topic.unknown(
-            message!("Switch {0} does not answer other machines on its SIP port.", backup),
-            "Open its SIP and RTP ports in the firewall.",
-        )
-    })
-}
-
 fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
     let topic = Topic::Phones;
-    let Some(Switch { name, .. }) = destination(outage, phones) else {
+    let Some(Switch { name, doubt, .. }) = destination(outage, phones) else {
         let remedy = remedy_without_backup(outage, phones);
         return topic.fails("Phones have no working backup server.", remedy);
     };
@@ -65,8 +55,8 @@ fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
             message!("Phones are left on switch {0}, which has no node.", name),
             "Connect a second node to that switch.",
         )
-    } else if let Some(answer) = firewalled(outage, phones, name, topic) {
-        answer
+    } else if let Some(doubt) = doubt {
+        topic.doubted(doubt)
     } else if phones.is_given {
         topic.ok(message!("Phones move to switch {0}, which they have been given.", name))
     } else {
@@ -100,8 +90,8 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
         Some(own) => own == gateway,
         None => outage.facts.switches.get(&phones.switch).is_none_or(|it| it.zone == switch.zone),
     };
-    if let Some(answer) = firewalled(outage, phones, name, Emergency) {
-        answer
+    if let Some(doubt) = switch.doubt_about(gateway) {
+        Emergency.doubted(doubt)
     } else if state.is_silent {
         Emergency.unknown(
             message!("The emergency gateway of switch {0} answers no OPTIONS requests.", name),

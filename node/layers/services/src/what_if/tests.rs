@@ -2,7 +2,7 @@ use fipple_control::switch::GatewayState;
 use fipple_pbx::catalog::examples::id;
 
 use super::copies::SingleCopies;
-use super::facts::{Gateways, Node, Phones, Prepaid, Switch, Trunk};
+use super::facts::{Doubt, Gateways, Node, Phones, Prepaid, Switch, Trunk};
 use super::outage::Topic::{Branches, Calls, Credit, Data, Emergency, Trunks};
 use super::outage::Verdict::{Fails, Limited, Unknown};
 use super::places::Place;
@@ -39,7 +39,9 @@ fn cluster(machines: u8) -> Facts {
             nodes: (1..=machines).map(id).collect(),
             asks: Vec::new(),
             hubs: Vec::new(),
-            silent_backups: Default::default(),
+            doubt: None,
+            standby_doubt: None,
+            trunk_doubts: Default::default(),
             gateways: Some(Gateways { emergency: vec!["telco".into()], states: states.into() }),
         };
         facts.nodes.insert(id(number), node);
@@ -99,10 +101,24 @@ fn a_lone_machine_takes_everything_with_it() {
     assert_eq!(with(|facts| facts.power_off(2)), all);
 }
 
+fn doubt() -> Doubt {
+    Doubt { text: "Blocked.".into(), remedy: "Unblock." }
+}
+
 #[test]
 fn a_backup_behind_a_firewall_is_not_green() {
-    let found = with(|facts| facts.switch(1).silent_backups = [name(2)].into());
-    assert_eq!(found, [(Topic::Phones, Unknown), (Emergency, Unknown)]);
+    let found = with(|facts| facts.switch(2).doubt = Some(doubt()));
+    assert_eq!(found, [Topic::Phones, Trunks, Emergency].map(|topic| (topic, Unknown)));
+    assert_eq!(with(|facts| facts.switch(1).doubt = Some(doubt())), []);
+}
+
+#[test]
+fn a_standby_behind_a_firewall_is_not_green() {
+    let found = with(|facts| {
+        let pair = facts.switch(1);
+        (pair.has_standby, pair.standby_doubt) = (Some(true), Some(doubt()));
+    });
+    assert_eq!(found, [Calls, Topic::Phones, Trunks, Emergency].map(|topic| (topic, Unknown)));
 }
 
 #[test]

@@ -62,6 +62,8 @@ fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
             message!("Trunks are down or missing on switch {0}.", name),
             "`fipple carriers` says why.",
         )
+    } else if let Some(doubt) = switch.doubt_about(&trunk.placed.gateway) {
+        Trunks.doubted(doubt)
     } else if !trunk.registers {
         Trunks.unknown(
             message!("IP-authenticated trunks work only if the carrier knows switch {0}.", name),
