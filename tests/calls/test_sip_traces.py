@@ -49,6 +49,8 @@ def machine(machines, name, host, *flags):
     (node.dir / "switch").mkdir(parents=True)
     give_keys(node.dir / "switch")
     machines.callback(node.cli, "down")
+    # The installed Sofia-SIP may fail the self-test of `auto`.
+    flags = [*flags, "--sip-capture", "on"]
     up(node, "--name", name, "--address", host, "--api", node.api, "--listen", node.listen, *flags)
     return node
 
@@ -257,6 +259,27 @@ def test_capture_is_turned_off_and_on_during_a_call(site):
         site.alpha.run("switch", "set", "--sip-capture", "on")
         talk(caller, called)
     assert trace(site.beta, caller.id, "BYE")[0]["summary"] == "BYE"
+
+
+def keeps_joined_vias(port):
+    unique = secrets.token_hex(8)
+    via = f"SIP/2.0/UDP {PHONES};rport;branch=z9hG4bK{unique}"
+    text = f"OPTIONS sip:{ALPHA} SIP/2.0\r\nv: {via}, {via}second\r\nf: <sip:a@{PHONES}>;tag=1\r\n"
+    text += f"t: <sip:{ALPHA}>\r\ni: {unique}\r\nCSeq: 1 OPTIONS\r\nl: 0\r\n\r\n"
+    with udp(PHONES, (ALPHA, port)) as proxy:
+        proxy.settimeout(20)
+        proxy.send(text.encode())
+        return b"second" in proxy.recv(65536)
+
+
+def test_by_default_capture_is_on_unless_it_loses_vias(site):
+    alpha, reasons = site.alpha, [] if keeps_joined_vias(5060) else ["loses_via"]
+    alpha.run("switch", "set", "--sip-capture", "default")
+    wait_for("it is tested", lambda: [it["reason"] for it in alpha.run("sip")["gaps"]] == reasons)
+    # This rescans the profiles.
+    alpha.run("switch", "set", "--max-sessions", "900")
+    assert keeps_joined_vias(5060) and keeps_joined_vias(5080)
+    alpha.run("switch", "set", "--sip-capture", "on")
 
 
 def check_support(site, *more):

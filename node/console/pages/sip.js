@@ -39,6 +39,7 @@ function warning({ switch: name, reason }) {
   const text =
     {
       not_managed: t`Switch ${name} captures no SIP: it was not started with “fipple up”.`,
+      loses_via: t`SIP capture is off on switch ${name}: its FreeSWITCH would lose Via headers.`,
       off: t`SIP capture is off on switch ${name}.`,
     }[reason] ?? t`Switch ${name} does not answer, or needs an upgrade.`;
   return html`<p class="connection tone-warn"><span class="dot" />${text}</p>`;

@@ -98,10 +98,11 @@ const sections = () => [
       [
         "sip_capture",
         t`SIP capture`,
-        t`Keeps recent SIP messages in memory, for SIP traces.`,
+        t`Automatic is on, unless this FreeSWITCH would then fail the calls of some proxies.`,
         [
-          ["true", t`Enabled`],
-          ["false", t`Disabled`],
+          ["auto", t`Automatic`],
+          ["on", t`Enabled`],
+          ["off", t`Disabled`],
         ],
       ],
       ["log_level", t`Log level`, "warning, notice, info, debug"],

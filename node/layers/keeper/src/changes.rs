@@ -16,6 +16,7 @@ use jiff::tz::TimeZone;
 use tokio::time::{sleep, timeout};
 
 use super::addresses::Interfaces;
+use super::capture::self_test;
 use super::freeswitch::{Control, presents};
 use super::plan::Plan;
 use super::{Keeper, configuration};
@@ -216,9 +217,15 @@ impl<'a> Changes<'a> {
         for listener in up {
             control.profile(listener.profile, "rescan").await?;
         }
-        if new.has_capture != old.has_capture {
+        if !was_loaded || new.has_capture != old.has_capture {
             // A rescan never turns it off, and leaves out the tie lines' profile.
             control.run(&format!("sofia global capture {}", new.has_capture)).await?;
+        }
+        let Keeper { host, capture, .. } = self.keeper;
+        if capture.needs_test(new.settings.sip_capture, !was_loaded)
+            && let Some(first) = up.first()
+        {
+            capture.tested(self_test::is_harmless(host, control, *first, new.has_capture).await?);
         }
         if !new.settings.extra_addresses.is_empty() {
             control.run(&Script::PRESENCE.verb("profiles").detached()).await?;

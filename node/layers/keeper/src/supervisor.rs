@@ -170,8 +170,11 @@ impl<'a> Supervisor<'a> {
             subnets: interfaces.subnets(),
             public: *public_address,
             trunks_public: interfaces.trunks_public(&settings, addresses),
-            has_capture: settings.sip_capture
-                && self.keeper.capture.has_port(&self.keeper.machine, problems),
+            has_capture: self.keeper.capture.is_wanted(
+                settings.sip_capture,
+                &self.keeper.machine,
+                problems,
+            ),
             settings,
             certificate,
         }

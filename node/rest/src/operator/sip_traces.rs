@@ -92,6 +92,8 @@ pub enum SipGapReason {
     NotManaged,
     /// Its capture is off.
     Off,
+    /// Its capture is off, and its FreeSWITCH would lose Via headers with it.
+    LosesVia,
     /// Its keeper is not running, or is of an earlier release.
     NoKeeper,
     /// Its node or keeper did not answer.
@@ -104,6 +106,10 @@ impl fmt::Display for SipGap {
         let why = match self.reason {
             SipGapReason::NotManaged => "captures no SIP: it was not started with `fipple up`",
             SipGapReason::Off => "has SIP capture off: see `fipple switch show`",
+            SipGapReason::LosesVia => {
+                "has SIP capture off. With it, its FreeSWITCH fails the calls of proxies that put \
+                 several Vias on one line. If none does, run `fipple switch set --sip-capture on`"
+            }
             SipGapReason::NoKeeper => "has no keeper that captures SIP: run `fipple up` there",
             SipGapReason::NoAnswer => "did not answer: run this on its machine, or upgrade that",
         };

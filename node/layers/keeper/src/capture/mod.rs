@@ -9,6 +9,7 @@ mod hep;
 mod mask;
 mod message;
 mod queries;
+pub(super) mod self_test;
 #[cfg(test)]
 mod tests;
 
@@ -23,6 +24,7 @@ use fipple_pbx::tie_lines::PORT_OFFSET;
 use fipple_services::managed::folder::{Folder, Machine};
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::Profile;
+use fipple_services::managed::settings::SipCapture;
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 
@@ -43,6 +45,8 @@ struct Shared {
     /// The switch's SIP sockets; none while capture is off.
     own: Option<Arc<[SocketAddr]>>,
     is_port_busy: bool,
+    /// The last result of the `self_test`.
+    is_harmless: Option<bool>,
     queries: Option<SocketAddr>,
 }
 
@@ -66,11 +70,29 @@ impl Capture {
         self.0.locked().own = plan.has_capture.then(|| own.chain(ties).map(Into::into).collect());
     }
 
-    /// False if another process has the port. It would get the SIP unmasked.
-    pub(super) fn has_port(&self, machine: &Machine, problems: &mut Vec<Problem>) -> bool {
-        let is_busy = self.0.locked().is_port_busy;
-        problems.extend(is_busy.then(|| Problem::capture_port_busy(address(machine))));
-        !is_busy
+    /// Whether to capture. Never if another process has the port: it would get the SIP unmasked.
+    pub(super) fn is_wanted(
+        &self,
+        setting: SipCapture,
+        machine: &Machine,
+        problems: &mut Vec<Problem>,
+    ) -> bool {
+        let Shared { is_port_busy, is_harmless, .. } = *self.0.locked();
+        if is_port_busy && setting != SipCapture::Off {
+            problems.push(Problem::capture_port_busy(address(machine)));
+            return false;
+        }
+        setting == SipCapture::On || setting == SipCapture::Auto && is_harmless == Some(true)
+    }
+
+    /// A FreeSWITCH that `is_new` may have another Sofia-SIP.
+    pub(super) fn needs_test(&self, setting: SipCapture, is_new: bool) -> bool {
+        let Shared { is_port_busy, is_harmless, .. } = *self.0.locked();
+        setting == SipCapture::Auto && !is_port_busy && (is_new || is_harmless.is_none())
+    }
+
+    pub(super) fn tested(&self, is_harmless: Option<bool>) {
+        self.0.locked().is_harmless = is_harmless;
     }
 
     /// Where queries are answered.

@@ -63,7 +63,10 @@ async fn respond(worker: &Worker, mut stream: BoxStream) -> Option<()> {
 async fn answer(worker: &Worker, query: Query) -> Answer {
     Ok(match query {
         Query::Log => Found::Log(log_excerpt::read(&worker.folder, &worker.machine)),
-        _ if worker.own_sockets().is_none() => return Err(SipGapReason::Off),
+        _ if worker.own_sockets().is_none() => {
+            let is_harmful = worker.capture.0.locked().is_harmless == Some(false);
+            return Err(if is_harmful { SipGapReason::LosesVia } else { SipGapReason::Off });
+        }
         Query::Dialogs(filter) => Found::Dialogs(worker.buffer.locked().list(&filter)),
         Query::Trace { call_ids } => Found::Trace(worker.buffer.locked().trace(&call_ids)),
         Query::Erase(orders) => {

@@ -14,7 +14,7 @@ use fipple_pbx::phone_profiles;
 use ipnet::IpNet;
 use rustls::pki_types::DnsName;
 
-use super::settings::{Choice, PhoneAddress, Settings};
+use super::settings::{Choice, PhoneAddress, Settings, SipCapture};
 
 /// The codecs that FreeSWITCH's default modules can transcode.
 const CODECS: [&str; 5] = ["OPUS", "G722", "PCMU", "PCMA", "GSM"];
@@ -100,8 +100,9 @@ pub const FIELDS: [Field; 30] = fields! {
     call_recovery, "call-recovery", on_or_off,
         "Keep a copy of the calls, and restore them when FreeSWITCH fails: `on` or `off`. A pair \
          always does";
-    sip_capture, "sip-capture", on_or_off,
-        "Keep recent SIP messages in memory, for `fipple sip`: `on` or `off`";
+    sip_capture, "sip-capture", sip_capture,
+        "Keep recent SIP messages in memory, for `fipple sip`: `on` or `off`. `auto` is on, unless \
+         this FreeSWITCH loses Via headers while it captures";
     log_level, "log-level", log_level, "FreeSWITCH's log level: warning, notice, info or debug";
     restart_hour, "restart-hour", restart_hour,
         "The hour, in the machine's time zone, for changes that restart SIP. With `none` they \
@@ -213,6 +214,14 @@ fn port(text: &str) -> Parsed<u16> {
 
 fn on_or_off(text: &str) -> Parsed<bool> {
     one_of(text, &["on", "off", "true", "false"]).map(|word| word == "on" || word == "true")
+}
+
+fn sip_capture(text: &str) -> Parsed<SipCapture> {
+    Ok(match &*one_of(text, &["auto", "on", "off"])? {
+        "on" => SipCapture::On,
+        "off" => SipCapture::Off,
+        _ => SipCapture::Auto,
+    })
 }
 
 fn codecs(text: &str) -> Parsed<Vec<String>> {

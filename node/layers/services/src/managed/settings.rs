@@ -37,6 +37,15 @@ pub enum Choice<T> {
     Fixed(T),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum SipCapture {
+    /// On, once the keeper has seen that it harms no calls.
+    Auto,
+    On,
+    Off,
+}
+
 /// The address in the setup instructions of phones.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -78,7 +87,7 @@ pub struct Settings {
     pub proxies: Vec<IpNet>,
     pub max_sessions: u32,
     pub call_recovery: bool,
-    pub sip_capture: bool,
+    pub sip_capture: SipCapture,
     pub log_level: String,
     pub restart_hour: Option<i8>,
 }
@@ -114,7 +123,7 @@ impl Default for Settings {
             proxies: Vec::new(),
             max_sessions: 1_000,
             call_recovery: true,
-            sip_capture: true,
+            sip_capture: SipCapture::Auto,
             log_level: "warning".into(),
             restart_hour: None,
         }
