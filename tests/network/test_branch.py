@@ -199,9 +199,9 @@ def test_a_branch_works_alone_after_a_reboot(it):
 def test_both_sites_report_the_cut(it):
     assert notices.raised(it.branch, "cut_off") in it.at_branch("GET", "notices")
     # FreeSWITCH waits 150 seconds for a DNS server that does not answer.
-    wait_for("the trunk is reported", lambda: notices.find(it.branch, "carriers"), 240)
-    assert "telco" in notices.raised(it.branch, "carriers")["remedy"]
-    assert "fail on shop" in notices.raised(it.branch, "emergency_calls")["remedy"]
+    wait_for("the trunk is reported", lambda: notices.find(it.branch, "emergency_calls"), 240)
+    assert "fail on shop: trunk telco" in notices.raised(it.branch, "emergency_calls")["remedy"]
+    assert not notices.find(it.branch, "carriers")
     assert notices.raised(it.hq, "branch_down") in it.office.rest("GET", "notices")
 
 

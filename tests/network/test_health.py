@@ -9,6 +9,7 @@ from network.lab import notices
 from network.lab.calls import call
 from network.lab.internet import Router
 from network.lab.office import Office
+from network.lab.pbx import Managed
 from rig.waiting import wait_for
 
 
@@ -73,8 +74,8 @@ def test_a_phone_that_stops_answering_shows_as_unreachable(office, desks):
     notices.cleared(pbx, "phones_unreachable")
 
 
-def test_a_profile_that_cannot_start_is_reported_until_it_runs(office, desks):
-    pbx = office.pbx
+def test_a_profile_that_cannot_start_is_reported_until_it_runs(office, desks, kind):
+    pbx, key = office.pbx, "switch_port" if kind is Managed else "sip_down"
     pbx.api("sofia profile internal stop")
     with pbx.host.inside():
         squatter = socket.socket(type=socket.SOCK_DGRAM)
@@ -82,10 +83,10 @@ def test_a_profile_that_cannot_start_is_reported_until_it_runs(office, desks):
         port = (pbx.host.ip, 5060)
         wait_for("the port is free", lambda: "{}:{}".format(*port) not in pbx.host.sh("ss -lun"))
         squatter.bind(port)
-        assert notices.raised(pbx, "sip_down")["severity"] == "critical"
+        assert notices.raised(pbx, key)["severity"] == "critical"
         assert "SIP down (internal" in pbx.fipple("switches")
         assert reason(pbx, desks[0]) is not None
-    notices.cleared(pbx, "sip_down")
+    notices.cleared(pbx, key)
     call(*(desk.start(pbx.host.ip) for desk in desks), seconds=5)
 
 

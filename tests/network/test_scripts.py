@@ -75,8 +75,9 @@ def test_a_lua_error_is_reported_and_a_managed_switch_needs_no_node_to_note_it(o
         pbx.api("sched_api +5 none luarun fipple_fax.lua")
         with without_node(pbx) if kind is Managed else contextlib.nullcontext():
             time.sleep(10)
-    pbx.wait_until_attached()
-    assert f"fipple_fax.lua:1: {DELIBERATE}" in notices.raised(pbx, "switch_lua_error")["title"]
+        pbx.wait_until_attached()
+        assert f"fipple_fax.lua:1: {DELIBERATE}" in notices.raised(pbx, "switch_lua_error")["title"]
+    notices.cleared(pbx, "switch_lua_error")
 
 
 def test_a_spool_that_cannot_be_listed_is_reported_and_its_backlog_arrives(office):

@@ -14,8 +14,8 @@
 --   routes.<account>   gateway, fallbacks, callback
 --   trunk.<gateway>    owner, prefix, suffix, variables, caller_format, fixed_caller, identity
 --
--- No timer here ends an attempt: FreeSWITCH hides a 100 Trying from scripts, so it would cut off a
--- slow PSAP. The profile's timer-T1X64 gives up on a silent address after 5 seconds.
+-- The profile's timer-T1X64 gives up on a silent address after 5 seconds. A gateway that rings or
+-- sends early media is never cut off.
 
 local VERSION = "fipple_emergency 1"
 
@@ -29,12 +29,16 @@ local POLL_MS = 20
 -- Outlasts a router's reboot. After that, the caller had better find another phone.
 local RETRY_MS = 180000
 
+-- How long a gateway may send only 100 Trying while another one is up. An analog line to a PSAP can
+-- take ten seconds. In case it is slower still, the time doubles with each stall.
+local STALL_SECONDS = 15
+
 local RINGBACK = "%(2000,4000,440,480)"
 local PAUSE = "tone_stream://%(1000,2000,440,480)"
 local REORDER = "tone_stream://%(250,250,480,620);loops=40"
 
 -- A caller who was transferred may use a codec that the gateway lacks, or have withheld the number.
-local COMMON = "{no_throttle_limits=true,origination_privacy=screen}"
+local COMMON = "no_throttle_limits=true,origination_privacy=screen"
 local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true,"
   .. "execute_on_originate_sdp=lua fipple_hold.lua early,codec_string='PCMU,PCMA'"
 
@@ -77,7 +81,10 @@ local function routes()
   for name in names:gmatch("%S+") do
     if not seen[name] then
       seen[name] = true
-      all[#all + 1] = { name = name, result = "fipple_dns_" .. #all, attempts = 0 }
+      all[#all + 1] = {
+        name = name, result = "fipple_dns_" .. #all, attempts = 0, all = all,
+        patience = STALL_SECONDS,
+      }
     end
   end
   return all
@@ -149,12 +156,44 @@ local function caller_id(route, trunk)
   return number
 end
 
+local function has_alternative(route)
+  for _, other in ipairs(route.all or {}) do
+    if other ~= route and ((Gateway.find(other.name) or {}).is_up or is_elsewhere(other)) then
+      return true
+    end
+  end
+  return false
+end
+
+-- Has a notice raised about a failed attempt.
+local function note_failure(route, cause, status, elapsed_ms)
+  if cause == "PROGRESS_TIMEOUT" or not session:ready() then
+    local has_progress = cause == "SUCCESS" or variable("fipple_emergency_progress") ~= ""
+    status = not has_progress and elapsed_ms >= STALL_SECONDS * 1000 and 100
+  end
+  if status then
+    local is_real = variable("fipple_emergency_test") ~= "true"
+    Common.script("fipple_outcomes.lua").note(route.name, status, is_real)
+  end
+end
+
 -- Returns whether the call is over.
 local function bridge(route, leg)
+  local progress, began = "=uuid_setvar " .. uuid .. " fipple_emergency_progress 1", Common.tick()
+  local variables = {
+    COMMON, "api_on_ring_progress" .. progress, "api_on_pre_answer_progress" .. progress,
+    "api_on_answer_works=hash delete/fipple_outcomes/" .. route.name,
+  }
+  -- mod_sofia drops the provisional responses of such a caller's legs.
+  local is_blind = variable("fipple_late_offer") ~= ""
+  if not is_blind and has_alternative(route) then
+    variables[#variables + 1] = ("leg_progress_timeout=%d"):format(route.patience)
+  end
+  session:setVariable("fipple_emergency_progress", is_blind and "unknown" or "")
   session:setVariable("fipple_emergency_route", route.name)
   session:setVariable("sip_invite_failure_status", "")
   route.attempts = route.attempts + 1
-  session:execute("bridge", COMMON .. leg)
+  session:execute("bridge", "{" .. table.concat(variables, ",") .. "}" .. leg)
   -- Early media counts as a success, and the gateway can still refuse the call after it.
   local cause, status = variable("originate_disposition"), variable("sip_invite_failure_status")
   if cause == "SUCCESS" and status == "" then
@@ -163,6 +202,10 @@ local function bridge(route, leg)
   session:setVariable("fipple_emergency_route", "")
   freeswitch.consoleLog("WARNING", string.format(
     "fipple: emergency call %s through %s: %s %s\n", uuid, route.name, cause, status))
+  if cause == "PROGRESS_TIMEOUT" and route.patience then
+    route.patience = 2 * route.patience
+  end
+  Common.try(note_failure, route, cause, tonumber(status), Common.ms_since(began))
   return not session:ready()
 end
 

@@ -157,6 +157,20 @@ local function trim(name, pattern, replacement)
   end
 end
 
+-- Calls differ in size, so one that fits ends the notice only if the trunk's headers have shrunk.
+local function note_size()
+  local key, bytes = "fipple_oversized/" .. Common.to_hex(variable("sip_gateway_name")), 0
+  for _, name in ipairs(argv) do
+    bytes = bytes + (name:find("^[Xx]%-") and #variable("sip_h_" .. name) or 0)
+  end
+  if room < 0 then
+    Common.claim(key, NOTICE_SECONDS)
+    Common.hash("insert", key, bytes)
+  elseif bytes < (tonumber(Common.hash("select", key)) or 0) then
+    Common.hash("delete", key)
+  end
+end
+
 fit_headers()
 fit_codecs()
 session:setVariable("sdp_m_per_ptime", "false")
@@ -172,9 +186,7 @@ trim("sip_h_Diversion", ";counter=1$", "")
 trim("sip_h_Diversion", "@[^>;]+", "@" .. own_host)
 -- The last resort, because some carriers compare the Contact with the registered one.
 trim("sip_contact_user", ".+", user)
-if room < 0 then
-  Common.claim("fipple_oversized/" .. Common.to_hex(variable("sip_gateway_name")), NOTICE_SECONDS)
-end
+note_size()
 if not take(SHORTENED_BYTES) then
   shorten()
 end

@@ -100,6 +100,10 @@ local function note_failures(gateway, count)
   hash(string.format("insert/%s%s/%d %.0f", FAILURES, gateway, count, until_ms))
 end
 
+local function has_outcomes(gateway)
+  return hash("select/fipple_outcomes/" .. gateway):find("^%d")
+end
+
 local function load_credit()
   return Common.script("fipple_credit.lua")
 end
@@ -341,6 +345,9 @@ function Outside:add(target, own, is_alone, watcher)
   if failures > 0 then
     variables[#variables + 1] = "api_on_answer_fipple=hash delete/" .. FAILURES .. gateway
   end
+  if has_outcomes(gateway) then
+    variables[#variables + 1] = "api_on_answer_works=luarun fipple_outcomes.lua works " .. gateway
+  end
   if is_alone then
     self:watch(uuid, gateway, seconds, variables)
   end
@@ -355,6 +362,16 @@ function Outside:judge()
     note_failures(self.gateway, failures_of(self.gateway) + 1)
   elseif status > 0 or cause == "NO_ANSWER" then
     hash("delete/" .. FAILURES .. self.gateway)
+  end
+  local has_rung = self:variable("fipple_rang") ~= ""
+  if cause == "PROGRESS_TIMEOUT" then
+    status = 100
+  elseif cause == "NO_ANSWER" or cause == "ORIGINATOR_CANCEL" or status == 408 and has_rung then
+    -- The status may be that of a challenge.
+    status = has_rung and 180 or 0
+  end
+  if status > 0 and (status ~= 180 or has_outcomes(self.gateway)) then
+    Common.try(function() Common.script("fipple_outcomes.lua").note(self.gateway, status) end)
   end
 end
 

@@ -34,6 +34,7 @@ const stateOf = ({ state }) =>
     registered: ["good", t`Registered`],
     standby: ["", t`Standby`],
     up: ["good", t`Up`],
+    unknown: ["warn", t`No response yet`],
     registering: ["warn", t`Registering`],
     resting: ["warn", t`Suspended`],
     missing: ["warn", t`Not on the switch yet`],

@@ -40,7 +40,20 @@ pub(super) struct Status {
 
 /// `fipple status`
 pub(super) async fn status(client: &Client, json: bool) -> Result<(), Error> {
+    show(client, read_status(client).await?, json)
+}
+
+/// `fipple status --check`
+pub(super) async fn check(client: &Client, json: bool) -> Result<(), Error> {
+    // The status does without notices that cannot be read, and would pass.
+    client.get("/v2/notices").await?;
     let status = read_status(client).await?;
+    let is_healthy = status.healthy;
+    show(client, status, json)?;
+    is_healthy.then_some(()).ok_or_else(|| Error::Incomplete("calls may fail".to_owned()))
+}
+
+fn show(client: &Client, status: Status, json: bool) -> Result<(), Error> {
     if json {
         return print_json(&json!(status));
     }

@@ -21,7 +21,8 @@ pub(crate) trait HealthCheck: Send + Sync {
         Ok(Vec::new())
     }
 
-    /// Problems that are expensive to find. A new lead asks this first, and then once a minute.
+    /// Problems that are expensive to find. A new lead asks this first, then once a minute, and
+    /// before it raises or clears a notice.
     async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
         Ok(Vec::new())
     }

@@ -5,14 +5,24 @@ use std::ops::Deref;
 use fipple_base::message::{CODES, Coded, Codes, Message, take_codes};
 use fipple_model::Fields;
 use fipple_rest::operator;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 /// More parts than any title has. Stored codes come from other nodes, and could form a loop.
 const SUBJECT_MAX: usize = 32;
 
+#[derive(Default, Serialize, Deserialize)]
+struct Stored {
+    #[serde(flatten)]
+    shown: operator::Notice,
+    switch: Option<String>,
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Notice {
     pub(crate) shown: operator::Notice,
+    /// The one switch that it is about, if its key does not say.
+    pub(crate) switch: Option<String>,
     codes: Codes,
 }
 
@@ -30,7 +40,7 @@ impl Notice {
     fn of(key: String, sentences: [Message; 3]) -> Self {
         let mut codes = Codes::default();
         let [title, effect, remedy] = sentences.map(|it| it.into_part(&mut codes));
-        Self { shown: operator::Notice::new(key, title, effect, remedy), codes }
+        Self { shown: operator::Notice::new(key, title, effect, remedy), switch: None, codes }
     }
 
     pub(crate) fn critical(self) -> Self {
@@ -47,6 +57,12 @@ impl Notice {
     /// Shows it to an account's admins too.
     pub(crate) fn of_account(self, account: &str) -> Self {
         Self { shown: self.shown.of_account(account), ..self }
+    }
+
+    /// Notes its switch, if these are all the same.
+    pub(crate) fn on<'a>(self, mut switches: impl Iterator<Item = &'a str>) -> Self {
+        let only = switches.next().filter(|first| switches.all(|it| it == *first));
+        Self { switch: only.map(str::to_owned), ..self }
     }
 
     pub(crate) fn since(mut self, since_ms: u64) -> Self {
@@ -80,15 +96,20 @@ impl Notice {
     }
 
     pub(crate) fn to_stored(&self) -> Fields {
-        let mut fields = json!(self.shown).as_object().cloned().unwrap_or_default();
+        let stored = Stored { shown: self.shown.clone(), switch: self.switch.clone() };
+        let mut fields = json!(stored).as_object().cloned().unwrap_or_default();
         fields.insert(CODES.to_owned(), json!(self.codes));
         fields
     }
 
     pub(crate) fn from_stored(mut fields: Fields) -> Self {
         let codes = take_codes(&mut fields);
-        let shown: operator::Notice = serde_json::from_value(fields.into()).unwrap_or_default();
-        Self { codes: Codes::stored(codes, &[&shown.title, &shown.effect, &shown.remedy]), shown }
+        let Stored { shown, switch } = serde_json::from_value(fields.into()).unwrap_or_default();
+        Self {
+            codes: Codes::stored(codes, &[&shown.title, &shown.effect, &shown.remedy]),
+            switch,
+            shown,
+        }
     }
 }
 

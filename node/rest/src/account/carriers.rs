@@ -15,8 +15,8 @@ pub struct GatewayState {
     pub server: String,
     /// Null if no switch can use it.
     pub switch: Option<String>,
-    /// `registered`, `standby`, `up`, `resting`, `registering`, `down`, `missing`, `unusable` or
-    /// `disabled`.
+    /// `registered`, `standby`, `up`, `resting`, `registering`, `down`, `missing`, `unusable`,
+    /// `unknown` or `disabled`.
     pub state: String,
     /// What is wrong.
     pub why: Option<String>,

@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 64] = [
+pub const SCRIPTS: [(&str, Packed); 65] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
@@ -18,8 +18,9 @@ pub const SCRIPTS: [(&str, Packed); 64] = [
     ("fipple_ptime.lua", packed!("fipple_ptime.lua")),
     ("fipple_headers.lua", packed!("fipple_headers.lua")),
     ("fipple_invite.lua", packed!("fipple_invite.lua")),
-    ("fipple_gateway.lua", packed!("fipple_gateway.lua")),
     ("fipple_redirect.lua", packed!("fipple_redirect.lua")),
+    ("fipple_gateway.lua", packed!("fipple_gateway.lua")),
+    ("fipple_outcomes.lua", packed!("fipple_outcomes.lua")),
     ("fipple_outside.lua", packed!("fipple_outside.lua")),
     ("fipple_dial.lua", packed!("fipple_dial.lua")),
     ("fipple_standby.lua", packed!("fipple_standby.lua")),

@@ -50,6 +50,9 @@ const PROFILE: &str = "external";
 pub const EMERGENCY_GATEWAYS: [&str; 2] =
     ["fipple_emergency_gateway", "fipple_second_emergency_gateway"];
 
+/// The first one's value until somebody names a gateway.
+pub const NO_EMERGENCY_GATEWAY: &str = "emergency";
+
 /// The longest reason, in characters. The standard ones are shorter.
 const REASON_MAX: usize = 64;
 
@@ -74,6 +77,8 @@ pub struct GatewayState {
     pub is_up: bool,
     /// Whether the server answers no pings, although calls go there.
     pub is_silent: bool,
+    /// Whether it is pinged, and has no answer to its credit. A new gateway is up all the same.
+    pub is_unconfirmed: bool,
 }
 
 impl GatewayState {
@@ -92,11 +97,11 @@ pub fn states_of_gateways(xml: &str) -> BTreeMap<String, GatewayState> {
         };
         let number = |name: &str| value(name).and_then(|value| value.parse().ok()).unwrap_or(0_u64);
         let is_up = value("status")? == "UP";
-        let is_asked = number("pingfreq") > 0 && number("uptime-usec") > ASKED_TWICE_US;
-        let is_silent = is_up && is_asked && value("pingcount") == Some("0");
+        let is_unconfirmed = number("pingfreq") > 0 && value("pingcount") == Some("0");
+        let is_silent = is_up && is_unconfirmed && number("uptime-usec") > ASKED_TWICE_US;
         Some((
             value("name")?.to_owned(),
-            GatewayState { word: value("state")?.to_owned(), is_up, is_silent },
+            GatewayState { word: value("state")?.to_owned(), is_up, is_silent, is_unconfirmed },
         ))
     });
     gateways.collect()
@@ -113,6 +118,7 @@ pub fn emergency_problem(
     }
     let why = emergency.iter().map(|name| match states.contains_key(name) {
         true => message!("the gateway {0} is down", name),
+        false if name == NO_EMERGENCY_GATEWAY => "no trunk has been chosen for them".into(),
         false => message!("there is no gateway {0}", name),
     });
     let why = why.reduce(|one, other| message!("{0}, and {1}", one, other));
@@ -255,6 +261,7 @@ mod tests {
         assert_eq!(problem(&["a"]), "");
         assert_eq!(problem(&["b", "a"]), "");
         assert_eq!(problem(&["b", "c"]), "the gateway b is down, and there is no gateway c");
+        assert_eq!(problem(&["emergency"]), "no trunk has been chosen for them");
         assert_eq!(problem(&[]), "no gateway is named for them");
     }
 

@@ -55,6 +55,6 @@ pub use fallback::Fallback;
 pub use fence::Fence;
 pub use folders::Folders;
 pub use gateways::{
-    EMERGENCY_GATEWAYS, GatewayState, LIFELINE, PROBE, REASONS, REGISTRARS, emergency_problem,
-    is_tie_line, is_trunk, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, LIFELINE, NO_EMERGENCY_GATEWAY, PROBE, REASONS, REGISTRARS,
+    emergency_problem, is_tie_line, is_trunk, states_of_gateways,
 };

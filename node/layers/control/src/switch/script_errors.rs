@@ -18,6 +18,7 @@ const SOURCES: [&str; 2] = ["mod_lua.cpp", "switch_cpp.cpp"];
 /// Enough for a path and a reason, in the title of a notice.
 const SUMMARY_MAX_CHARS: usize = 300;
 
+#[derive(Clone, PartialEq, Eq)]
 pub struct ScriptError {
     pub at_ms: u64,
     pub text: String,
@@ -50,6 +51,11 @@ pub async fn latest(connection: &Connection) -> Result<Option<ScriptError>, Refu
         let text = String::from_utf8(from_hex(hex)?).ok()?;
         Some(ScriptError { at_ms: at_ms.parse().ok()?, text })
     }))
+}
+
+/// Forgets the latest error, because its cause is gone.
+pub async fn forget(connection: &Connection) -> Result<(), Refusal> {
+    connection.api(&format!("hash delete/{KEY}")).await.map(drop)
 }
 
 /// The error in a `log/data` frame, if it is one of fipple's scripts.

@@ -140,6 +140,12 @@ fn described(
         };
         return ("standby", Some(why.into()));
     }
+    if state.is_up && state.is_unconfirmed && !state.is_silent {
+        return (
+            "unknown",
+            Some("calls go there, but the server has not answered a ping yet".into()),
+        );
+    }
     if state.is_up {
         let why = match registers {
             true => {
@@ -148,39 +154,56 @@ fn described(
             }
             false => {
                 "the server answers no OPTIONS requests. Emergency calls go there nevertheless. If \
-                 it ignores them always, set \"ping\": false"
+                 it ignores them always, turn pings off (--no-ping)"
             }
         };
-        let word = if registers { "registered" } else { "up" };
+        let word = match (registers, state.is_silent) {
+            (true, _) => "registered",
+            (false, true) => "unknown",
+            (false, false) => "up",
+        };
         return (word, (is_silent || state.is_silent).then(|| why.into()));
     }
+    if registers && reason.is_empty() && state.word != "FAIL_WAIT" {
+        return ("registering", None);
+    }
+    ("down", Some(why_down(reason, registers, is_tls)))
+}
+
+/// Whether a gateway's reason leaves open that no response has arrived at all.
+pub fn may_be_unanswered(reason: &str) -> bool {
+    matches!(reason.split(' ').next(), Some("" | "408" | "503"))
+}
+
+/// Explains what the switch has stored about a gateway that is down, such as `403 Forbidden`.
+pub fn why_down(reason: &str, registers: bool, is_tls: bool) -> Message {
     let status = reason.split(' ').next().unwrap_or_default();
-    let is_unanswered = matches!(status, "408" | "503") || status.is_empty() && !registers;
+    let is_unanswered = may_be_unanswered(reason);
     let why = match status {
         _ if is_unanswered && !registers => {
             let why = "the server does not answer. If calls work nevertheless, it ignores OPTIONS: \
-                       set \"ping\": false";
+                       turn pings off (--no-ping)";
             if reason.is_empty() {
                 why.into()
             } else {
                 message!("{0} ({1})", Message::from(why), reason)
             }
         }
-        "" if state.word != "FAIL_WAIT" => return ("registering", None),
         "" => "the registration failed. The next attempt will show why".into(),
         _ if is_unanswered => {
             message!("the server does not answer: check its name and the firewall ({0})", reason)
         }
-        "401" | "403" | "407" => {
+        // Sofia-SIP makes up a 904 when its credentials are challenged again.
+        "401" | "403" | "407" | "904" => {
             message!("the carrier refuses the username or the password ({0})", reason)
         }
         "404" => message!("the carrier does not know the username ({0})", reason),
         _ => message!("the carrier refuses the registration ({0})", reason),
     };
     if is_tls && is_unanswered {
-        return ("down", Some(message!("{0}. {1}", why, Message::from(CERTIFICATE))));
+        return message!("{0}. {1}", why, Message::from(CERTIFICATE));
     }
-    ("down", Some(why))
+    why
 }
 
 #[cfg(test)]

@@ -43,6 +43,13 @@ impl Trunk {
         self.succession.iter().chain(&self.active).map(String::as_str).find(|it| !has_failed(it))
     }
 
+    /// The switches to which another one carries its calls; none if it calls out itself.
+    pub(crate) fn relays_for(&self, switch: &str) -> Option<Vec<String>> {
+        let has = |list: &[String]| list.iter().any(|it| it == switch);
+        let ahead = self.succession.iter().take_while(|it| *it != switch).cloned();
+        (!has(&self.switches) || self.is_single && !has(&self.active)).then(|| ahead.collect())
+    }
+
     /// Whether the registration can move.
     pub(super) fn has_standby(&self) -> bool {
         self.active.len() < self.switches.len()
@@ -90,6 +97,34 @@ fn place(
 }
 
 impl Carriers {
+    /// The gateways that a switch uses through other switches, each with those switches.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub async fn relayed(
+        &self,
+        catalog: &Catalog,
+        switch: &str,
+    ) -> Result<Vec<(String, Vec<String>)>, Error> {
+        let mut book = self.book.lock().await;
+        book.refresh(&self.documents).await?;
+        let mut all = Vec::new();
+        for ((account, id), fields) in book.carriers() {
+            let Some(settings) = fields.map(|it| fipple_model::Trunk::new(id, it)) else {
+                continue;
+            };
+            // Placing each trunk for each switch would take too long.
+            let may_be =
+                !settings.is_for(switch) || settings.registration() == Some(Registration::Single);
+            if may_be && settings.takes_calls() && catalog.may_serve(switch, account) {
+                for trunk in trunks_of(catalog, (account, id), settings.fields) {
+                    all.extend(trunk.relays_for(switch).map(|relays| (trunk.gateway, relays)));
+                }
+            }
+        }
+        Ok(all)
+    }
+
     /// The trunks of all accounts that this node keeps.
     ///
     /// # Errors

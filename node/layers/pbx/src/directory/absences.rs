@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::hex::to_hex;
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::is_tie_line;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
@@ -17,7 +18,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::phone::is_name;
-use super::{Directory, device_of_registration};
+use super::{Directory, device_of_registration, registered_name};
 
 /// The realm of the notes in the hash is this prefix and the account's ID.
 const REALM: &str = "fipple_phones.";
@@ -25,6 +26,9 @@ const REALM: &str = "fipple_phones.";
 /// The realm of the notes about unknown logins is this prefix and the ID of the account whose realm
 /// they named, or `none`.
 const UNKNOWN_LOGINS: &str = "fipple_strangers.";
+
+/// The realm with when each phone was last refused, by its registration name in hex.
+pub const REFUSED_PHONES: &str = "fipple_wrong_passwords";
 
 /// How many of these notes an account has. Scanners try thousands of names, so a new one replaces
 /// the note in its slot.
@@ -118,6 +122,10 @@ impl Absences {
                 _ => return Ok(()),
             },
         };
+        if let (Reason::Refused, Some(name)) = (reason, registered_name(&account, &device)) {
+            let key = to_hex(name.as_bytes());
+            api.run(&format!("hash insert/{REFUSED_PHONES}/{key}/{at_ms}")).await?;
+        }
         let text = format!("{} {at_ms} {address}", reason.word());
         api.run(&format!("hash insert/{REALM}{account}/{device}/{text}")).await?;
         Ok(())

@@ -30,7 +30,9 @@ mod tickets;
 use std::sync::Arc;
 
 pub(crate) use absences::Absences;
-pub use absences::{notes_command, read_notes, read_unknown_logins, unknown_logins_command};
+pub use absences::{
+    REFUSED_PHONES, notes_command, read_notes, read_unknown_logins, unknown_logins_command,
+};
 pub use answer::NOT_FOUND;
 use answer::{User, document, domain};
 use book::Book;

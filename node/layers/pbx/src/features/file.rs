@@ -98,10 +98,9 @@ impl Features {
             if has(&trunk.succession) || has(&trunk.active) {
                 lines.push(format!("offers {}", trunk.gateway));
             }
-            if !has(&trunk.switches) || trunk.is_single && !has(&trunk.active) {
-                let ahead = trunk.succession.iter().take_while(|it| *it != switch);
-                lines.push(line(&format!("trunk {}", trunk.gateway), ahead.clone()));
-                named.extend(ahead.cloned());
+            if let Some(ahead) = trunk.relays_for(switch) {
+                lines.push(line(&format!("trunk {}", trunk.gateway), &ahead));
+                named.extend(ahead);
             }
         }
         for other in named {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_control::calls::Calls;
+use fipple_control::switch::NO_EMERGENCY_GATEWAY;
 use fipple_pbx::catalog::{Catalog, Listed};
 use fipple_store::documents::Documents;
 use serde_json::{Map, Value};
@@ -18,9 +19,6 @@ use super::settings::Settings;
 /// The inherited settings. Each is also a switch's global variable, with the prefix `fipple_`.
 const SETTINGS: [&str; 4] =
     [GATEWAY, "second_emergency_gateway", "emergency_numbers", "emergency_test_number"];
-
-/// The gateway of a switch on which nobody has named one.
-const PLACEHOLDER: &str = "emergency";
 
 /// How often the copy is compared. That normally takes two documents.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -103,7 +101,7 @@ async fn variables(calls: Calls, switch: String) -> Option<Map<String, Value>> {
         let reply =
             calls.switch_api(&switch, &format!("global_getvar fipple_{name}")).await.ok()?;
         let value = reply.trim().replace('|', ",");
-        if !value.is_empty() && !value.starts_with('-') && value != PLACEHOLDER {
+        if !value.is_empty() && !value.starts_with('-') && value != NO_EMERGENCY_GATEWAY {
             settings.insert(name.to_owned(), value.into());
         }
     }

@@ -2,13 +2,18 @@
 
 use std::collections::BTreeMap;
 
+use fipple_pbx::catalog::Switches;
 use fipple_rest::operator::Severity;
 
+use super::causes::{explains, is_cause};
 use crate::notice::Notice;
 
-/// How long a problem must last, or be gone, before people are notified, in milliseconds. A node
-/// that restarts for an upgrade is back sooner, and a flapping problem makes one notice.
-pub(super) const HOLD_MS: u64 = 25_000;
+/// How long a problem must last before people are notified, in milliseconds: three rounds. A node
+/// that restarts for an upgrade is back sooner.
+const HOLD_MS: u64 = 25_000;
+
+/// How long it must be gone: two rounds, so that one lucky sample sends no all-clear.
+const CLEAR_MS: u64 = 10_000;
 
 /// How often a notice is stored again while it lasts, in milliseconds.
 pub(super) const RENEWAL_MS: u64 = 86_400_000;
@@ -33,6 +38,8 @@ pub(super) struct Board {
     open: BTreeMap<String, (Notice, u64)>,
     /// Since when the findings say something else than `open`, by key.
     differing: BTreeMap<String, u64>,
+    /// When each current finding was first made, by key.
+    onsets: BTreeMap<String, u64>,
 }
 
 impl Board {
@@ -43,25 +50,40 @@ impl Board {
 
     /// Compares the current problems with the open notices. Nothing changes until
     /// [`Board::stored`], so an update that could not be stored is returned again.
-    pub(super) fn compare(&mut self, findings: Vec<Notice>, now_ms: u64) -> Vec<Update> {
-        let found: BTreeMap<_, _> =
-            findings.into_iter().map(|one| (one.key.clone(), one)).collect();
+    pub(super) fn compare(
+        &mut self,
+        findings: Vec<Notice>,
+        switches: &Switches,
+        now_ms: u64,
+    ) -> Vec<Update> {
+        self.onsets = findings.iter().map(|it| (it.key.clone(), self.onset(it, now_ms))).collect();
+        let dated = |it: Notice| {
+            let since_ms = self.onset(&it, now_ms);
+            (it.key.clone(), it.since(since_ms))
+        };
+        let mut found: BTreeMap<_, _> = findings.into_iter().map(dated).collect();
+        let causes: Vec<_> = found.values().filter(|it| is_cause(it)).cloned().collect();
+        // An account's admins do not see the operator's notice about the cause.
+        let is_symptom = |notice: &Notice, of_open: bool| {
+            let mut all = causes.iter().filter(|it| self.open.contains_key(&it.key) == of_open);
+            notice.account_id.is_empty() && all.any(|it| explains(it, notice, switches))
+        };
+        found.retain(|key, it| self.open.contains_key(key) || !is_symptom(it, true));
         self.differing.retain(|key, _| found.contains_key(key) != self.open.contains_key(key));
-        let mut lasts = |key: &String| {
-            let since_ms = *self.differing.entry(key.clone()).or_insert(now_ms);
-            (now_ms.abs_diff(since_ms) >= HOLD_MS).then_some(since_ms.min(now_ms))
+        let mut lasts = |key: &String, hold_ms| {
+            now_ms.abs_diff(*self.differing.entry(key.clone()).or_insert(now_ms)) >= hold_ms
         };
         let gone = self.open.iter().filter(|(key, _)| !found.contains_key(*key));
-        let cleared = gone.filter(|(key, _)| lasts(key).is_some());
+        let cleared = gone.filter(|(key, _)| lasts(key, CLEAR_MS));
         let cleared = cleared.map(|(_, (open, _))| open.clone().cleared());
         let mut updates: Vec<_> = cleared.map(Update::Tell).collect();
-        for (key, finding) in found {
+        for (key, notice) in found {
             let Some((open, stored_ms)) = self.open.get(&key) else {
-                let raise = |since_ms| Update::Tell(finding.since(since_ms));
-                updates.extend(lasts(&key).map(raise));
+                if lasts(&key, HOLD_MS) && !is_symptom(&notice, false) {
+                    updates.push(Update::Tell(notice));
+                }
                 continue;
             };
-            let notice = finding.since(open.since_ms);
             let wait_ms = if notice == *open {
                 RENEWAL_MS
             } else if notice.severity == Severity::Critical || notice.subject() != open.subject() {
@@ -76,6 +98,18 @@ impl Board {
             }
         }
         updates
+    }
+
+    fn onset(&self, finding: &Notice, now_ms: u64) -> u64 {
+        match self.open.get(&finding.key) {
+            Some((open, _)) => open.since_ms,
+            None => self.onsets.get(&finding.key).map_or(now_ms, |it| now_ms.min(*it)),
+        }
+    }
+
+    /// Whether a notice may be raised or cleared next, which only a fresh sample can decide.
+    pub(super) fn is_undecided(&self) -> bool {
+        !self.differing.is_empty()
     }
 
     /// Notes that the log has a notice.
@@ -96,7 +130,11 @@ mod tests {
     fn play(rounds: &[(u64, Option<Notice>)]) -> Vec<(u64, &'static str)> {
         let (mut board, mut done) = (Board::default(), Vec::new());
         for (second, finding) in rounds {
-            for update in board.compare(finding.iter().cloned().collect(), second * 1_000) {
+            for update in board.compare(
+                finding.iter().cloned().collect(),
+                &Switches::default(),
+                second * 1_000,
+            ) {
                 let (word, notice) = match update {
                     Update::Tell(notice) if notice.is_cleared => ("cleared", notice),
                     Update::Tell(notice) => ("told", notice),
@@ -124,7 +162,7 @@ mod tests {
         let rounds = [1, 0, 1, 1, 1, 0, 1, 0, 0, 0, 0].into_iter().zip((0..).step_by(15));
         let rounds =
             rounds.map(|(is_wrong, second)| (second, disk("full").filter(|_| is_wrong == 1)));
-        assert_eq!(play(&rounds.collect::<Vec<_>>()), [(60, "told"), (135, "cleared")]);
+        assert_eq!(play(&rounds.collect::<Vec<_>>()), [(60, "told"), (120, "cleared")]);
     }
 
     #[test]

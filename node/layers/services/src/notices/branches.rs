@@ -11,10 +11,8 @@ use fipple_rest::operator::ZoneAccount;
 use fipple_store::documents::database_of;
 use futures_util::future::join_all;
 
+use super::phones::REFUSAL_REPORTED_MS;
 use super::{Notice, Notices};
-
-/// How long a refused phone is reported, in milliseconds. Phones try again within half an hour.
-const REFUSAL_REPORTED_MS: u64 = 3_600_000;
 
 /// The cluster's notices that a site raises itself while it is cut off.
 const RAISED_LOCALLY: [&str; 3] = ["carriers", "emergency_calls", "resting_carriers"];

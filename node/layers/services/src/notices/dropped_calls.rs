@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use fipple_base::{Error, message};
-use fipple_pbx::records::{Record, words};
+use fipple_pbx::records::{AudioFault, Record, words};
 use fipple_store::journal::Search;
 
 use super::{Notice, Notices};
@@ -14,15 +14,20 @@ const WINDOW_MS: u64 = 3_600_000;
 /// The switch waits 32 seconds for an ACK, so a longer call has had one.
 const ACKNOWLEDGED_SECONDS: u64 = 35;
 
+/// On a trunk, it waits 5 seconds: `timer-T1X64` in `external.xml`.
+const TRUNK_ACKNOWLEDGED_SECONDS: u64 = 6;
+
 /// One dropped call can be a phone that lost its network. This many point to the configuration.
 const CRITICAL_CALLS: usize = 2;
 
 /// Whether a leg proves that its caller's in-dialog requests reach the switch.
 fn is_acknowledged(leg: &Record) -> bool {
+    let seconds =
+        if leg.device.is_empty() { TRUNK_ACKNOWLEDGED_SECONDS } else { ACKNOWLEDGED_SECONDS };
     leg.direction == "inbound"
         && leg.answered_at_ms.is_some()
         && !leg.ack_timeout
-        && (leg.billing_seconds >= ACKNOWLEDGED_SECONDS || leg.hung_up_by == "caller")
+        && (leg.billing_seconds >= seconds || leg.hung_up_by == "caller")
 }
 
 /// How many calls each switch has dropped since an affected peer last had a good one. Phones and
@@ -34,10 +39,13 @@ fn unresolved<'a>(dropped: &'a [Record], latest: &[Record]) -> BTreeMap<&'a str,
     }
     let mut counts = BTreeMap::new();
     for ((switch, _), legs) in by_profile {
+        // If no RTP came either, the whole path was down, and any call shows that it is back.
+        let was_down = legs.iter().all(|leg| leg.audio_fault().is_some_and(AudioFault::is_total));
         let is_proof = |good: &&Record| {
             let is_same_peer =
                 |bad: &&Record| (&bad.device, &bad.carrier) == (&good.device, &good.carrier);
-            good.switch == switch && is_acknowledged(good) && legs.iter().any(is_same_peer)
+            let is_good = is_acknowledged(good) || was_down && good.has_audio();
+            good.switch == switch && is_good && legs.iter().any(is_same_peer)
         };
         let fixed_at_ms = latest.iter().filter(is_proof).map(|good| good.created_at_ms).max();
         for _ in legs.iter().filter(|bad| Some(bad.created_at_ms) > fixed_at_ms) {

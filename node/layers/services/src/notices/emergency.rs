@@ -1,16 +1,18 @@
 //! Tells an office's own admins that its emergency calls would fail, lack an address, or alert
 //! nobody.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::message::Coded;
 use fipple_base::{Error, message};
 use fipple_callflow::number::has_emergency_numbers;
+use fipple_control::switch::GatewayState;
 use fipple_control::switch::scripts::{Feature, Features, Spool, SpoolError};
 use fipple_model::MailServer;
 use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::emergency::{Route, Site};
 use fipple_pbx::emergency_numbers::country;
+use fipple_pbx::tie_lines;
 use fipple_pbx::webhook_events::EMERGENCY_CALL;
 use fipple_protocol::peer::Refusal;
 use fipple_rest::operator;
@@ -18,6 +20,7 @@ use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use fipple_store::journal::{MAIL, receiver_of};
 use futures_util::future::{join, join_all};
 
+use super::trunk_faults::Faults;
 use super::warnings::{about_accounts, as_notices};
 use super::{Notice, Notices};
 use crate::emergency_alerts::{Alert, Office, Phone, spool};
@@ -69,15 +72,50 @@ impl Notices {
         Some(Surveyed { name, site: site?, waiting })
     }
 
-    async fn site(&self, switch: &str) -> Option<Site> {
+    /// A switch's emergency settings and gateways, including those that it uses through other
+    /// switches. None if it does not reply in time.
+    pub async fn site(&self, switch: &str) -> Option<Site> {
         let mut site = Site::ask(&self.calls, switch).await?;
-        if !self.cluster.members().borrow().has_live_full_member() {
-            // Only the full check sees that a trunk on standby is gone with the site's link.
-            for gateway in self.gateways_down(switch).await {
-                site.states.entry(gateway).and_modify(|state| state.is_up = false);
+        for (gateway, fault) in self.trunk_faults(switch).await? {
+            site.states.entry(gateway).and_modify(|state| fault.apply(state));
+        }
+        let mut others = BTreeMap::new();
+        for (gateway, relays) in self.carriers.relayed(&self.catalog, switch).await.ok()? {
+            let best = site.states.entry(gateway.clone()).or_default();
+            for relay in relays {
+                if best.is_up && !best.is_silent {
+                    break;
+                }
+                if !others.contains_key(&relay) {
+                    others.insert(relay.clone(), self.faults_of_relay(switch, &relay).await);
+                }
+                let Some(faults) = &others[&relay] else { continue };
+                let mut state = GatewayState { is_up: true, ..GatewayState::default() };
+                if let Some(fault) = faults.get(&gateway) {
+                    fault.apply(&mut state);
+                }
+                if state.is_up {
+                    *best = state;
+                }
             }
         }
         Some(site)
+    }
+
+    /// None if a switch cannot call through that other one.
+    async fn faults_of_relay(&self, switch: &str, relay: &str) -> Option<Faults> {
+        let reports = self.health.reports().await;
+        let tie = reports.get(switch)?.tie_faults.get(relay);
+        if tie.is_some_and(|it| *it != tie_lines::Fault::Unencrypted) {
+            return None;
+        }
+        if self.cluster.is_full(self.cluster.local()) {
+            reports.get(relay).filter(|it| it.serves_calls())?;
+            return self.trunk_faults(relay).await;
+        }
+        // An edge may not ask another site's switch. The lead reports its trunks.
+        let members = self.cluster.members().borrow().clone();
+        members.attachments().any(|(_, it)| it.name == relay).then(Faults::new)
     }
 
     /// A switch that is only slow counts as having no calls.
@@ -153,29 +191,34 @@ impl Notices {
         Ok(found.into_iter().map(Notice::coded).collect())
     }
 
-    /// Whether each account on a switch has a working route, although the switch has none itself.
-    pub(super) async fn has_routes_for_all(&self, switch: &str) -> Result<bool, Error> {
-        let Some(site) = self.site(switch).await else { return Ok(false) };
+    /// The gateways that a switch's phones would try in vain; none if all have a working route.
+    pub(super) async fn failing_routes(&self, switch: &str) -> Result<Option<Vec<Route>>, Error> {
+        let Some(site) = self.site(switch).await else { return Ok(Some(Vec::new())) };
+        let mut failing = None;
         for account in self.accounts.with_phones() {
-            if self.catalog.may_serve(switch, &account)
-                && self.outlook(&site, &account).await? != Outlook::Works
-            {
-                return Ok(false);
+            if self.catalog.may_serve(switch, &account) {
+                let (outlook, routes) = self.outlook(&site, &account).await?;
+                if outlook != Outlook::Works {
+                    failing.get_or_insert_with(Vec::new).extend(routes);
+                }
             }
         }
-        Ok(true)
+        Ok(failing)
     }
 
-    /// The best route of the phone that is worst off.
-    async fn outlook(&self, site: &Site, account: &str) -> Result<Outlook, Error> {
-        let mut worst = Outlook::Works;
+    /// How the phone that is worst off would fare, and its routes.
+    async fn outlook(&self, site: &Site, account: &str) -> Result<(Outlook, Vec<Route>), Error> {
+        let mut worst = (Outlook::Works, Vec::new());
         let Review { gateways, phones, .. } = self.accounts.review_of(account);
         let some_have_none = gateways.values().sum::<usize>() < phones.max(1);
         let mut all: Vec<_> = gateways.into_keys().map(Some).collect();
         all.extend(some_have_none.then_some(None));
         for own in all {
             let routes = self.carriers.emergency_routes(site, account, own.as_deref()).await?;
-            worst = worst.max(routes.iter().map(Outlook::of).min().unwrap_or(Outlook::NoRoute));
+            let best = routes.iter().map(Outlook::of).min().unwrap_or(Outlook::NoRoute);
+            if best > worst.0 {
+                worst = (best, routes);
+            }
         }
         Ok(worst)
     }
@@ -187,7 +230,7 @@ impl Notices {
     ) -> Result<Option<Notice>, Error> {
         let mut outlooks = BTreeSet::new();
         for Surveyed { name, site, .. } in switches {
-            outlooks.insert((self.outlook(site, office.id).await?, name));
+            outlooks.insert((self.outlook(site, office.id).await?.0, name));
         }
         let check = "Check the carrier and the internet connection, or contact your operator.";
         let (title, remedy) = match outlooks.last() {
@@ -201,9 +244,10 @@ impl Notices {
                 message!("Emergency calls fail on {0}: all their carriers are down", switch),
                 check,
             ),
-            Some((Outlook::Silent, switch)) => {
-                (message!("Emergency calls may fail on {0}: no carrier responds", switch), check)
-            }
+            Some((Outlook::Silent, switch)) => (
+                message!("Emergency calls may fail on {0}: no carrier is known to work", switch),
+                check,
+            ),
             None => (
                 "Emergency calls may fail: no switch responds".into(),
                 "Check that the switch is running, or contact your operator.",

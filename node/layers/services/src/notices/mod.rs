@@ -3,35 +3,43 @@
 //! Each node looks at its own `machine`. One full member, the lead, also looks at the cluster: its
 //! `members` and switches, `warnings` about accounts and carriers, `deliveries` that fail, bad
 //! `sound`, `sip` and `dropped_calls`. Services add their own findings, through `HealthCheck`.
-//! `board` decides when a finding becomes a notice. The log keeps it, so every node can list it,
-//! and `telling` sends the event, the webhook and the email.
+//! `board` decides when a finding becomes a notice, and `causes` which ones are only symptoms. The
+//! log keeps it, so every node can list it, and `telling` sends the event, webhook and email.
 
 mod audio_store;
 mod board;
 mod branches;
 mod callbacks;
 mod callers;
+mod causes;
 mod clock;
 mod collisions;
+mod crashes;
 mod deliveries;
 mod documents;
 mod dropped_calls;
 mod emergency;
 #[cfg(feature = "server")]
 pub(crate) mod fraud;
+mod gateways;
 mod machine;
 mod members;
 mod namesakes;
 mod outages;
 mod outbound;
+mod phones;
 mod returning;
 mod scripts;
+mod silence;
 mod sip;
 mod sound;
 mod storage;
 mod switches;
 mod telling;
 mod ties;
+mod trunk_faults;
+#[cfg(feature = "server")]
+mod trunk_tls;
 mod trunks;
 mod unalerted;
 pub(crate) mod warnings;
@@ -61,6 +69,7 @@ use fipple_protocol::NodeId;
 use fipple_rest::operator;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use fipple_store::journal::{Entry, Kind, Log, Search};
+use futures_util::future::join;
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
 pub use returning::how_to_replace;
 pub(crate) use scripts::ScriptWatch;
@@ -69,11 +78,13 @@ use tokio::time::sleep;
 use crate::health::{self, HealthCheck};
 pub(crate) use crate::notice::Notice;
 
-/// How often a node looks at what it has in memory.
+/// How often a node looks at what it has in memory, and for signs of failing calls.
 const ROUND: Duration = Duration::from_secs(15);
 
-/// In every so many rounds it also asks switches, accounts and the log.
+/// In every so many rounds it also asks switches, accounts and the log: more often while that finds
+/// something critical, and in each round while something changes.
 const THOROUGH_ROUNDS: u32 = 4;
+const CRITICAL_ROUNDS: u32 = 2;
 
 /// The notices of the cluster. Cloning is cheap: clones are the same notices.
 #[derive(Clone)]
@@ -104,6 +115,16 @@ struct Watch {
     was_lead: Option<bool>,
     /// What it found when it last looked thoroughly.
     thorough: Vec<Notice>,
+    trunks: trunk_faults::Seen,
+}
+
+impl Watch {
+    fn is_due(&self, round: u32) -> bool {
+        let is_critical =
+            self.thorough.iter().any(|it| it.severity == operator::Severity::Critical);
+        round.is_multiple_of(if is_critical { CRITICAL_ROUNDS } else { THOROUGH_ROUNDS })
+            || self.board.is_undecided()
+    }
 }
 
 impl Notices {
@@ -122,6 +143,11 @@ impl Notices {
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
         if account.is_none() {
             self.add_own_storage(&mut notices);
+            // A symptom may have come first, or from another node.
+            let causes: Vec<_> =
+                notices.iter().filter(|it| causes::is_cause(it)).cloned().collect();
+            let switches = self.catalog.now();
+            notices.retain(|one| !causes.iter().any(|it| causes::explains(it, one, &switches)));
         }
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
         Ok((notices.into_iter().map(Notice::coded).collect(), unanswered))
@@ -159,20 +185,28 @@ impl Notices {
     }
 
     /// Looks for what needs attention, until it is canceled.
-    pub(crate) async fn run(self, checks: Vec<Arc<dyn HealthCheck>>) {
+    pub(crate) async fn run(self, mut checks: Vec<Arc<dyn HealthCheck>>) {
+        let crashes = Arc::new(crashes::Crashes::default());
+        checks.push(crashes.clone());
+        join(crashes.watch(&self.cluster), self.keep_looking(checks)).await;
+    }
+
+    async fn keep_looking(&self, checks: Vec<Arc<dyn HealthCheck>>) {
         let mut watch = Watch { checks, ..Watch::default() };
         for round in (0..THOROUGH_ROUNDS).cycle() {
             sleep(ROUND).await;
-            if let Err(error) = self.look(&mut watch, round == 0).await {
+            if let Err(error) = self.look(&mut watch, round).await {
                 tracing::warn!(%error, "cannot update the notices, retrying");
             }
         }
     }
 
-    async fn look(&self, watch: &mut Watch, is_thorough: bool) -> Result<(), Error> {
+    async fn look(&self, watch: &mut Watch, round: u32) -> Result<(), Error> {
         let (own, is_lead) = (self.cluster.local().to_string(), self.is_lead());
+        let is_thorough =
+            is_lead && (self.have_trunks_changed(&mut watch.trunks).await || watch.is_due(round));
         // Another node may have been the lead meanwhile, as on the other side of a partition.
-        if watch.was_lead != Some(is_lead) || is_lead && is_thorough {
+        if watch.was_lead != Some(is_lead) || is_thorough {
             let all = Search { spares_edges: true, ..Search::all(None) };
             let (stored, _) = self.stored(all).await?;
             let is_own = |(notice, _): &(Notice, u64)| {
@@ -197,11 +231,14 @@ impl Notices {
             }
             findings.extend(self.about_namesakes());
             findings.extend(self.about_sip().await);
+            findings.extend(self.about_silence().await?);
+            findings.extend(self.about_dropped_calls().await?);
+            findings.extend(self.about_phones().await);
             findings.extend(watch.thorough.iter().cloned());
         }
-        let now_ms = self.log.now_ms();
+        let (now_ms, switches) = (self.log.now_ms(), self.catalog.now());
         let mut outcome = Ok(());
-        for update in watch.board.compare(findings, now_ms) {
+        for update in watch.board.compare(findings, &switches, now_ms) {
             // One that fails must not keep people from hearing of the others.
             match self.carry_out(update, now_ms).await {
                 Ok(notice) => watch.board.stored(notice, now_ms),
@@ -234,8 +271,6 @@ impl Notices {
         findings.extend(self.about_collisions().await?);
         findings.extend(self.about_outbound_calls());
         findings.extend(self.about_sound().await?);
-        findings.extend(self.about_dropped_calls().await?);
-        findings.extend(self.about_phones().await);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);
         for check in checks {

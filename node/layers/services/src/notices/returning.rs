@@ -36,6 +36,13 @@ impl Notices {
                 message!("A new machine, {0}, has joined at its address. {1}", new.name, how)
             });
         }
+        // An edge dials this node.
+        let theirs = members.all.get(&silent).filter(|_| self.cluster.is_full(silent));
+        let port = theirs.and_then(|it| it.address.as_ref()?.rsplit(':').next()?.parse().ok());
+        let port: u16 = port.unwrap_or(self.cluster.address().port());
+        let notice = notice.with_remedy(|usual| {
+            message!("{0} If it is running, allow UDP port {1} between the machines.", usual, port)
+        });
         let Some(seed) = self.seed_for(silent, &switches, members) else { return notice };
         let verb = if old.is_some() { "up" } else { "node" };
         notice.with_remedy(|usual| {

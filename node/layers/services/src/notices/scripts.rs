@@ -24,7 +24,7 @@ const FIRST_PAUSE: Duration = Duration::from_secs(5);
 /// Less than a finding has to last, so a test in the middle of an upgrade raises no notice.
 const INTERVAL: Duration = Duration::from_secs(20);
 
-/// How long a Lua error is a notice, in milliseconds. Nothing else shows that its cause is gone.
+/// How long a Lua error is a notice, in milliseconds, unless something is repaired.
 const SHOWN_MS: u64 = 3_600_000;
 
 /// Watches the attached switches. Their entries lapse when this node detaches.
@@ -33,10 +33,12 @@ pub(crate) struct ScriptWatch {
     switches: Mutex<BTreeMap<String, Weak<Mutex<Found>>>>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Found {
     self_test: Option<Notice>,
     error: Option<ScriptError>,
+    /// The scripts' sizes when they last passed.
+    sizes: String,
 }
 
 #[async_trait]
@@ -51,11 +53,9 @@ impl SwitchService for ScriptWatch {
                 listening = script_errors::listen(connection).await;
             }
             // A switch that does not answer keeps its findings.
-            if let Ok(notice) = self_test(switch, &api).await {
-                found.locked().self_test = notice;
-            }
-            if let Ok(error) = script_errors::latest(connection).await {
-                found.locked().error = error;
+            let before = found.locked().clone();
+            if let Ok(now) = examine(switch, &api, before).await {
+                *found.locked() = now;
             }
             sleep(INTERVAL).await;
         }
@@ -81,6 +81,25 @@ impl HealthCheck for ScriptWatch {
         });
         notices
     }
+}
+
+async fn examine(switch: &str, api: &SwitchApi, before: Found) -> Result<Found, Refusal> {
+    /// In the switch's hash: see `fipple_selftest.lua`.
+    const PASSED: &str = "fipple_scripts/passed";
+    let mut error = script_errors::latest(api.0.connection()).await?;
+    if error != before.error {
+        // A new test may find the cause, such as a full disk.
+        api.run(&format!("hash delete/{PASSED}")).await?;
+    }
+    let self_test = self_test(switch, api).await?;
+    let passed = api.run(&format!("hash select/{PASSED}")).await?;
+    let sizes = passed.split_once(':').unwrap_or_default().1.to_owned();
+    let was_edited = before.error.is_some() && sizes != before.sizes;
+    if self_test.is_none() && (before.self_test.is_some() || was_edited) {
+        script_errors::forget(api.0.connection()).await?;
+        error = None;
+    }
+    Ok(Found { self_test, error, sizes })
 }
 
 async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refusal> {
@@ -117,6 +136,6 @@ fn lua_error(switch: &str, error: &str) -> Notice {
         message!("A script has failed on switch {0}: {1}", switch, error),
         "A call may have failed, or a file was not collected.",
         "See FreeSWITCH's log. Unless the disk or its permissions are the cause, report a bug. \
-         This notice clears an hour after the last error.",
+         This notice clears when the scripts are repaired, or an hour after the last error.",
     )
 }

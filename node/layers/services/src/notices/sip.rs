@@ -1,14 +1,9 @@
-//! Notices about SIP on the switches: profiles, version, public address, phones and logins.
-
-use std::collections::BTreeMap;
+//! Notices about SIP on the switches: profiles, version, public address and logins.
 
 use fipple_base::message;
 use fipple_control::switch::version::SECURE_VERSION;
-use fipple_model::Device;
 use fipple_pbx::accounts::reviews::Named;
-use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::sip_health::{Report, StaleAddress};
-use fipple_store::documents::{BROWSER_DEVICE, database_of};
 
 use super::{Notice, Notices};
 
@@ -17,41 +12,6 @@ impl Notices {
         let reports = self.health.reports().await;
         let each = reports.iter().flat_map(|(switch, report)| findings(switch, report));
         each.chain(super::ties::findings(&self.catalog.now(), &reports)).collect()
-    }
-
-    /// One notice per account, so that a site's outage does not send an email for each phone.
-    pub(super) async fn about_phones(&self) -> Vec<Notice> {
-        let mut accounts: BTreeMap<String, Named> = BTreeMap::new();
-        for (switch, report) in self.health.reports().await {
-            let unreachable = self.health.unreachable(&switch, &report).await;
-            for name in unreachable.keys() {
-                if let Some((account, device)) = device_of_registration(name)
-                    && self.is_expected_at(&switch, account, device).await
-                    && let Some(name) = self.name_of(account, device).await
-                {
-                    accounts.entry(account.to_owned()).or_default().add(|| name);
-                }
-            }
-        }
-        let notice = |(account, phones): (String, Named)| {
-            Notice::new(
-                format!("phones_unreachable/{account}"),
-                message!("Phones are unreachable: {0}", phones.message()),
-                "They do not ring, and their callers get voicemail.",
-                "Check their power and network. If their router drops idle UDP mappings, switch \
-                 them to TCP or TLS. Disable phones that are no longer in use.",
-            )
-            .of_account(&account)
-        };
-        accounts.into_iter().map(notice).collect()
-    }
-
-    /// False for a browser tab, and for a phone that is disabled or has moved to another switch.
-    async fn is_expected_at(&self, switch: &str, account: &str, device: &str) -> bool {
-        let fields = self.document(&database_of(account), device).await;
-        !device.starts_with(BROWSER_DEVICE)
-            && Device::new(device, &fields).last_switch().is_none_or(|home| home == switch)
-            && self.directory.may_register(account, device).await.unwrap_or(true)
     }
 
     pub(super) fn about_guessing(&self) -> Option<Notice> {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use fipple_base::message;
 use fipple_base::message::Message;
-use fipple_cluster::SwitchTrouble;
+use fipple_cluster::{SwitchFact, SwitchTrouble};
 use fipple_pbx::catalog::{Control, Listed, Switches};
 use fipple_protocol::peer::{Request, Response};
 use fipple_protocol::{Fence, NodeId};
@@ -93,17 +93,24 @@ fn down(control: &Control<'_>) -> Notice {
     let cause = match control.trouble() {
         Some(SwitchTrouble::ShutDown) => "it was shut down",
         Some(SwitchTrouble::Crashed) => "it has crashed",
-        Some(SwitchTrouble::Silent) => "its machine does not answer",
+        Some(SwitchTrouble::Silent) => "its Event Socket or its machine does not answer",
         Some(SwitchTrouble::Refused) => "it refuses the password or the address of the nodes",
         Some(SwitchTrouble::NotRunning) => "FreeSWITCH does not run there",
         Some(SwitchTrouble::Unusable) => "something is missing on it",
         None => "no living node reaches it",
     };
+    let mut remedy = message!("`fipple switch check {0}` says what to fix.", name);
+    let is_silent = |it: &&SwitchFact| {
+        it.trouble == Some(SwitchTrouble::Silent) && it.address != SwitchFact::THROUGH_KEEPER
+    };
+    if let Some(fact) = control.links.iter().map(|(_, fact)| *fact).find(is_silent) {
+        remedy = message!("Allow TCP to its Event Socket at {0}. {1}", fact.address, remedy);
+    }
     Notice::new(
         key,
         message!("No node controls switch {0}: {1}", name, Message::from(cause)),
         "New calls there fail, or go to its fallback.",
-        message!("`fipple switch check {0}` says what to fix.", name),
+        remedy,
     )
 }
 

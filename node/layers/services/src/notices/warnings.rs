@@ -1,29 +1,22 @@
 //! What the operator has to mend in accounts, carriers and switches.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use fipple_base::message::{Coded, Message};
 use fipple_base::{Error, message};
-use fipple_control::calls::Calls;
-use fipple_control::switch::handwritten::{flaws, flaws_command};
-use fipple_control::switch::{
-    EMERGENCY_GATEWAYS, GatewayState, PROBE, emergency_problem, is_trunk, states_of_gateways,
-};
+use fipple_control::switch::{GatewayState, emergency_problem};
 use fipple_pbx::accounts::reviews::{NAMED, Named, Review};
-use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_rest::operator;
 use futures_util::future::join_all;
 use tokio::time::timeout;
 
+use super::gateways::Gateways;
 use super::{Notice, Notices};
 
 /// How long a request waits until the accounts have been read. The first time, 50,000 phones take
 /// some seconds, and the node reads on when the answer is sent.
 const READING_MAX: Duration = Duration::from_secs(1);
-
-/// How long a request waits for a switch. Its answers take milliseconds.
-const SWITCH_MAX: Duration = Duration::from_secs(2);
 
 /// Something that the operator has to mend.
 #[derive(Debug, PartialEq, Eq)]
@@ -32,15 +25,23 @@ pub(super) struct Warning {
     message: Message,
     /// Whether a notice shows it without a capital, as it must if it begins with a name.
     keeps_case: bool,
+    /// The switches that have an outage, each with its cause if that is known.
+    outages: Vec<(String, Option<Message>)>,
+    /// Whether it makes no notice, because another warning has the same cause.
+    is_symptom: bool,
 }
 
 impl Warning {
     pub(super) fn new(subject: &'static str, message: Message) -> Self {
-        Self { subject, message, keeps_case: false }
+        Self { subject, message, keeps_case: false, outages: Vec::new(), is_symptom: false }
     }
 
     fn keeping_case(self) -> Self {
         Self { keeps_case: true, ..self }
+    }
+
+    fn of_outage(self, switch: &str, cause: Option<Message>) -> Self {
+        Self { outages: vec![(switch.to_owned(), cause)], ..self }
     }
 
     fn sentence(&self) -> Message {
@@ -48,28 +49,54 @@ impl Warning {
     }
 }
 
-/// The gateways of a switch, as far as they matter.
-#[derive(Debug, Default, PartialEq, Eq)]
-struct Gateways {
-    /// Whether `fipple up` runs the switch.
-    is_managed: bool,
-    /// Those for emergency calls, in the order in which they are tried. None on a switch without
-    /// phones.
-    emergency: Vec<String>,
-    /// Whether all accounts have working emergency routes without these.
-    needs_none: bool,
-    /// The states of these and of the sites' own ones; missing if the switch does not have one.
-    states: BTreeMap<String, GatewayState>,
-    /// Those that the switch does not use, because the carrier does not answer or refuses it.
-    down: Vec<String>,
-    /// What weakens the handwritten ones among the emergency gateways.
-    flaws: BTreeSet<Message>,
-    /// Those whose calls keep failing.
-    resting: Vec<String>,
+/// A warning that lists some gateways of each switch.
+struct Listing {
+    subject: &'static str,
+    chosen: fn(&Gateways) -> Vec<&String>,
+    message: fn(&Message) -> Message,
 }
 
+const LISTINGS: [Listing; 3] = [
+    Listing {
+        subject: "carriers",
+        chosen: |it| it.with_fault(true),
+        message: |all| {
+            message!(
+                "carriers do not answer, or refuse the login: {0}. `fipple carriers` says why",
+                all
+            )
+        },
+    },
+    Listing {
+        subject: "resting_carriers",
+        chosen: |it| it.with_fault(false),
+        message: |all| {
+            message!(
+                "trunks are up, but their last calls have failed: {0}. See `fipple records`",
+                all
+            )
+        },
+    },
+    Listing {
+        subject: "resting_carriers",
+        chosen: |it| it.resting.iter().collect(),
+        message: |all| {
+            message!(
+                "carriers rest, because their last five calls have failed: {0}. Ask them why, with \
+                 the times from `fipple records`",
+                all
+            )
+        },
+    },
+];
+
 /// The title of the notice for each subject of warnings, and what people notice.
-const NOTICES: [(&str, &str, &str); 9] = [
+const NOTICES: [(&str, &str, &str); 10] = [
+    (
+        "emergency_branch",
+        "A branch has no emergency gateway of its own",
+        "Its emergency calls may show another site's address, and fail while it is cut off.",
+    ),
     (
         "open_loopback",
         "All accounts can reach the nodes' machines",
@@ -125,45 +152,38 @@ impl Notices {
             return Err(error);
         }
         let review = self.accounts.reviewed();
-        let mut switches = self.examine(review.gateways.keys().cloned().collect()).await;
-        for (switch, gateways) in &mut switches {
-            if let Some(Gateways { emergency, states, needs_none, .. }) = gateways
-                && !emergency.is_empty()
-                && emergency_problem(emergency, states).is_some()
-            {
-                *needs_none = self.has_routes_for_all(switch).await?;
+        let sites: Vec<_> = review.gateways.keys().cloned().collect();
+        let names = self.attached_switches();
+        let asked: Vec<_> = names.iter().map(|it| self.examine(it, sites.clone())).collect();
+        let examined = join_all(asked).await.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let switches: Vec<_> = names.iter().cloned().zip(examined).collect();
+        let mut warnings = about_calls(&review, &switches);
+        let (mut blamed, mut missing) = (BTreeSet::new(), missing_gateways(&review, &switches));
+        // An edge has not examined the other sites' switches, which may have them.
+        if !missing.is_empty() && !self.cluster.is_full(self.cluster.local()) {
+            for switch in &names {
+                let states = self.site(switch).await.unwrap_or_default().states;
+                missing.retain(|(gateway, _)| !states.get(*gateway).is_some_and(|it| it.is_up));
             }
         }
-        let carriers = self.named(&switches, |gateways| &gateways.down).await;
-        let resting = self.named(&switches, |gateways| &gateways.resting).await;
-        let mut warnings = about_calls(&review, &switches);
-        for (gateway, phones) in missing_gateways(&review, &switches) {
-            warnings.push(about_missing_gateway(&self.name_of_gateway(gateway).await, phones));
+        for (gateway, phones) in missing {
+            let mut warning = about_missing_gateway(&self.name_of_gateway(gateway).await, phones);
+            for (switch, gateways) in &switches {
+                if let Some(cause) = gateways.as_ref().and_then(|it| it.causes.get(gateway)) {
+                    warning = warning.of_outage(switch, Some(cause.clone()));
+                    blamed.insert(gateway);
+                }
+            }
+            warnings.push(warning);
         }
         let catalog = self.catalog.now();
         let is_branch = |name: &str| {
             catalog.get(name).is_some_and(|it| it.edge.is_some() && it.home().is_some())
         };
         warnings.extend(about_branches(&review, &switches, is_branch));
-        warnings.extend(carriers.map(|carriers| {
-            Warning::new(
-                "carriers",
-                message!(
-                    "carriers do not answer, or refuse the login: {0}. `fipple carriers` says why",
-                    carriers
-                ),
-            )
-        }));
-        warnings.extend(resting.map(|resting| {
-            Warning::new(
-                "resting_carriers",
-                message!(
-                    "carriers rest, because their last five calls have failed: {0}. Ask them why, \
-                     with the times from `fipple records`",
-                    resting
-                ),
-            )
-        }));
+        for listing in &LISTINGS {
+            warnings.extend(self.about_gateways(&switches, listing, &blamed).await);
+        }
         warnings.extend(about_accounts(&review));
         #[cfg(feature = "server")]
         warnings.extend(self.about_documents().await?);
@@ -177,15 +197,23 @@ impl Notices {
         Ok(warnings)
     }
 
-    /// Some gateways of each switch, by the names of their carriers.
-    async fn named(
+    /// `blamed` are gateways that a warning about emergency calls names.
+    async fn about_gateways(
         &self,
         switches: &[(String, Option<Gateways>)],
-        chosen: fn(&Gateways) -> &Vec<String>,
-    ) -> Option<Message> {
-        let (mut first, mut more) = (Vec::new(), 0);
+        listing: &Listing,
+        blamed: &BTreeSet<&str>,
+    ) -> Option<Warning> {
+        let (mut first, mut more, mut outages) = (Vec::new(), 0, Vec::new());
         for (switch, gateways) in switches {
-            for gateway in gateways.as_ref().map_or(&[][..], |gateways| chosen(gateways)) {
+            let Some(gateways) = gateways else { continue };
+            for gateway in (listing.chosen)(gateways) {
+                let is_route =
+                    gateways.failing_routes.as_ref().is_some_and(|it| it.contains(gateway));
+                let cause = gateways.causes.get(gateway).cloned();
+                if cause.is_none() || !is_route && !blamed.contains(gateway.as_str()) {
+                    outages.push((switch.clone(), cause));
+                }
                 if first.len() < NAMED {
                     let name = self.name_of_gateway(gateway).await;
                     first.push(message!("{0} on {1}", name, switch));
@@ -195,7 +223,9 @@ impl Notices {
             }
         }
         let first = first.into_iter().reduce(|all, one| message!("{0}; {1}", all, one))?;
-        Some(if more == 0 { first } else { message!("{0} and {1} more", first, more) })
+        let all = if more == 0 { first } else { message!("{0} and {1} more", first, more) };
+        let warning = Warning::new(listing.subject, (listing.message)(&all));
+        Some(Warning { is_symptom: outages.is_empty(), outages, ..warning })
     }
 
     /// One notice for each subject of the warnings, and one for conflicts between documents.
@@ -218,106 +248,27 @@ impl Notices {
         }));
         Ok(found)
     }
-
-    pub(super) async fn gateways_down(&self, switch: &str) -> Vec<String> {
-        let found = self.examine(Vec::new()).await.into_iter().find(|(name, _)| name == switch);
-        found.and_then(|(_, gateways)| gateways).map(|it| it.down).unwrap_or_default()
-    }
-
-    pub(super) fn attached_switches(&self) -> BTreeSet<String> {
-        let members = self.cluster.members().borrow().clone();
-        let catalog = self.catalog.now();
-        let all = catalog.controls(&members, self.cluster.local()).into_iter();
-        let attached = all.filter(|it| !it.is_foreign && it.attached().is_some());
-        attached.map(|it| it.switch.name.clone()).collect()
-    }
-
-    /// The gateways of all attached switches; none of a switch that does not answer in time.
-    async fn examine(&self, sites: Vec<String>) -> Vec<(String, Option<Gateways>)> {
-        let (members, names) = (self.cluster.members().borrow().clone(), self.attached_switches());
-        let (calls, is_cut_off) = (self.calls.clone(), !members.has_live_full_member());
-        let ask = async move {
-            let one = async |switch: String| {
-                let found =
-                    timeout(SWITCH_MAX, gateways_of(&calls, &switch, &sites, is_cut_off)).await;
-                (switch, found.ok().flatten())
-            };
-            join_all(names.into_iter().map(one)).await
-        };
-        self.calls.on_control_thread(ask).await
-    }
 }
 
 /// One notice for each subject.
 pub(super) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
     let mut found = Vec::new();
     for (subject, title, effect) in NOTICES {
-        let own = warnings.iter().filter(|warning| warning.subject == subject);
-        let lines: Coded<Vec<_>> = own.map(Warning::sentence).collect();
+        let own =
+            warnings.iter().filter(|warning| warning.subject == subject && !warning.is_symptom);
+        let lines: Coded<Vec<_>> = own.clone().map(Warning::sentence).collect();
         if !lines.is_empty() {
             let remedy = Message { value: lines.join("\n"), codes: lines.codes };
-            let notice = Notice::new(subject, title, effect, remedy);
+            let outages = own.flat_map(|warning| &warning.outages);
+            let title = match outages.clone().find_map(|(_, cause)| cause.as_ref()) {
+                Some(cause) => message!("{0}: {1}", Message::from(title), cause),
+                None => title.into(),
+            };
+            let notice = Notice::new(subject, title, effect, remedy).on(outages.map(|it| &*it.0));
             found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
         }
     }
     found
-}
-
-async fn gateways_of(
-    calls: &Calls,
-    switch: &str,
-    sites: &[String],
-    is_cut_off: bool,
-) -> Option<Gateways> {
-    let ask = async |command: String| {
-        let answer = calls.switch_api(switch, &command).await.ok()?;
-        // The switch says "-ERR no reply" instead of nothing.
-        Some(
-            Some(answer.trim().to_owned())
-                .filter(|text| !text.starts_with('-'))
-                .unwrap_or_default(),
-        )
-    };
-    let is_managed = ask("global_getvar fipple_managed".to_owned()).await? == "true";
-    let mut found = Gateways { is_managed, ..Gateways::default() };
-    for variable in EMERGENCY_GATEWAYS {
-        let name = ask(format!("global_getvar {variable}")).await?;
-        found.emergency.extend(Some(name).filter(|name| !name.is_empty()));
-    }
-    // Other characters could begin another argument.
-    let is_name = |name: &&String| {
-        name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+@.-_".contains(&byte))
-    };
-    for gateway in found.emergency.iter().chain(sites).filter(is_name) {
-        let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
-        found.states.extend(states_of_gateways(&xml));
-        if found.states.contains_key(gateway) {
-            found.flaws.extend(flaws(switch, gateway, &ask(flaws_command(gateway)).await?));
-        }
-    }
-    let down = ask("sofia profile external gwlist down".to_owned()).await?;
-    found.down = down.split_whitespace().filter(|name| is_trunk(name)).map(str::to_owned).collect();
-    // A trunk that another switch registers always counts as up here, and some carriers answer no
-    // pings. But at a site that is cut off, their silence means that the trunk is gone too.
-    let silent: Vec<_> =
-        down.split_whitespace().filter_map(|name| name.strip_suffix(PROBE)).collect();
-    for gateway in if is_cut_off { silent } else { Vec::new() } {
-        let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
-        for (name, state) in states_of_gateways(&xml) {
-            if state.is_up && !state.registers() {
-                found.down.push(name.clone());
-                found.states.insert(name, GatewayState { is_up: false, ..state });
-            }
-        }
-    }
-    let failures = ask(FAILURES.to_owned()).await?;
-    if resting(&failures).next().is_some() {
-        // The switch keeps the failures of a gateway that has been removed.
-        let up = ask("sofia profile external gwlist up".to_owned()).await?;
-        let is_up = |name: &&str| up.split_whitespace().any(|one| one == *name);
-        found.resting = resting(&failures).filter(is_up).map(str::to_owned).collect();
-    }
-    Some(found)
 }
 
 /// Whether the emergency calls of all phones would get through.
@@ -328,46 +279,69 @@ fn about_calls(review: &Review, switches: &[(String, Option<Gateways>)]) -> Vec<
         return warnings;
     }
     for (switch, gateways) in switches {
-        let Some(Gateways { is_managed, emergency, states, needs_none, flaws, .. }) = gateways
-        else {
+        let Some(gateways) = gateways else {
             warnings.push(
                 warning(message!(
                     "{0} does not answer in time, so nobody knows whether emergency calls work \
                      there: check its load",
                     switch
                 ))
-                .keeping_case(),
+                .keeping_case()
+                .of_outage(switch, None),
             );
             continue;
         };
+        let Gateways { emergency, states, flaws, faults, .. } = gateways;
         if emergency.is_empty() {
             // The switch has no phones.
             continue;
         }
-        if let Some(why) = emergency_problem(emergency, states).filter(|_| !needs_none) {
-            let verb = if *is_managed { "set" } else { "install" };
-            warnings.push(warning(message!(
-                "emergency calls fail on {0}: {1}. To use another gateway, run there:  fipple \
-                 switch {2} --emergency-gateway NAME",
-                switch,
-                why,
-                verb
-            )));
-        }
+        warnings.extend(about_failing_routes(switch, gateways));
         warnings.extend(flaws.iter().cloned().map(warning));
-        let silent =
-            emergency.iter().filter(|name| states.get(*name).is_some_and(|one| one.is_silent));
+        let silent = emergency.iter().filter(|it| {
+            states.get(*it).is_some_and(|it| it.is_silent) && !faults.contains_key(*it)
+        });
         warnings.extend(silent.map(|name| {
             warning(message!(
                 "{0}, a gateway for emergency calls on {1}, answers no OPTIONS requests: call the \
-                 carrier's test number. If calls work, set \"ping\": false",
-                name,
+                 carrier's test number. If calls work, turn pings off (--no-ping)",
+                gateways.name(name),
                 switch
             ))
             .keeping_case()
         }));
     }
     warnings
+}
+
+fn about_failing_routes(switch: &str, gateways: &Gateways) -> Option<Warning> {
+    let Gateways { is_managed, emergency, states, causes, .. } = gateways;
+    let routes = gateways.failing_routes.as_ref()?;
+    let cause = routes.iter().find_map(|it| causes.get(it)).cloned();
+    let name = |it: &String| gateways.name(it).to_owned();
+    let why = cause.clone().or_else(|| {
+        let tried: Vec<_> = match routes.is_empty() {
+            true => emergency.iter().map(name).collect(),
+            false => routes.iter().take(NAMED).map(name).collect(),
+        };
+        // A route that the switch does not have itself is at another one.
+        let relayed = routes.iter().map(|it| (name(it), GatewayState::default()));
+        let own = states.iter().map(|(it, state)| (name(it), state.clone()));
+        emergency_problem(&tried, &relayed.chain(own).collect())
+    })?;
+    let message = message!(
+        "emergency calls fail on {0}: {1}. To use another gateway, run there:  fipple switch {2} \
+         --emergency-gateway NAME",
+        switch,
+        why,
+        if *is_managed { "set" } else { "install" }
+    );
+    let warning = Warning::new("emergency_calls", message);
+    Some(if cause.is_some() || !gateways.has_profile {
+        warning.of_outage(switch, cause)
+    } else {
+        warning
+    })
 }
 
 fn about_missing_gateway(name: &str, phones: usize) -> Warning {
@@ -404,10 +378,13 @@ fn about_branches(
     let (branches, others): (Vec<_>, Vec<_>) = examined.partition(|(name, _)| is_branch(name));
     let warning = |message| Warning::new("emergency_calls", message);
     let mut warnings = Vec::new();
-    for (switch, Gateways { emergency, states, .. }) in branches {
+    for (switch, gateways) in branches {
+        let Gateways { emergency, states, failing_routes, .. } = gateways;
         if review.phones > 0 && !emergency.iter().any(|name| states.contains_key(name)) {
+            let subject =
+                if failing_routes.is_some() { "emergency_calls" } else { "emergency_branch" };
             warnings.push(
-                warning(message!(
+                Warning::new(subject, message!(
                     "{0} is a branch, so it needs an emergency gateway of its own: a carrier that \
                      has its street address. Add one with `fipple carrier add --switch {1}`",
                     switch,
@@ -425,7 +402,7 @@ fn about_branches(
                  `pvt_emergency_gateway` sends them to {1}. Remove that field and give each site \
                  its own emergency gateway, or restrict the carrier with `switches`",
                 switch,
-                gateway
+                gateways.name(gateway)
             ))
         }));
     }
@@ -489,9 +466,8 @@ pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
     let found = found.into_iter().filter(|(_, named, _)| named.count > 0);
     let mut warnings: Vec<_> = found
         .map(|(subject, _, message)| Warning {
-            subject,
-            message,
             keeps_case: subject == "emergency_numbers",
+            ..Warning::new(subject, message)
         })
         .collect();
     if review.unread > 0 {
@@ -507,16 +483,20 @@ pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
 
     fn state(is_up: bool, is_silent: bool) -> GatewayState {
-        GatewayState { word: "NOREG".to_owned(), is_up, is_silent }
+        GatewayState { word: "NOREG".to_owned(), is_up, is_silent, is_unconfirmed: is_silent }
     }
 
     fn switch(emergency: &[&str], states: &[(&str, GatewayState)]) -> (String, Option<Gateways>) {
         let emergency = emergency.iter().map(|name| (*name).to_owned()).collect();
         let states = states.iter().map(|(name, state)| ((*name).to_owned(), state.clone()));
-        let gateways = Gateways { emergency, states: states.collect(), ..Gateways::default() };
+        let failing_routes = Some(BTreeSet::new());
+        let gateways =
+            Gateways { emergency, states: states.collect(), failing_routes, ..Gateways::default() };
         ("fs1".to_owned(), Some(gateways))
     }
 

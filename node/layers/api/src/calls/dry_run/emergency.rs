@@ -29,7 +29,7 @@ pub(super) async fn site(
     let others = preferred.iter().map(|it| it.name.as_str()).filter(|it| Some(*it) != own);
     let switches: Vec<_> = own.into_iter().chain(others).take(SWITCHES_ASKED).collect();
     for switch in switches {
-        if let Some(site) = Site::ask(&state.calls, switch).await {
+        if let Some(site) = state.notices.site(switch).await {
             return Some((switch.to_owned(), site));
         }
     }

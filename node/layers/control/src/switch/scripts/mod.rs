@@ -59,6 +59,7 @@ impl Script {
     pub const FENCE: Self = Self("fipple_fence");
     pub const LAMPS: Self = Self("fipple_lamps");
     pub const MESSAGES: Self = Self("fipple_messages");
+    pub const OUTCOMES: Self = Self("fipple_outcomes");
     pub const OUTSIDE: Self = Self("fipple_outside");
     pub const PHONES: Self = Self("fipple_phones");
     pub const PRESENCE: Self = Self("fipple_presence");

@@ -60,6 +60,8 @@ pub struct Guard {
     throttle: Mutex<Throttle>,
     /// By switch.
     settings: Mutex<BTreeMap<String, LoginSettings>>,
+    /// The switch and source of each device that has used an outdated password, by registration.
+    outdated: Mutex<BTreeMap<String, (String, SocketAddr)>>,
     failures: Counter,
     throttled: Counter,
 }
@@ -85,6 +87,13 @@ impl Guard {
     /// The addresses that have exceeded a limit in the last few minutes.
     pub fn guessers(&self) -> Vec<IpAddr> {
         self.throttle.locked().guessers()
+    }
+
+    /// The phones whose password has stopped working, although they may still be registered.
+    pub fn outdated_phones(&self, switch: &str) -> Vec<String> {
+        let (throttle, mut all) = (self.throttle.locked(), self.outdated.locked());
+        all.retain(|name, (_, source)| throttle.is_outdated(Login::new(name), *source));
+        all.iter().filter(|(_, (at, _))| at == switch).map(|(name, _)| name.clone()).collect()
     }
 
     /// Notes that a phone is registered from this socket.
@@ -116,6 +125,12 @@ impl Guard {
             None => self.fail(switch, (login, name), source),
             Some(_) if !is_throttled => self.throttle.locked().succeed(login, source),
             Some(_) => {}
+        }
+        if self.throttle.locked().is_outdated(login, source)
+            && let Some(name) =
+                device.and_then(|(found, _)| registered_name(&found.account, &found.device))
+        {
+            self.outdated.locked().insert(name, (switch.to_owned(), source));
         }
         // This does not depend on `verified`: the switch has the last word on the password.
         let is_exempt = device.zip(attempt.dialed()).is_some_and(|((found, _), number)| {

@@ -95,7 +95,11 @@ pub(super) struct Throttle {
     /// When each login last failed.
     watched: Table<Login, FAILURES_MAX>,
     /// When each address was last logged.
+    logged: Table<IpAddr, FAILURES_MAX>,
+    /// When each address last exceeded a limit, other than through an `outdated` phone.
     guessers: Table<IpAddr, FAILURES_MAX>,
+    /// Phones whose password was right until it was changed. They have a notice of their own.
+    outdated: Table<(IpAddr, Login, u16), FAILURES_MAX>,
     /// The address, login and port of phones whose last password was right.
     proven: Table<(IpAddr, Login, u16), PHONES_MAX>,
 }
@@ -114,22 +118,39 @@ impl Throttle {
     }
 
     pub(super) fn succeed(&mut self, login: Login, source: SocketAddr) {
-        self.proven.set((origin(source.ip()), login, source.port()), Instant::now());
+        let address = origin(source.ip());
+        self.proven.set((address, login, source.port()), Instant::now());
+        // A phone may come back from another port.
+        let ports = (address, login, 0)..=(address, login, u16::MAX);
+        while let Some((&phone, _)) = self.outdated.0.range(ports.clone()).next() {
+            self.outdated.0.remove(&phone);
+        }
+    }
+
+    pub(super) fn is_outdated(&self, login: Login, source: SocketAddr) -> bool {
+        self.is_watched(login)
+            && self.outdated.get(&(origin(source.ip()), login, source.port())).is_some()
     }
 
     /// Counts a failure. True if it exceeds a limit and is to be logged.
     pub(super) fn fail(&mut self, login: Login, source: SocketAddr) -> bool {
         let (address, now) = (origin(source.ip()), Instant::now());
-        self.proven.0.remove(&(address, login, source.port()));
+        let phone = (address, login, source.port());
+        if self.proven.0.remove(&phone).is_some() {
+            self.outdated.set(phone, now);
+        }
         self.watched.set(login, now);
         if !self.is_throttled(login, source) {
             PER_LOGIN.charge(&mut self.by_login, (address, login));
             PER_ADDRESS.charge(&mut self.by_address, address);
             return false;
         }
-        let is_due = self.guessers.get(&address).is_none_or(|at| at.elapsed() >= LOG_INTERVAL);
-        if is_due {
+        if self.outdated.get(&phone).is_none() {
             self.guessers.set(address, now);
+        }
+        let is_due = self.logged.get(&address).is_none_or(|at| at.elapsed() >= LOG_INTERVAL);
+        if is_due {
+            self.logged.set(address, now);
         }
         is_due
     }
