@@ -48,6 +48,7 @@ const buttons = () => ({
   conflicts: { text: t`Decide`, href: "/machines" },
   username_conflict: { text: t`Show them`, href: "/phones" },
   phones_unreachable: { text: t`Show them`, href: "/phones" },
+  no_audio: { text: t`All calls`, href: "/calls" },
   ack_timeout: { text: t`All calls`, href: "/calls" },
   email: { text: t`Open Email`, href: "/email" },
   webhook: { text: t`Open Webhooks`, href: "/webhooks" },

@@ -24,7 +24,10 @@ const OF_OLDER_NODES = `
   does_not_answer earlier_prefixes_begin_with_country is_workbook_save_it_as
   no_row_has_headings_such_as_prefix no_switch_has_gateway_or proxy_needs_operator
   rows_with_only_remark server_does_not_answer_check server_needs_operator url_is_not_that_of
-  write_first_and_last_name`;
+  write_first_and_last_name check_power_and_network_if emergency_calls_may_fail_on
+  gateway_for_emergency_calls_on machine_does_not_answer open_sip_and_rtp_ports
+  see_freeswitchs_log_unless_disk server_answers_no_options_requests_emergency
+  server_does_not_answer_if switch_does_not_answer_other`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);

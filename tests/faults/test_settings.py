@@ -27,4 +27,5 @@ def test_a_phones_password_is_wrong(trial, office):
     def change(password):
         office.rest("PATCH", f"devices/{login['id']}", {"sip": {"password": password}})
 
-    trial.check(changing(change, "another-Passw0rd-of-its-own", login["password"]), "password")
+    fault = changing(change, "another-Passw0rd-of-its-own", login["password"])
+    trial.check(fault, "(?=.*Desk 110).*password")

@@ -16,11 +16,11 @@ def test_the_carrier_has_the_wrong_certificate(trial, edge):  # noqa: F811
         shutil.copy(edge.folder / name, edge.folder / "edge.pem")
         edge.start("proxy", f"kamailio -DD -E -f {edge.folder}/proxy.cfg -w {edge.folder} -Y .")
 
-    trial.check(changing(restart, "wrong.pem", "right.pem"), "telco.*certificate")
+    trial.check(changing(restart, "wrong.pem", "right.pem"), "telco(?!.*firewall).*certificate")
 
 
 def test_its_port_is_blocked(trial, site):
-    trial.check(dropping(site, "forward", "tcp dport 5071"), "telco.*firewall")
+    trial.check(dropping(site, "forward", "tcp dport 5071"), "telco.*5071")
 
 
 def test_the_server_behind_the_proxy_is_down(trial, internet, telco):  # noqa: F811

@@ -6,6 +6,7 @@ from network.lab.emergency import Site
 from network.lab.pbx import Managed
 from network.lab.ties import wait_for_line
 from rig.peer import answers
+from rig.quirks import Quirks
 from rig.waiting import wait_for
 
 
@@ -42,9 +43,10 @@ def test_a_gateway_that_stalls_loses_the_call_but_one_that_rings_keeps_it(site):
     assert site.first.gets_call().has_ended
     assert "have failed: ambulance (Office)" in site.pbx.fipple("status")
     site.first.script = answers(after=19)
-    caller = site.desk.call("911")
-    wait_for("it is answered", caller.is_up)
-    site.reaches(caller, site.first)
+    for offers_late in False, True:
+        caller = site.desk.call("911", quirks=Quirks(offers_late=offers_late))
+        wait_for("it is answered", caller.is_up)
+        site.reaches(caller, site.first)
     assert not second.received and "have failed" not in site.pbx.fipple("status")
     site.first.forget()
     site.office.rest("DELETE", second.path)

@@ -39,10 +39,10 @@ end
 
 ---@param target string
 ---@param report string?
----@return string? variables as fipple_redirect.lua returns them, if the leg was redirected
+---@return string? variables as `Gateway.redirect` returns them, if the leg was redirected
 function Dial.redirect(target, report)
   local contact = (report or ""):match("^[^|]* >(%x+)")
-  return contact and Common.script("fipple_redirect.lua")(target, Common.from_hex(contact))
+  return contact and Common.script("fipple_gateway.lua").redirect(target, Common.from_hex(contact))
 end
 
 -- Returns the answered leg, or nil and the cause. `variables` are those of the leg. Unless they

@@ -34,6 +34,8 @@ local TURN_SECONDS = 300
 
 -- How often a call is dialed again after a redirect. The first time may only be to read it.
 local REDIRECTS_MAX = 2
+-- For this long after a redirect, calls are prepared for another.
+local REDIRECTS_SECONDS = 30 * 86400
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -367,8 +369,30 @@ function Gateway.redirects(target)
   return Common.hash("select/fipple_redirects", target:match("^sofia/gateway/([^/]*)") or "") == "1"
 end
 
+---@param target string
+---@param contact string? a redirect's first Contact. Without it, the leg is dialed as before
+---@return string? variables those that send a new leg there, if it is allowed
+function Gateway.redirect(target, contact)
+  local name, number = target:match("^sofia/gateway/([^/]+)/(.*)$")
+  local gateway = name and Gateway.find(name)
+  if not gateway then
+    return nil
+  end
+  Common.claim("fipple_redirects/" .. name, REDIRECTS_SECONDS)
+  if not contact then
+    return "fipple_again=true"
+  end
+  local uri, address =
+    Common.script("fipple_redirect.lua")(gateway, Gateway.remembered(gateway), number, contact)
+  if uri then
+    return "sip_invite_req_uri=" .. uri .. (address and "," .. Gateway.via(gateway, address) or "")
+  end
+  freeswitch.consoleLog("WARNING", ("fipple: %s redirects to %s, which is another number or not "
+    .. "one of the trunk's addresses\n"):format(target, contact))
+end
+
 -- Call this before a `bridge` to one gateway, and its result afterward. If the carrier has
--- redirected the leg, that returns what fipple_redirect.lua does.
+-- redirected the leg, that returns what `Gateway.redirect` does.
 ---@param target string
 ---@return fun(): string?
 function Gateway.expect_redirect(target)
@@ -388,7 +412,7 @@ function Gateway.expect_redirect(target)
     if Common.variable(cause):find("^sip:30") and session:ready() then
       local contact = cdr:match("<sip_redirected_to>(.-)<")
       contact = contact and contact:gsub("%%(%x%x)", Common.from_hex)
-      return Common.script("fipple_redirect.lua")(target, contact)
+      return Gateway.redirect(target, contact)
     end
   end
 end
@@ -439,7 +463,7 @@ end
 -- The dial string of an ordinary leg.
 ---@param variables string
 ---@param target string any but a gateway stays as it is
----@param redirect string? from fipple_redirect.lua
+---@param redirect string? from `Gateway.redirect`
 ---@return string
 ---@return (fun(status: string?): boolean)? fails_over for a leg to one address: takes the leg's SIP
 --- status, and says whether to dial it again, as FreeSWITCH would try a name's next address

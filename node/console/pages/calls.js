@@ -170,6 +170,7 @@ function PastCall({ call, isChosen, hasMessage }) {
   const length = call.talk_ms || caller.ended_at_ms - caller.started_at_ms;
   const outcome = () => {
     if (call.legs.some((leg) => leg.ack_timeout)) return ["missed", t`dropped: no ACK`];
+    if (call.legs.some((leg) => leg.sound === "no_audio")) return ["missed", t`no audio`];
     if (hasMessage) return ["voicemail", t`left a message`];
     const unanswered = { abandoned: t`Abandoned`, failed: t`Failed` }[call.outcome];
     const text = call.is_missed ? t`Missed` : unanswered;

@@ -43,7 +43,7 @@ pub(super) async fn to_standby(state: &ApiState, name: &str, force: bool) -> Res
             "Calls could fail on the standby. {0}. Open its firewall, or force the move.",
             fault
         );
-        let hinted = format!("{} (--force).", message.value.trim_end_matches('.'));
+        let hinted = message.value.trim_end_matches('.').to_owned() + " (--force).";
         return Err(refused("standby_blocked", message).for_commands(&hinted));
     }
     let is_tested = finding.is_some_and(|it| it.obstacle().is_none());

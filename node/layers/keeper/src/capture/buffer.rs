@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::hep::{Hop, Packet};
 use super::mask::masked;
 use super::message::{Message, printable};
+use super::streams::Streams;
 
 /// The shortest retention period that CDRs can have.
 pub(super) const AGE_MAX: Duration = Duration::from_secs(24 * 3600);
@@ -182,13 +183,17 @@ pub(super) struct Buffer {
     pools: BTreeMap<Pool, Queue>,
     /// The addresses of phones, trunks and other switches.
     peers: BTreeSet<IpAddr>,
+    streams: Streams,
     serial: u64,
 }
 
 impl Buffer {
     /// `own` are the switch's SIP sockets.
     pub(super) fn add(&mut self, packet: &Packet<'_>, own: &[SocketAddr], now: Instant) {
-        let text = printable(packet.payload);
+        let mut text = printable(packet.payload);
+        if let Some(ends) = packet.connection() {
+            text = self.streams.add(ends, &text, now).into();
+        }
         let mut rest = &*text;
         while let Some(message) = Message::take(&mut rest) {
             let (call_id, method) = (field(message.header("call-id")), message.method());
@@ -249,6 +254,7 @@ impl Buffer {
     }
 
     pub(super) fn expire(&mut self, now: Instant) {
+        self.streams.expire(now);
         let pools: Vec<_> = self.pools.keys().copied().collect();
         pools.into_iter().for_each(|pool| self.trim(pool, now));
     }

@@ -69,6 +69,11 @@ impl<'a> Packet<'a> {
         })
     }
 
+    /// Its source and destination, unless it came over UDP.
+    pub(super) fn connection(&self) -> Option<[SocketAddr; 2]> {
+        (self.protocol != UDP).then_some([self.source, self.destination])
+    }
+
     /// HEP has no direction, so it follows from the switch's `own` sockets.
     pub(super) fn hop(&self, message: &Message<'_>, own: &[SocketAddr]) -> Hop {
         let find = |end: SocketAddr| {

@@ -10,6 +10,7 @@ mod mask;
 mod message;
 mod queries;
 pub(super) mod self_test;
+mod streams;
 #[cfg(test)]
 mod tests;
 

@@ -48,7 +48,8 @@ struct Silent<'a> {
 impl<'a> Silent<'a> {
     fn of(leg: &'a Record, others: &[Record]) -> Option<Self> {
         let has_peer = !leg.device.is_empty() || !leg.carrier.is_empty();
-        let fault = leg.audio_fault().filter(|_| has_peer)?;
+        // An ACK timeout has a notice of its own.
+        let fault = leg.audio_fault().filter(|_| has_peer && !leg.ack_timeout)?;
         let partner = others.iter().find(|other| other.uuid == leg.other_leg);
         let partners_fault = partner.and_then(Record::audio_fault);
         // Otherwise the switch had nothing to send.
@@ -78,6 +79,14 @@ impl<'a> Silent<'a> {
     }
 }
 
+fn by_switch<'a>(legs: &'a [Record], others: &[Record]) -> Vec<Vec<Silent<'a>>> {
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for silent in legs.iter().filter_map(|leg| Silent::of(leg, others)) {
+        all.entry(&silent.leg.switch).or_default().push(silent);
+    }
+    all.into_values().collect()
+}
+
 /// The legs of one switch whose audio is not known to be back, if they make a notice.
 fn unresolved<'a>(all: &'a [Silent<'a>]) -> Vec<&'a Silent<'a>> {
     let open: Vec<_> = all.iter().filter(|one| !all.iter().any(|it| it.vouches_for(one))).collect();
@@ -103,17 +112,17 @@ impl Notices {
         }
         let partners = legs.iter().flat_map(|leg| words::call(&leg.uuid)).collect();
         let mut others = self.records.page(with(partners)).await?.records;
-        let peers: BTreeMap<_, _> = legs.iter().map(|leg| (peer(leg), leg)).collect();
-        for leg in peers.into_values() {
+        let mut asked = BTreeSet::new();
+        for leg in legs.iter().filter(|leg| asked.insert(peer(leg))).collect::<Vec<_>>() {
+            // Usually the first search settles it, or none is needed.
+            if by_switch(&legs, &others).iter().all(|all| unresolved(all).is_empty()) {
+                break;
+            }
             let search = Search { limit: OWN_LEGS_MAX, ..with(words::same_peer(leg)) };
             others.extend(self.records.page(search).await?.records);
         }
-        let mut by_switch: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for silent in legs.iter().filter_map(|leg| Silent::of(leg, &others)) {
-            by_switch.entry(&silent.leg.switch).or_default().push(silent);
-        }
         let mut found = Vec::new();
-        for all in by_switch.values() {
+        for all in &by_switch(&legs, &others) {
             found.extend(self.about_silent_legs(&unresolved(all)).await);
         }
         Ok(found)

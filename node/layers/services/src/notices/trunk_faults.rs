@@ -46,7 +46,7 @@ pub(super) struct Hop {
     pub(super) server: Server,
     pub(super) transport: Transport,
     /// The account that has chosen it, unless the operator has approved it.
-    #[cfg_attr(not(feature = "server"), allow(dead_code, reason = "a router tests no TLS"))]
+    #[cfg(feature = "server")]
     pub(super) tenant: Option<String>,
 }
 
@@ -57,7 +57,7 @@ impl Fault {
         match self {
             Self::Down => state.is_up = false,
             Self::Failing { status, is_emergency } => {
-                state.is_silent |= is_emergency || status == 408
+                state.is_silent |= is_emergency || status == 408;
             }
         }
     }
@@ -164,8 +164,12 @@ impl Notices {
         let position: usize = position.parse().ok()?;
         let settings = Trunk::new(id, &fields).gateways().find(|it| it.index + 1 == position)?;
         let server = Server::next_hop(settings)?;
-        let tenant = (!server.is_approved_by(settings.trunk)).then(|| account.to_owned());
-        Some(Hop { server, transport: settings.transport(), tenant })
+        Some(Hop {
+            #[cfg(feature = "server")]
+            tenant: (!server.is_approved_by(settings.trunk)).then(|| account.to_owned()),
+            server,
+            transport: settings.transport(),
+        })
     }
 
     /// The first question may only start the lookup. None if the scripts cannot tell.

@@ -85,7 +85,8 @@ impl Rung {
         match self.audio {
             Some(Audio::Heard) => Passed(message!("{0}, and its audio arrives", answered)),
             Some(Audio::NotSent) => Failed(message!(
-                "{0}, but the switch cannot send RTP from {1} to {2}: check its firewall and routes",
+                "{0}, but the switch cannot send RTP from {1} to {2}: check its firewall and \
+                 routes",
                 answered,
                 own,
                 far
