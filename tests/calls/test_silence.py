@@ -83,8 +83,8 @@ def test_one_silent_emergency_call_raises_a_notice_until_a_good_call(tenant, pro
     office, trunks = tenant(), [provider.trunk, provider.backup]
     records_after(provider, 2, *office.connect("101", MOBILE))
     assert not notices(provider)
-    provider.switch.ask(f"global_setvar fipple_emergency_gateway={provider.gateways()[0]}")
     for is_muted in True, False:
+        provider.switch.ask(f"global_setvar fipple_emergency_gateway={provider.gateways()[0]}")
         desk = office.call("101", "112")
         trunk = wait_for("a trunk gets it", lambda: [it for it in trunks if it.received])[0]
         trunk.gets_call().sound.is_muted = is_muted

@@ -84,13 +84,15 @@ def test_a_blocked_phone_port(site):
     recovers(site)
 
 
-def test_a_carrier_that_refuses_calls(site):
-    site.telco.script = [Answer(0, 403)]
+@pytest.mark.parametrize("status", [403, 503])
+def test_a_carrier_that_refuses_calls(site, status):
+    site.telco.script = [Answer(0, status)]
     for _ in range(3):
         caller = site.desk.call(MOBILE)
         wait_for("it is refused", lambda it=caller: it.status)
         caller.hang_up()
-    assert "sip.telco.test (Office)" in alarm(site, "SIP 403")["title"]
+    assert "sip.telco.test (Office)" in alarm(site, f"SIP {status}")["title"]
+    site.pbx.sh("! fipple status --check")
     recovers(site)
 
 
@@ -157,6 +159,8 @@ def test_ten_clean_restarts_raise_no_notice(site, what):
     site.reaches(site.desk.call("911"), site.telco, within=10)
 
 
-def test_a_crash(site):
-    os.kill(processes.find(site.pbx, "switch"), signal.SIGKILL)
+@pytest.mark.parametrize("how", [signal.SIGSTOP, signal.SIGKILL], ids=["hang", "crash"])
+def test_a_crash(site, how):
+    wait_for("the last one is forgotten", lambda: not listed(site), 180, 2)
+    os.kill(processes.find(site.pbx, "switch"), how)
     assert alarm(site, "crashed")["severity"] == "warning"

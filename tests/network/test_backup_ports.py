@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from network.lab import notices
-from network.lab.emergency import Site
+from network.lab.emergency import Carrier, Site
 from network.lab.firewall import BLOCKS, blocking
 from network.lab.pbx import Managed
 from network.lab.what_if import doubts, predicts
@@ -64,6 +64,20 @@ def test_a_failing_probe_counts_although_the_ports_are_open(site):
     doubts(site.pbx, site.pbx.name, "Test calls with switch backup fail", seconds=180)
     site.pbx.rest("PATCH", path, {"enabled": False, "limits": {"delay_ms": 1500, "ring_ms": 9999}})
     is_green(site)
+
+
+def test_a_backup_that_cannot_reach_the_carrier_is_unknown(site, internet):
+    site.peers.append(Carrier("ambulance", internet.host("telco", 50), "telco.test"))
+    trunk = site.tenants_trunk("sip.telco.test")
+    site.backup.set_emergency_gateway("sip.telco.test")
+    is_green(site)
+    route = f"blackhole {site.peers[-1].host}"
+    site.backup.host.sh(f"ip route add {route}")
+    doubts(site.pbx, site.pbx.name, "no OPTIONS", topics=("trunks", "emergency"), seconds=120)
+    site.backup.host.sh(f"ip route delete {route}")
+    is_green(site)
+    site.backup.set_emergency_gateway("mobile")
+    site.office.rest("DELETE", trunk)
 
 
 @pytest.mark.previous

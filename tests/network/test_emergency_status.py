@@ -45,7 +45,7 @@ def test_a_gateway_that_stalls_loses_the_call_but_one_that_rings_keeps_it(site):
     site.first.script = answers(after=19)
     for offers_late in False, True:
         caller = site.desk.call("911", quirks=Quirks(offers_late=offers_late))
-        wait_for("it is answered", caller.is_up)
+        wait_for("it is answered", lambda: any(it.is_up() for it in site.first.received))
         site.reaches(caller, site.first)
     assert not second.received and "have failed" not in site.pbx.fipple("status")
     site.first.forget()

@@ -55,6 +55,13 @@ def test_its_invite_is_like_that_of_a_phone_with_many_codecs(site):
         assert test.header(header) == real.header(header)
 
 
+def test_without_a_main_number_it_presents_a_users(site):
+    site.office.person(site.router)
+    site.change(site.office.id, caller_id=None)
+    step(site.pbx, "call", f"--call {MOBILE}")
+    assert "+1312555011" in site.telco.gets_call().request.header("P-Asserted-Identity")
+
+
 @pytest.mark.parametrize(("block", "words"), [("rtp-in", "no audio"), ("rtp-out", "cannot send")])
 def test_it_fails_without_audio(site, block, words):
     with blocking(site.pbx, block):

@@ -127,9 +127,9 @@ fn set_durations(channel: &mut Channel, durations: [(&str, u64); 7]) {
     }
 }
 
-/// Twenty milliseconds a packet, none of them received: the callers suppress their silence.
+/// Twenty milliseconds a packet, and only one of comfort noise received: callers are silent.
 fn add_rtp_counts(channel: &mut Channel, media_micros: u64) {
-    const ZEROS_IN: [&str; 4] = ["raw_bytes", "media_bytes", "packet_count", "media_packet_count"];
+    const TOTALS_IN: [&str; 4] = ["raw_bytes", "media_bytes", "packet_count", "media_packet_count"];
     const COUNTS_IN: [&str; 5] = [
         "jitter_packet_count",
         "dtmf_packet_count",
@@ -155,11 +155,10 @@ fn add_rtp_counts(channel: &mut Channel, media_micros: u64) {
     ];
     let variables = &mut channel.variables;
     let mut set = |name: String, value: &str| variables.set(&name, value);
-    ZEROS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0"));
+    let count = |name| if matches!(name, "packet_count" | "cng_packet_count") { "1" } else { "0" };
+    TOTALS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), count(*name)));
     set("rtp_audio_in_skip_packet_count".into(), &(media_micros / 20_000).to_string());
-    COUNTS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0"));
-    set("rtp_audio_in_packet_count".into(), "1");
-    set("rtp_audio_in_cng_packet_count".into(), "1");
+    COUNTS_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), count(*name)));
     RATES_IN.iter().for_each(|name| set(format!("rtp_audio_in_{name}"), "0.00"));
     set("rtp_audio_in_flaw_total".into(), "0");
     set("rtp_audio_in_quality_percentage".into(), "100.00");

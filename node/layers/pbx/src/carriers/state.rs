@@ -129,8 +129,8 @@ fn described(
         return ("missing", Some(why.into()));
     };
     if state.is_up && *is_resting {
-        let why = "its last five calls have failed. Other carriers take its calls, and one call a \
-                   minute tries it";
+        let why = "its last five calls have failed. Calls that have another carrier use that one, \
+                   except for one a minute";
         return ("resting", Some(why.into()));
     }
     if registers && !state.registers() {

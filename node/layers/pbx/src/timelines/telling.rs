@@ -150,10 +150,17 @@ impl<'a> Party<'a> {
         moments
     }
 
-    fn sound(&self, codes: &mut Codes) -> Option<AudioQuality> {
+    fn sound(&self, call: &Call, codes: &mut Codes) -> Option<AudioQuality> {
         let Record { uuid, lost_percent, jitter_ms, mos, .. } = self.leg.clone();
         let sound = self.leg.sound()?;
-        let text = wording::sound(&self.name, sound, self.leg).into_part(codes);
+        let partner = call.legs.iter().find(|it| it.uuid == self.leg.other_leg);
+        let text = match sound == "one_way" && partner.is_some_and(|it| it.mos.is_none()) {
+            true => {
+                message!("{0} heard nothing, because no audio came from the far end", self.name)
+            }
+            false => wording::sound(&self.name, sound, self.leg),
+        };
+        let text = text.into_part(codes);
         Some(AudioQuality {
             leg: uuid,
             text,
@@ -282,7 +289,7 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
         switch: call.first().switch.clone(),
         summary: message!("{0}. The call lasted {1}.", reason, length).into_part(&mut codes),
         moments,
-        sound: parties.iter().filter_map(|party| party.sound(&mut codes)).collect(),
+        sound: parties.iter().filter_map(|party| party.sound(call, &mut codes)).collect(),
     };
     Coded { value, codes }
 }

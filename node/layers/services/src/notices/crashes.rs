@@ -44,7 +44,9 @@ impl History {
             self.crashes.insert(0, Instant::now());
             self.crashes.truncate(REPEATED);
         }
-        self.attached = fact.run.filter(|_| fact.link == SwitchLink::Attached);
+        // A node detaches from a switch that hangs before it gives up the connection.
+        let was_attached = self.attached == fact.run;
+        self.attached = fact.run.filter(|_| was_attached || fact.link == SwitchLink::Attached);
     }
 
     fn notice(&self, switch: &str) -> Option<Notice> {

@@ -7,7 +7,7 @@ use fipple_base::Error;
 use fipple_base::message::Message;
 use fipple_control::calls::Calls;
 use fipple_control::switch::handwritten::{flaws, flaws_command};
-use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, states_of_gateways};
+use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, is_trunk, states_of_gateways};
 use fipple_pbx::accounts::reviews::NAMED;
 use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_pbx::sip_health::Report;
@@ -19,6 +19,8 @@ use super::trunk_faults::{Fault, Faults};
 
 /// How long a request waits for a switch. Its answers take milliseconds.
 const SWITCH_MAX: Duration = Duration::from_secs(2);
+
+const GATEWAYS_UP: &str = "sofia profile external gwlist up";
 
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -43,6 +45,8 @@ pub(super) struct Gateways {
     pub(super) flaws: BTreeSet<Message>,
     /// Those whose calls keep failing.
     pub(super) resting: Vec<String>,
+    /// Whether calls fail on every trunk that is up.
+    pub(super) do_all_fail: bool,
 }
 
 impl Gateways {
@@ -78,6 +82,11 @@ impl Notices {
         let (Ok(Some(mut found)), Ok(Some(faults))) = asked else { return Ok(None) };
         for (gateway, fault) in &faults {
             found.states.entry(gateway.clone()).and_modify(|state| fault.apply(state));
+        }
+        if faults.values().any(|fault| *fault != Fault::Down) {
+            let up = self.health.run(switch, GATEWAYS_UP.to_owned()).await.unwrap_or_default();
+            let mut trunks = up.split_whitespace().filter(|it| is_trunk(it)).peekable();
+            found.do_all_fail = trunks.peek().is_some() && trunks.all(|it| faults.contains_key(it));
         }
         found.has_profile =
             self.health.reports().await.get(switch).is_none_or(Report::serves_calls);
@@ -133,7 +142,7 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
     let failures = ask(FAILURES.to_owned()).await?;
     if resting(&failures).next().is_some() {
         // The switch keeps the failures of a gateway that has been removed.
-        let up = ask("sofia profile external gwlist up".to_owned()).await?;
+        let up = ask(GATEWAYS_UP.to_owned()).await?;
         let is_up = |name: &&str| up.split_whitespace().any(|one| one == *name);
         found.resting = resting(&failures).filter(is_up).map(str::to_owned).collect();
     }

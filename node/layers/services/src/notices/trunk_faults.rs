@@ -57,7 +57,7 @@ impl Fault {
         match self {
             Self::Down => state.is_up = false,
             Self::Failing { status, is_emergency } => {
-                state.is_silent |= is_emergency || status == 408;
+                state.is_silent |= is_emergency || matches!(status, 408 | 500..=599);
             }
         }
     }

@@ -29,11 +29,19 @@ pub(super) struct Warning {
     outages: Vec<(String, Option<Message>)>,
     /// Whether it makes no notice, because another warning has the same cause.
     is_symptom: bool,
+    is_critical: bool,
 }
 
 impl Warning {
     pub(super) fn new(subject: &'static str, message: Message) -> Self {
-        Self { subject, message, keeps_case: false, outages: Vec::new(), is_symptom: false }
+        Self {
+            subject,
+            message,
+            keeps_case: false,
+            outages: Vec::new(),
+            is_symptom: false,
+            is_critical: subject == "emergency_calls",
+        }
     }
 
     fn keeping_case(self) -> Self {
@@ -225,7 +233,9 @@ impl Notices {
         let first = first.into_iter().reduce(|all, one| message!("{0}; {1}", all, one))?;
         let all = if more == 0 { first } else { message!("{0} and {1} more", first, more) };
         let warning = Warning::new(listing.subject, (listing.message)(&all));
-        Some(Warning { is_symptom: outages.is_empty(), outages, ..warning })
+        let mut all = switches.iter().flat_map(|(_, gateways)| gateways);
+        let is_critical = all.any(|it| it.do_all_fail && !(listing.chosen)(it).is_empty());
+        Some(Warning { is_symptom: outages.is_empty(), is_critical, outages, ..warning })
     }
 
     /// One notice for each subject of the warnings, and one for conflicts between documents.
@@ -259,13 +269,14 @@ pub(super) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
         let lines: Coded<Vec<_>> = own.clone().map(Warning::sentence).collect();
         if !lines.is_empty() {
             let remedy = Message { value: lines.join("\n"), codes: lines.codes };
+            let is_critical = own.clone().any(|warning| warning.is_critical);
             let outages = own.flat_map(|warning| &warning.outages);
             let title = match outages.clone().find_map(|(_, cause)| cause.as_ref()) {
                 Some(cause) => message!("{0}: {1}", Message::from(title), cause),
                 None => title.into(),
             };
             let notice = Notice::new(subject, title, effect, remedy).on(outages.map(|it| &*it.0));
-            found.push(if subject == "emergency_calls" { notice.critical() } else { notice });
+            found.push(if is_critical { notice.critical() } else { notice });
         }
     }
     found

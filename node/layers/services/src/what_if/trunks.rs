@@ -64,6 +64,11 @@ fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
         )
     } else if let Some(doubt) = switch.doubt_about(&trunk.placed.gateway) {
         Trunks.doubted(doubt)
+    } else if gateways.states.get(&trunk.placed.gateway).is_some_and(|state| state.is_silent) {
+        Trunks.unknown(
+            message!("Carriers answer no OPTIONS requests from switch {0}.", name),
+            "Check that SIP can pass between that switch and the carrier.",
+        )
     } else if !trunk.registers {
         Trunks.unknown(
             message!("IP-authenticated trunks work only if the carrier knows switch {0}.", name),

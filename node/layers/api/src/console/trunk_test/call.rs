@@ -5,7 +5,9 @@ use std::time::Duration;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::scripts::{self, Command, Script};
+use fipple_model::{Account, Settings, User};
 use fipple_pbx::routing::outside::{Outgoing, limit_argument, reason_for};
+use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
@@ -15,6 +17,9 @@ use crate::http::outcome::Failure;
 
 /// The call rings for 30 seconds. All steps together must fit the 90 that a client waits.
 const CALL_MAX: Duration = Duration::from_secs(45);
+
+/// The users that are searched for a caller ID. A larger office has a main number.
+const USERS_MAX: usize = 100;
 
 /// What `fipple_probe.lua ring` reports.
 #[derive(Default, Deserialize)]
@@ -43,9 +48,23 @@ enum Audio {
 }
 
 impl Test<'_> {
+    /// The account's caller ID, or else a user's. Many carriers refuse a call without one.
+    async fn caller_number(&self) -> Result<String, Failure> {
+        let (documents, id) = (&self.request.state.documents, self.request.account());
+        let database = database_of(id);
+        let account = documents.get(&database, id).await?;
+        let users = documents.find_entries(&database, TYPE_INDEX, "user", None, USERS_MAX).await?;
+        let own = account.map(|it| it.fields()).unwrap_or_default();
+        let number = |settings: Settings<'_>| settings.caller_id("external").number.to_owned();
+        let of_users = users.iter().map(|it| number(User::new("", &it.fields()).settings()));
+        let mut all = [number(Account::new(id, &own).settings())].into_iter().chain(of_users);
+        Ok(all.find(|it| !it.is_empty()).unwrap_or_default())
+    }
+
     pub(super) async fn call(&self, to: &str) -> Result<Verdict, Failure> {
         let (state, account) = (&self.request.state, self.request.account());
-        let call = Outgoing { account, device: "trunk-test", from: "", to, through: self.trunk.id };
+        let from = &self.caller_number().await?;
+        let call = Outgoing { account, device: "trunk-test", from, to, through: self.trunk.id };
         let legs = match state.router.authorize(&call).await? {
             Ok(legs) => legs,
             Err(denial) => return Ok(Failed(message!("{0} {1}", to, denial.reason.message()))),
