@@ -83,7 +83,7 @@ test("every meaning of an imported column has a code", () => {
 });
 
 test("every form that a field must have has a code", () => {
-  const rules = literals("layers/pbx/src/accounts/field.rs", /fn rule\([^]*?\}/);
+  const rules = literals("callflow/src/schema/form.rs", /fn rule\([^]*?\}/);
   assert.deepEqual(uncoded(rules), []);
 });
 

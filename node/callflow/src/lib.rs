@@ -21,6 +21,7 @@ mod privacy;
 mod recording;
 mod roster;
 mod routing;
+pub mod schema;
 mod sound;
 mod speech;
 mod spoken;

@@ -12,8 +12,11 @@ pub const STREAM_SCRIPT: &str = "fipple_stream.lua";
 
 /// The longest URL, and the most that all parameters can have as JSON, in bytes. They travel in a
 /// step, in a variable of the call and in an INVITE.
-const URL_MAX_BYTES: usize = 500;
+pub(crate) const URL_MAX_BYTES: usize = 500;
 const PARAMETERS_MAX_BYTES: usize = 1_000;
+
+/// What a listener can hear.
+pub(crate) const TRACKS: [&str; 3] = ["both", "inbound", "outbound"];
 
 view! {
     /// Where a stream goes.
@@ -65,7 +68,7 @@ pub fn stream_wish(
     let (key, track) = (settings.api_key_id(), settings.track());
     if key.len() > 64 {
         return wrong("api_key_id", "must be the ID of an API key");
-    } else if !["both", "inbound", "outbound"].contains(&track) {
+    } else if !TRACKS.contains(&track) {
         return wrong("track", "must be both, inbound or outbound");
     }
     // pipecat shows these to its bots.

@@ -47,18 +47,7 @@ view! {
     }
 }
 
-impl<'a> Step<'a> {
-    /// The media or tone that it plays.
-    pub fn media_id(self) -> Option<&'a str> {
-        let setting = match self.module() {
-            "play" => "id",
-            "response" => "media",
-            "stream" => "play_before",
-            _ => "ringback",
-        };
-        crate::fields::at(self.data().0, setting)
-    }
-
+impl Step<'_> {
     /// Whether a module sends calls to trunks. Kazoo has two names for it.
     pub fn is_trunk_module(module: &str) -> bool {
         ["resources", "offnet"].contains(&module)

@@ -20,21 +20,6 @@ words! {
     }
 }
 
-impl Transport {
-    /// The stored forms.
-    pub const WORDS: [&str; 3] = [Self::Udp.word(), Self::Tcp.word(), Self::Tls.word()];
-}
-
-impl IdentityHeader {
-    /// The stored forms.
-    pub const WORDS: [&str; 4] = [
-        Self::Asserted.word(),
-        Self::Preferred.word(),
-        Self::RemoteParty.word(),
-        Self::None.word(),
-    ];
-}
-
 impl Trunk<'_> {
     /// `P-Asserted-Identity`, unless it wants another header.
     pub fn identity_header(self) -> IdentityHeader {

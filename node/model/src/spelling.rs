@@ -4,7 +4,7 @@
 use crate::fields::{Fields, nonempty, object};
 
 /// The classes that `call_restriction` can bar.
-const CLASSES: [&str; 7] =
+pub const NUMBER_CLASSES: [&str; 7] =
     ["internal", "toll_free", "national", "mobile", "international", "premium", "satellite"];
 
 /// The values of `outbound_privacy` that hide nothing, with those of Kazoo's clients.
@@ -14,7 +14,7 @@ const NO_PRIVACY: [&str; 5] = ["none", "default", "no", "off", "false"];
 /// `caribbean` or `mobile2`, are classifiers of a Kazoo installation.
 pub(crate) fn class_meant(key: &str) -> Option<&'static str> {
     let key = key.trim().to_ascii_lowercase();
-    CLASSES.into_iter().find(|class| {
+    NUMBER_CLASSES.into_iter().find(|class| {
         let suffix = key.strip_prefix(class).unwrap_or_default();
         let typos = class.len() / 6;
         suffix.bytes().all(|byte| byte.is_ascii_alphabetic())

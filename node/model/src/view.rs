@@ -93,6 +93,9 @@ macro_rules! words {
         }
 
         impl $name {
+            /// The stored forms.
+            $vis const WORDS: [&'static str; [$($word),+].len()] = [$($word),+];
+
             /// None if the word is unknown.
             $vis fn of(word: &str) -> Option<Self> {
                 match word {

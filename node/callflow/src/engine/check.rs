@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Node;
 use super::program::{PROGRAM_MAX_NODES, Program};
-use super::values::wrong_values;
+use super::values::{missing_setting, wrong_settings};
 use crate::modules::{MODULES, Nature, module};
 use crate::routing::pattern;
+use crate::schema::{Reference, references_of_node};
 
 /// A fault in a callflow.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,14 +21,11 @@ pub struct Problem {
 
 /// The IDs of all documents that the steps name.
 pub fn references(program: &Program) -> BTreeSet<String> {
-    let mut all = BTreeSet::new();
-    for node in &program.nodes {
-        if let Some(module) = module(&node.module) {
-            let refers = module.refers(node);
-            all.extend(refers.compiled.into_iter().chain(refers.live));
-        }
-    }
-    all
+    program.nodes.iter().flat_map(documents_of).map(|it| it.value).collect()
+}
+
+fn documents_of(node: &Node) -> impl Iterator<Item = Reference> + use<> {
+    references_of_node(node).into_iter().filter(|it| !it.target.kinds().is_empty())
 }
 
 /// Finds unknown modules, wrong settings, dead ends, loops and missing documents. `existing` has
@@ -68,6 +66,7 @@ pub fn check_with_kinds(program: &Program, existing: &BTreeMap<String, String>) 
         rest.extend(children.map(|(branch, child)| (*child, format!("{step} > {branch} > "))));
     }
     problems.sort();
+    problems.dedup();
     problems
 }
 
@@ -81,23 +80,20 @@ fn problems_at(program: &Program, index: u32, existing: &BTreeMap<String, String
             all.join(", ")
         )];
     };
-    let mut texts: Vec<String> = module.problem(node).into_iter().collect();
-    texts.extend(wrong_values(&node.data));
-    let is_known =
-        |name: &String| name == "skip_module" || module.settings().contains(&name.as_str());
-    texts.extend(node.data.keys().filter(|name| !is_known(name)).map(|setting| {
-        format!("`{name}` has no setting `{setting}`: correct its name, or remove it")
-    }));
-    let refers = module.refers(node);
-    let missing = refers.compiled.into_iter().chain(refers.live);
-    texts.extend(
-        missing.filter(|id| !existing.contains_key(id)).map(|id| {
-            format!("the account has no document `{id}`: create it, or name another one")
-        }),
-    );
-    for (id, wanted) in kinds_wanted(node) {
-        if let Some(kind) = existing.get(id).filter(|kind| !kind.is_empty() && *kind != wanted) {
-            texts.push(format!("`{id}` is a {kind} document, and this step needs a {wanted}"));
+    let declared = module.declaration();
+    let own = module.problem(node).or_else(|| missing_setting(declared, &node.data));
+    let mut texts: Vec<String> = own.into_iter().collect();
+    texts.extend(wrong_settings(declared, &node.data));
+    for Reference { value: id, target, .. } in documents_of(node) {
+        match existing.get(&id) {
+            None => texts.push(format!(
+                "the account has no document `{id}`: create it, or name another one"
+            )),
+            Some(kind) if kind.is_empty() || target.kinds().contains(&kind.as_str()) => {}
+            Some(kind) => {
+                let wanted = target.kinds().join(" or ");
+                texts.push(format!("`{id}` is a {kind} document, and this step needs a {wanted}"));
+            }
         }
     }
     match module.nature(node) {
@@ -127,22 +123,6 @@ fn problems_at(program: &Program, index: u32, existing: &BTreeMap<String, String
         );
     }
     texts
-}
-
-/// The documents that a step names, each with the `pvt_type` that it needs. All IDs look alike.
-fn kinds_wanted(node: &Node) -> Vec<(&str, &str)> {
-    let kind = match node.module.as_str() {
-        same @ ("callflow" | "conference" | "device" | "directory" | "menu" | "user") => same,
-        "acdc_member" | "acdc_queue" => "queue",
-        "play" => "media",
-        "voicemail" => "vmbox",
-        "page_group" | "ring_group" => {
-            let endpoints = node.settings().endpoints();
-            return endpoints.map(|one| (one.id(), one.kind_in_step().word())).collect();
-        }
-        _ => return Vec::new(),
-    };
-    vec![(node.id(), kind)]
 }
 
 /// Whether a call can come back to this step without running an application.

@@ -9,8 +9,8 @@ use fipple_model::Callflow;
 use serde_json::Value;
 
 use super::program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program};
-use crate::modules::{Refers, module};
 use crate::number::country_of;
+use crate::schema::{Target, references_of_node};
 
 /// A program that is not complete yet.
 #[derive(Debug)]
@@ -83,9 +83,12 @@ impl Compiler {
         }
     }
 
+    /// Callflows and menus stay as they are while a call runs.
     fn want(&mut self, node: &Node) {
-        let refers = module(&node.module).map_or(Refers::default(), |module| module.refers(node));
-        let new = refers.compiled.into_iter().filter(|id| !self.asked.contains(id));
+        let named = references_of_node(node).into_iter();
+        let compiled =
+            named.filter(|it| matches!(it.target, Target::Document("callflow" | "menu")));
+        let new = compiled.map(|it| it.value).filter(|id| !self.asked.contains(id));
         self.wanted.extend(new);
     }
 }

@@ -5,63 +5,47 @@ use fipple_model::fields::{flag, list, number, text};
 use fipple_model::{Endpoint, Fields};
 use serde_json::Value;
 
-use crate::modules::twiml_problem;
+use crate::modules::{MEMBER_TYPE, twiml_problem};
+use crate::schema::{Effect, Field, Form, Kind, StepType, Target, Writer};
 use crate::time::is_timezone;
 
-/// Settings have the same type in all modules.
-const NUMBERS: [&str; 14] = [
-    "code",
-    "default_callback_timeout",
-    "default_ringback_timeout",
-    "delay",
-    "duration",
-    "interdigit_timeout",
-    "loop_count",
-    "max_digits",
-    "max_message_length",
-    "repeats",
-    "req_timeout_ms",
-    "time_limit",
-    "timeout",
-    "weight",
-];
-const FLAGS: [&str; 8] = [
-    "announce",
-    "answer",
-    "endless_playback",
-    "fail_on_single_reject",
-    "ignore_early_media",
-    "skip_module",
-    "suppress_clid",
-    "use_account_caller_id",
-];
-const LISTS: [&str; 5] = ["endpoints", "lists", "outbound_flags", "rules", "terminators"];
-const TEXTS: [&str; 6] = ["id", "ringback", "rule_set", "target", "text", "to_did"];
-const WORDS: [(&str, &[&str]); 8] = [
-    ("apply_to", &["current", "original"]),
-    ("audio", &["one-way", "two-way"]),
-    ("endpoint_type", &["device", "user", "group"]),
-    ("method", &["get", "post", "GET", "POST"]),
-    ("mode", &["full", "name", "number", "yes"]),
-    ("req_body_format", &["form", "json"]),
-    ("strategy", &["simultaneous", "single", "weighted_random"]),
-    ("unit", &["ms", "s", "m", "h"]),
-];
+/// The first required setting that a step lacks.
+pub(super) fn missing_setting(declared: &StepType, data: &Fields) -> Option<String> {
+    let field = declared.fields().find(|it| it.is_required && written(data, it).is_none())?;
+    let name = field.name;
+    Some(match (field.link.map(|link| link.target), field.kind) {
+        (Some(Target::Document(kind)), _) => format!("it names no {kind}: set `{name}`"),
+        (_, Kind::Word(words)) => format!("set `{name}` to one of {}", words.join(", ")),
+        _ => format!("set `{name}`"),
+    })
+}
 
-const MEMBER_SETTINGS: [&str; 5] = ["delay", "endpoint_type", "id", "timeout", "weight"];
-
-/// What is wrong with the values of these settings, and what to do.
-pub(super) fn wrong_values(data: &Fields) -> Vec<String> {
-    let mut texts: Vec<_> = data.keys().filter_map(|name| wrong_value(data, name)).collect();
+/// What is wrong with the settings that a step has, and what to do.
+pub(super) fn wrong_settings(declared: &StepType, data: &Fields) -> Vec<String> {
+    let module = declared.name;
+    let wrong = data.keys().filter_map(|name| match declared.setting(name) {
+        Some(field) if field.effect == Effect::Ignored => {
+            Some(format!("`{name}` has no effect in fipple: remove it"))
+        }
+        Some(field) if field.writer != Writer::Node => wrong_value(data, field),
+        _ => Some(format!("`{module}` has no setting `{name}`: correct its name, or remove it")),
+    });
+    let mut texts: Vec<_> = wrong.collect();
+    let Some(Kind::List(Kind::Object(fields))) = declared.setting("endpoints").map(|it| it.kind)
+    else {
+        return texts;
+    };
     for (place, member) in members(data) {
         let Some(member) = member.as_object() else {
             texts.push(format!("member {place}: write it as an object with `id`"));
             continue;
         };
-        let unknown = member.keys().filter(|name| !MEMBER_SETTINGS.contains(&name.as_str()));
-        let unknown = unknown.map(|name| format!("members have no setting `{name}`: remove it"));
-        let wrong = member.keys().filter_map(|name| wrong_value(member, name));
-        let all = missing_id(member).into_iter().chain(wrong).chain(unknown);
+        let wrong =
+            member.keys().filter_map(|name| match fields.iter().find(|it| it.name == name) {
+                Some(field) => wrong_value(member, field),
+                None => Some(format!("members have no setting `{name}`: remove it")),
+            });
+        let all = missing_id(member).into_iter().chain(wrong);
         texts.extend(all.map(|text| format!("member {place}: {text}")));
     }
     texts
@@ -71,7 +55,7 @@ pub(super) fn wrong_values(data: &Fields) -> Vec<String> {
 pub fn silent_member(data: &Fields) -> Option<String> {
     members(data).find_map(|(place, member)| {
         let member = member.as_object().cloned().unwrap_or_default();
-        let why = missing_id(&member).or_else(|| wrong_value(&member, "endpoint_type"))?;
+        let why = missing_id(&member).or_else(|| wrong_value(&member, &MEMBER_TYPE))?;
         Some(format!("member {place}: {why}"))
     })
 }
@@ -90,19 +74,25 @@ fn missing_id(member: &Fields) -> Option<String> {
     Endpoint(member).id().is_empty().then(|| "it names nobody: set `id`".to_owned())
 }
 
-fn wrong_value(data: &Fields, name: &str) -> Option<String> {
-    // Forms send these for a field that was left empty.
-    let value = data.get(name).filter(|value| !value.is_null() && **value != "")?;
-    let words = WORDS.iter().find(|(own, _)| *own == name).map(|(_, words)| *words);
-    let wanted = match words {
-        Some(words) if !words.contains(&text(data, name)) => format!("one of {}", words.join(", ")),
-        _ if NUMBERS.contains(&name) && number(data, name).is_none() => "a whole number".into(),
-        _ if FLAGS.contains(&name) && flag(data, name).is_none() => "true or false".into(),
-        _ if LISTS.contains(&name) && !value.is_array() => "a list".into(),
-        _ if TEXTS.contains(&name) && !value.is_string() => "a text in quotes".into(),
-        _ if name == "timezone" && !is_timezone(text(data, name)) => {
+/// Forms send null or an empty string for a field that was left blank.
+fn written<'a>(data: &'a Fields, field: &Field) -> Option<&'a Value> {
+    data.get(field.name).filter(|value| !value.is_null() && **value != "")
+}
+
+fn wrong_value(data: &Fields, field: &Field) -> Option<String> {
+    // A secret may be sealed, and must not be printed.
+    let (name, value) = (field.name, written(data, field).filter(|_| !field.is_secret)?);
+    let wanted = match field.kind {
+        Kind::Word(words) if !words.contains(&text(data, name)) => {
+            format!("one of {}", words.join(", "))
+        }
+        Kind::Integer { .. } if number(data, name).is_none() => "a whole number".into(),
+        Kind::Flag if flag(data, name).is_none() => "true or false".into(),
+        Kind::List(_) if !value.is_array() => "a list".into(),
+        Kind::Text { form: Form::Timezone, .. } if !is_timezone(text(data, name)) => {
             "a time zone, such as Europe/Vienna".into()
         }
+        Kind::Text { .. } if !value.is_string() => "a text in quotes".into(),
         _ => return None,
     };
     Some(format!("`{name}` is {value}: set it to {wanted}"))

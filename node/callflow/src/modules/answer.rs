@@ -2,12 +2,23 @@
 
 use super::{Module, Nature};
 use crate::engine::{Application, Last, Move, Node, Stored, Turn};
+use crate::schema::{Category, StepType, THEN};
+
+static ANSWER_STEP: StepType = StepType {
+    name: "answer",
+    label: "Answer",
+    about: "Answers the call, which steps that play audio do automatically",
+    category: Category::Talk,
+    settings: &[],
+    branches: THEN,
+    keys: None,
+};
 
 pub(super) struct Answer;
 
 impl Module for Answer {
-    fn name(&self) -> &'static str {
-        "answer"
+    fn declaration(&self) -> &'static StepType {
+        &ANSWER_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

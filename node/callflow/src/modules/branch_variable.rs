@@ -5,9 +5,37 @@ use serde_json::Value;
 
 use super::{Module, Nature};
 use crate::engine::{Fields, Move, Node, Turn};
+use crate::schema::{ANY_TEXT, Branch, BranchKeys, Category, Kind, Preset, StepType, either, word};
+
+static BRANCH_VARIABLE_STEP: StepType = StepType {
+    name: "branch_variable",
+    label: "Route by variable",
+    about: "Continues with the branch that a variable or a setting names",
+    category: Category::Branch,
+    settings: &[
+        either(
+            "variable",
+            "Variable",
+            "Its name, or a list of the names that lead to a nested setting",
+            &[ANY_TEXT, Kind::List(&ANY_TEXT)],
+        )
+        .required(),
+        word(
+            "scope",
+            "Look in",
+            "Whose variable it is. `merged` tries the caller's device, user and account, and then \
+             the call",
+            &Scope::WORDS,
+        )
+        .labeled(&["Account", "Phone", "Person", "All", "Call variables"])
+        .assumes(Preset::Word("custom_channel_vars")),
+    ],
+    branches: &[Branch { key: "_", label: "Anything else" }],
+    keys: Some(BranchKeys::Value),
+};
 
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         scope: &'a str = "scope";
         variable: Option<&'a Value> = "variable";
     }
@@ -26,12 +54,8 @@ words! {
 pub(super) struct BranchVariable;
 
 impl Module for BranchVariable {
-    fn name(&self) -> &'static str {
-        "branch_variable"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["scope", "variable"]
+    fn declaration(&self) -> &'static StepType {
+        &BRANCH_VARIABLE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -53,22 +77,11 @@ impl Module for BranchVariable {
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
-        let scope = Settings(&node.data).scope();
-        if path(&node.data).is_empty() {
-            Some("it looks at no variable: set `variable`".to_owned())
-        } else if !scope.is_empty() && Scope::of(scope).is_none() {
-            Some("set `scope` to custom_channel_vars, device, user, account or merged".to_owned())
-        } else {
-            None
-        }
+        path(&node.data).is_empty().then(|| "it looks at no variable: set `variable`".to_owned())
     }
 
     fn nature(&self, _: &Node) -> Nature {
         Nature::Decides
-    }
-
-    fn can_choose(&self, _: &Node, _: &str) -> bool {
-        true
     }
 }
 

@@ -7,7 +7,8 @@ use super::Module;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::{caller, remember, say};
 use super::transfer::capture;
-use crate::engine::{Move, Node, Turn, states};
+use crate::engine::{Move, Turn, states};
+use crate::schema::{Category, StepType, THEN, word};
 use crate::sound::{prompt, question};
 
 /// The fewest and the most digits of a number to forward to, as in Kazoo.
@@ -18,6 +19,19 @@ const FIRST_DIGIT_MS: u64 = 8_000;
 
 /// How often to ask for a number.
 const TRIES: usize = 3;
+
+static CALL_FORWARD_STEP: StepType = StepType {
+    name: "call_forward",
+    label: "Call forwarding",
+    about: "Changes the caller's call forwarding, to the captured digits or a number that they \
+            enter",
+    category: Category::Features,
+    settings: &[word("action", "Action", "`update` changes only the number", &Action::WORDS)
+        .labeled(&["Turn on", "Turn off", "Toggle", "Change the number"])
+        .required()],
+    branches: THEN,
+    keys: None,
+};
 
 words! {
     enum Action {
@@ -44,12 +58,8 @@ states! {
 pub(super) struct CallForward;
 
 impl Module for CallForward {
-    fn name(&self) -> &'static str {
-        "call_forward"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action"]
+    fn declaration(&self) -> &'static StepType {
+        &CALL_FORWARD_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -100,10 +110,5 @@ impl Module for CallForward {
         let sound = question(prompt(turn, "cf-enter_number"));
         let question = Question::new(&sound, *DIGITS.end() as u64, FIRST_DIGIT_MS);
         Move::run(question.application(), State::Asked(tried + 1))
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to activate, deactivate, toggle or update".to_owned())
     }
 }

@@ -6,9 +6,73 @@ use super::set_variables::set;
 use super::{Module, Nature};
 use crate::caller::{CID_NAME, CID_NAME_PREFIX, CID_NUMBER, CID_NUMBER_PREFIX};
 use crate::engine::{Move, Node, Turn};
+use crate::schema::{Category, Preset, StepType, THEN, ignored, object, text, word};
+
+static SET_CID_STEP: StepType = StepType {
+    name: "set_cid",
+    label: "Set the caller ID",
+    about: "Replaces the caller ID for the steps that follow",
+    category: Category::CallerId,
+    settings: &[
+        text("caller_id_name", "Name", "The name to show. Empty restores the original"),
+        text("caller_id_number", "Number", "The number to show. Empty restores the original"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
+static DYNAMIC_CID_STEP: StepType = StepType {
+    name: "dynamic_cid",
+    label: "Fixed caller ID",
+    about: "Replaces the caller ID, as `set_cid` does",
+    category: Category::CallerId,
+    settings: &[
+        word("action", "Action", "Callers cannot enter a caller ID", &["static"])
+            .labeled(&["Fixed caller ID"])
+            .required(),
+        object(
+            "caller_id",
+            "Caller ID",
+            "What called parties see",
+            &[
+                text("name", "Name", "The name to show"),
+                text("number", "Number", "The number to show"),
+            ],
+        )
+        .required(),
+        ignored("enforce_call_restriction"),
+        ignored("id"),
+        ignored("interdigit_timeout"),
+        ignored("max_digits"),
+        ignored("media_id"),
+        ignored("min_digits"),
+        ignored("whitelist_regex"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
+static PREPEND_CID_STEP: StepType = StepType {
+    name: "prepend_cid",
+    label: "Prefix the caller ID",
+    about: "Puts a prefix before the caller's name or number",
+    category: Category::CallerId,
+    settings: &[
+        text("caller_id_name_prefix", "Name prefix", "Goes before the name"),
+        text("caller_id_number_prefix", "Number prefix", "Goes before the number"),
+        word("action", "Action", "`reset` removes all prefixes", &Action::WORDS)
+            .labeled(&["Add", "Reset"])
+            .assumes(Preset::Word("prepend")),
+        word("apply_to", "Apply to", "`original` drops earlier prefixes", &ApplyTo::WORDS)
+            .labeled(&["Current caller ID", "Original caller ID"])
+            .assumes(Preset::Word("current")),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         name: &'a str = "caller_id_name";
         number: &'a str = "caller_id_number";
         fixed: Option<FixedId<'a>> = "caller_id";
@@ -19,7 +83,7 @@ view! {
 }
 
 view! {
-    struct FixedId {
+    pub(super) struct FixedId {
         name: &'a str = "name";
         number: &'a str = "number";
     }
@@ -33,7 +97,7 @@ words! {
 }
 
 words! {
-    enum ApplyTo {
+    pub(super) enum ApplyTo {
         Current = "current",
         Original = "original",
     }
@@ -44,12 +108,8 @@ pub(super) struct DynamicCid;
 pub(super) struct PrependCid;
 
 impl Module for SetCid {
-    fn name(&self) -> &'static str {
-        "set_cid"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["caller_id_name", "caller_id_number"]
+    fn declaration(&self) -> &'static StepType {
+        &SET_CID_STEP
     }
 
     /// An empty name or number brings back the original one.
@@ -64,12 +124,8 @@ impl Module for SetCid {
 }
 
 impl Module for DynamicCid {
-    fn name(&self) -> &'static str {
-        "dynamic_cid"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "caller_id"]
+    fn declaration(&self) -> &'static StepType {
+        &DYNAMIC_CID_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -88,12 +144,8 @@ impl Module for DynamicCid {
 }
 
 impl Module for PrependCid {
-    fn name(&self) -> &'static str {
-        "prepend_cid"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "apply_to", "caller_id_name_prefix", "caller_id_number_prefix"]
+    fn declaration(&self) -> &'static StepType {
+        &PREPEND_CID_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -114,11 +166,6 @@ impl Module for PrependCid {
                 prefix(CID_NUMBER_PREFIX, settings.number_prefix()),
             ],
         )
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to `prepend` or `reset`".to_owned())
     }
 
     fn nature(&self, _: &Node) -> Nature {

@@ -3,17 +3,44 @@
 use fipple_model::{CallerList, List, ListedCaller, view};
 
 use super::set_variables::set;
-use super::{Module, Nature, Refers, needs_id};
+use super::{Module, Nature};
 use crate::caller::CID_NAME;
 use crate::engine::{Move, Node, Turn};
 use crate::number::normalized;
 use crate::routing::pattern;
+use crate::schema::{Branch, Category, ID, StepType, THEN, Target, id_of, list};
 
 /// The private field with the entries of a list, by their IDs.
 pub const LIST_ENTRIES: &str = "pvt_entries";
 
+static CIDLISTMATCH_STEP: StepType = StepType {
+    name: "cidlistmatch",
+    label: "Route by caller",
+    about: "Branches on whether the caller is on a list",
+    category: Category::Branch,
+    settings: &[id_of("id", "Caller list", "The list of callers", "list").required()],
+    branches: &[
+        Branch { key: "match", label: "On the list" },
+        Branch { key: "nomatch", label: "Not on the list" },
+        Branch { key: "_", label: "Otherwise" },
+    ],
+    keys: None,
+};
+
+static LOOKUPCIDNAME_STEP: StepType = StepType {
+    name: "lookupcidname",
+    label: "Look up the caller's name",
+    about: "Takes the caller's name from the first list that has their number",
+    category: Category::CallerId,
+    settings: &[list("lists", "Caller lists", "The lists to search, in order", &ID)
+        .points_at(Target::Document("list"))
+        .required()],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         lists: List<'a, &'a str> = "lists";
     }
 }
@@ -22,12 +49,8 @@ pub(super) struct CallerListMatch;
 pub(super) struct CallerNameLookup;
 
 impl Module for CallerListMatch {
-    fn name(&self) -> &'static str {
-        "cidlistmatch"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["id"]
+    fn declaration(&self) -> &'static StepType {
+        &CIDLISTMATCH_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -35,32 +58,16 @@ impl Module for CallerListMatch {
         Move::Child(if found.is_some() { "match" } else { "nomatch" }.to_owned())
     }
 
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "list")
-    }
-
     fn nature(&self, node: &Node) -> Nature {
         // With both branches, no call ends here.
         let is_complete = ["match", "nomatch"].iter().all(|one| node.children.contains_key(*one));
         if is_complete { Nature::Acts } else { Nature::Decides }
     }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        ["match", "nomatch", "_"].contains(&branch)
-    }
 }
 
 impl Module for CallerNameLookup {
-    fn name(&self) -> &'static str {
-        "lookupcidname"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["lists"]
+    fn declaration(&self) -> &'static StepType {
+        &LOOKUPCIDNAME_STEP
     }
 
     /// A caller who is in none of the lists keeps his name.
@@ -70,10 +77,6 @@ impl Module for CallerNameLookup {
             Some(name) => set(turn, [(CID_NAME, name)]),
             None => Move::next(),
         }
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live(Settings(&node.data).lists())
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

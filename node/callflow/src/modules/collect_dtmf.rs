@@ -3,10 +3,11 @@
 use fipple_model::{List, view};
 
 use super::answer::answer;
-use super::play::is_key;
+use super::play::{KEYS, is_key};
 use super::set_variables::{PREFIX, is_name};
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Program, Turn};
+use crate::schema::{Category, Kind, Preset, StepType, THEN, Unit, integer, list, text, word};
 use crate::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
 
 /// How long to wait for the next digit, in milliseconds, as in Kazoo.
@@ -15,8 +16,47 @@ const NEXT_DIGIT_MS: u64 = 2_000;
 /// The name of a collection that has none.
 pub(super) const DEFAULT_COLLECTION: &str = "default";
 
+/// The limits of a [`Question`].
+pub(super) const LENGTH_MAX: i64 = DIGITS_MAX as i64 - 1;
+pub(super) const WAIT_MAX_MS: i64 = DIGITS_TIMEOUT_MAX_MS as i64;
+
+static COLLECT_DTMF_STEP: StepType = StepType {
+    name: "collect_dtmf",
+    label: "Collect digits",
+    about: "Stores the digits that the caller enters in a variable",
+    category: Category::Talk,
+    settings: &[
+        text("collection_name", "Variable", "Its name: letters, digits and _")
+            .assumes(Preset::Word(DEFAULT_COLLECTION)),
+        integer("max_digits", "Maximum digits", "How many digits end the input", 1, LENGTH_MAX)
+            .assumes(Preset::Integer(1)),
+        integer(
+            "timeout",
+            "First-digit timeout",
+            "How long to wait for the first digit",
+            1,
+            WAIT_MAX_MS,
+        )
+        .unit(Unit::Milliseconds)
+        .assumes(Preset::Integer(5_000)),
+        integer(
+            "interdigit_timeout",
+            "Inter-digit timeout",
+            "How long to wait for each further digit",
+            1,
+            WAIT_MAX_MS,
+        )
+        .unit(Unit::Milliseconds)
+        .assumes(Preset::Integer(NEXT_DIGIT_MS as i64)),
+        list("terminators", "Digits that end the input", "By default #", &Kind::Word(KEYS)),
+        word("terminator", "Digit that ends the input", "One more of `terminators`", KEYS).alias(),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         collection: &'a str = "collection_name";
         digits_max: u64 = "max_digits" or 1;
         first_digit_ms: u64 = "timeout" or 5_000;
@@ -29,19 +69,8 @@ view! {
 pub(super) struct CollectDtmf;
 
 impl Module for CollectDtmf {
-    fn name(&self) -> &'static str {
-        "collect_dtmf"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &[
-            "collection_name",
-            "interdigit_timeout",
-            "max_digits",
-            "terminator",
-            "terminators",
-            "timeout",
-        ]
+    fn declaration(&self) -> &'static StepType {
+        &COLLECT_DTMF_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

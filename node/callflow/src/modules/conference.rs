@@ -2,18 +2,41 @@
 
 use fipple_model::{self as model, ConferenceRole};
 
+use super::Module;
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::pins::{self, TRIES, Verdict};
-use super::{Module, Refers};
-use crate::engine::{Application, Fields, Move, Node, Stored, Turn, Wanted, states};
+use crate::engine::{Application, Fields, Move, Stored, Turn, Wanted, states};
+use crate::schema::{Category, StepType, THEN, id_of, ignored};
 use crate::sound::{prompt, question};
 use crate::text::is_plain;
 
 /// The longest PIN, in digits, and how long to wait for the first digit, in milliseconds.
 const PIN_MAX: u64 = 30;
 const FIRST_DIGIT_MS: u64 = 10_000;
+
+static CONFERENCE_STEP: StepType = StepType {
+    name: "conference",
+    label: "Join a conference",
+    about: "Joins a conference",
+    category: Category::Talk,
+    settings: &[
+        id_of(
+            "id",
+            "Conference",
+            "Without it, the caller enters one of a conference's `conference_numbers`",
+            "conference",
+        ),
+        ignored("config"),
+        ignored("moderator"),
+        ignored("play_entry_tone"),
+        ignored("play_exit_tone"),
+        ignored("welcome_prompt"),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 states! {
     /// What the step has done last.
@@ -43,12 +66,8 @@ states! {
 pub(super) struct Conference;
 
 impl Module for Conference {
-    fn name(&self) -> &'static str {
-        "conference"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["id"]
+    fn declaration(&self) -> &'static StepType {
+        &CONFERENCE_STEP
     }
 
     /// Without an `id`, the caller enters the number of a conference. From then on, the stored
@@ -60,10 +79,6 @@ impl Module for Conference {
         }
         let Some(fields) = turn.document(id) else { return Move::next() };
         Room::new(id, fields, &turn.route.number).next(turn, turn.memory)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
     }
 }
 

@@ -2,13 +2,68 @@
 
 use fipple_model::{Endpoint, view, words};
 
-use super::{Module, Refers, is_failure, needs_id};
+use super::Module;
 use crate::attempts::{Attempts, State};
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::phones::{Member, Ringing, phone};
+use crate::schema::{
+    BranchKeys, Category, Field, Preset, StepType, UNANSWERED, Unit, Writer, flag, id_of, ignored,
+    integer, text,
+};
 
 /// How long a phone rings, in seconds, as in Kazoo.
 const TIMEOUT_S: u64 = 20;
+
+pub(super) const RING_MAX_S: i64 = crate::BRIDGE_TIMEOUT_MAX_SECONDS as i64;
+pub(super) const RING_TIME: Field =
+    integer("timeout", "Ring time", "How long each phone rings", 1, RING_MAX_S)
+        .unit(Unit::Seconds)
+        .assumes(Preset::Integer(TIMEOUT_S as i64));
+pub(super) const DELAY: Field =
+    integer("delay", "Delay", "How long to wait before it rings", 0, RING_MAX_S)
+        .unit(Unit::Seconds);
+pub(super) const HIDE_CALLER: Field =
+    flag("suppress_clid", "Hide the caller ID", "Whether the caller is shown as anonymous");
+pub(super) const FAIL_ON_REJECT: Field = flag(
+    "fail_on_single_reject",
+    "Stop when one phone declines",
+    "Whether one rejection stops all ringing",
+);
+pub(super) const RINGBACK: Field =
+    text("ringback", "Ringback tone", "The media or tone that the caller hears meanwhile")
+        .refers_to("media");
+
+static DEVICE_STEP: StepType = StepType {
+    name: "device",
+    label: "Ring a phone",
+    about: "Rings one phone",
+    category: Category::Dial,
+    settings: &[
+        id_of("id", "Phone", "The device to ring", "device").required(),
+        RING_TIME,
+        DELAY,
+        HIDE_CALLER,
+        flag(
+            "emergency_callback",
+            "Emergency callback",
+            "Rings after an emergency call, despite DND and forwarding",
+        )
+        .written_by(Writer::Node),
+        flag(
+            "recall",
+            "Transfer recall",
+            "Rings after a failed transfer, despite DND and forwarding",
+        )
+        .written_by(Writer::Node),
+        ignored("can_call_self"),
+        ignored("can_text_self"),
+        ignored("custom_sip_headers"),
+        ignored("dial_strategy"),
+        ignored("static_invite"),
+    ],
+    branches: UNANSWERED,
+    keys: Some(BranchKeys::HangupCause),
+};
 
 view! {
     /// How `device`, `user` and `ring_group` ring.
@@ -34,12 +89,8 @@ words! {
 pub(super) struct Device;
 
 impl Module for Device {
-    fn name(&self) -> &'static str {
-        "device"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["delay", "id", "suppress_clid", "timeout"]
+    fn declaration(&self) -> &'static StepType {
+        &DEVICE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -53,18 +104,6 @@ impl Module for Device {
             ..Attempts::default()
         }
         .next(turn)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "device")
-    }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        is_failure(branch)
     }
 }
 

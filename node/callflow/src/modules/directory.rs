@@ -2,12 +2,13 @@
 
 use fipple_model::{self as model, Callflow, Greeting, Mailbox, SortBy, User};
 
+use super::Module;
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::voicemail::greeting_of;
-use super::{Module, Refers, needs_id};
-use crate::engine::{Move, Node, Turn, Wanted, states};
+use crate::engine::{Move, Turn, Wanted, states};
+use crate::schema::{Branch, Category, StepType, id_of};
 use crate::sound::{prompt, question};
 use crate::spoken::digits;
 
@@ -21,6 +22,16 @@ const FIRST_KEY_MS: u64 = 8_000;
 /// What callers press to take a match, hear the next one, or search again.
 const TAKE: &str = "1";
 const SEARCH: &str = "3";
+
+static DIRECTORY_STEP: StepType = StepType {
+    name: "directory",
+    label: "Dial by name",
+    about: "Connects the caller with the person whose name they spell",
+    category: Category::Talk,
+    settings: &[id_of("id", "Directory", "The directory to search", "directory").required()],
+    branches: &[Branch { key: "_", label: "Nobody is found" }],
+    keys: None,
+};
 
 states! {
     /// What the step has done last.
@@ -43,12 +54,8 @@ struct Match<'a> {
 }
 
 impl Module for Directory {
-    fn name(&self) -> &'static str {
-        "directory"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["id"]
+    fn declaration(&self) -> &'static StepType {
+        &DIRECTORY_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -80,14 +87,6 @@ impl Module for Directory {
             }
             State::Over => Move::next(),
         }
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "directory")
     }
 }
 

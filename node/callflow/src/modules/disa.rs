@@ -4,13 +4,16 @@ use fipple_model::view;
 use serde_json::Value;
 
 use super::answer::answer;
-use super::collect_dtmf::Question;
+use super::collect_dtmf::{LENGTH_MAX, Question};
 use super::do_not_disturb::say;
 use super::pins::{self, Entered, Verdict};
 use super::{Module, PREFIX};
 use crate::caller::{CID_NAME, CID_NUMBER, Caller};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
+use crate::schema::{
+    Branch, Category, Form, Kind, Preset, StepType, either, flag, ignored, integer,
+};
 use crate::sound::{prompt, question};
 use crate::text::value;
 
@@ -23,8 +26,42 @@ const DIGITS_MAX: u64 = 15;
 /// How long to wait for the first digit after the sound, in milliseconds.
 const FIRST_DIGIT_MS: u64 = 5_000;
 
+static DISA_STEP: StepType = StepType {
+    name: "disa",
+    label: "Dial tone (DISA)",
+    about: "Gives dial tone for extensions and the PSTN, but not for star codes",
+    category: Category::Dial,
+    settings: &[
+        either(
+            "pin",
+            "PIN",
+            "Without it, anybody can call at the account's expense",
+            &[
+                Kind::Text { min: 1, max: DIGITS_MAX as usize, form: Form::Free },
+                Kind::Integer { min: 0, max: 10_i64.pow(DIGITS_MAX as u32) - 1 },
+            ],
+        )
+        .secret()
+        .required(),
+        integer("max_digits", "Maximum digits", "The longest number to dial", 1, LENGTH_MAX)
+            .assumes(Preset::Integer(DIGITS_MAX as i64)),
+        flag(
+            "use_account_caller_id",
+            "Use the account's caller ID",
+            "Whether it replaces the caller's own",
+        ),
+        ignored("enforce_call_restriction"),
+        ignored("interdigit"),
+        ignored("preconnect_audio"),
+        ignored("retries"),
+        ignored("ring_repeat_count"),
+    ],
+    branches: &[Branch { key: "_", label: "No number is dialed" }],
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         pin: Option<&'a Value> = "pin";
         digits_max: u64 = "max_digits" or DIGITS_MAX;
         uses_account_caller_id: bool = "use_account_caller_id";
@@ -47,12 +84,8 @@ states! {
 pub(super) struct Disa;
 
 impl Module for Disa {
-    fn name(&self) -> &'static str {
-        "disa"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["max_digits", "pin", "use_account_caller_id"]
+    fn declaration(&self) -> &'static StepType {
+        &DISA_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

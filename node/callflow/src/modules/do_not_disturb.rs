@@ -4,9 +4,26 @@
 use fipple_model::{self as model, Device, User, words};
 use serde_json::json;
 
-use super::{Module, Refers};
-use crate::engine::{Application, Move, Node, Stored, Turn, states};
+use super::Module;
+use crate::engine::{Application, Move, Stored, Turn, states};
+use crate::schema::{Category, StepType, THEN, Target, text, word};
 use crate::sound::{playlist, prompt};
+
+static DO_NOT_DISTURB_STEP: StepType = StepType {
+    name: "do_not_disturb",
+    label: "Do not disturb",
+    about: "Turns DND on or off",
+    category: Category::Features,
+    settings: &[
+        word("action", "Action", "What happens to DND", &Action::WORDS)
+            .labeled(&["Turn on", "Turn off", "Toggle"])
+            .required(),
+        text("id", "Person or phone", "Whose DND changes. By default the caller's")
+            .points_at(Target::OneOf(&["user", "device"])),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 words! {
     enum Action {
@@ -29,12 +46,8 @@ states! {
 pub(super) struct DoNotDisturb;
 
 impl Module for DoNotDisturb {
-    fn name(&self) -> &'static str {
-        "do_not_disturb"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "id"]
+    fn declaration(&self) -> &'static StepType {
+        &DO_NOT_DISTURB_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -62,15 +75,6 @@ impl Module for DoNotDisturb {
         let words = if is_on { "dnd-activated" } else { "dnd-deactivated" };
         let change = json!({ "do_not_disturb": { "enabled": is_on } });
         say(turn, words, State::Said).after_writing(target.id, change)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to activate, deactivate or toggle".to_owned())
     }
 }
 

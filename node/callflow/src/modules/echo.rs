@@ -2,9 +2,20 @@
 
 use super::{Module, Nature};
 use crate::engine::{Application, Move, Node, Turn, states};
+use crate::schema::{Category, StepType};
 
 /// When the switch hangs up. Nothing else ends the echo for a caller who has vanished.
 const LIMIT: &str = "+120 NORMAL_CLEARING";
+
+static ECHO_STEP: StepType = StepType {
+    name: "echo",
+    label: "Echo",
+    about: "Runs an echo test for up to two minutes",
+    category: Category::Talk,
+    settings: &[],
+    branches: &[],
+    keys: None,
+};
 
 states! {
     /// What the step has done last.
@@ -19,8 +30,8 @@ states! {
 pub(super) struct Echo;
 
 impl Module for Echo {
-    fn name(&self) -> &'static str {
-        "echo"
+    fn declaration(&self) -> &'static StepType {
+        &ECHO_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

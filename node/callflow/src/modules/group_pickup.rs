@@ -3,12 +3,13 @@
 
 use fipple_model::{Callflow, EndpointKind, view};
 
+use super::Module;
 use super::do_not_disturb::{remember, say};
 use super::ring_group::{devices_behind, members};
 use super::transfer::capture;
-use super::{Module, Refers};
 use crate::engine::{Application, Move, Node, Turn, states};
 use crate::phones::devices_called_by;
+use crate::schema::{Branch, Category, Preset, StepType, id_of, ignored, word};
 use crate::users::{lamp, user_of};
 
 /// The `type` with which callers dial a number, and not an ID.
@@ -17,8 +18,48 @@ const EXTENSION: &str = "extension";
 /// As many phones as can ring together.
 const PHONES_MAX: usize = 100;
 
+static GROUP_PICKUP_STEP: StepType = StepType {
+    name: "group_pickup",
+    label: "Group pickup",
+    about: "Picks up a call that rings at a device, user or group, for anyone unless some are \
+            approved",
+    category: Category::Dial,
+    settings: &[
+        id_of("device_id", "Phone", "The device whose calls are picked up", "device"),
+        id_of("user_id", "Person", "The user whose calls are picked up", "user"),
+        id_of("group_id", "Ring group", "The group whose calls are picked up", "group"),
+        id_of("approved_device_id", "Allowed phone", "A device that may pick up", "device"),
+        id_of("approved_user_id", "Allowed person", "A user that may pick up", "user"),
+        id_of("approved_group_id", "Allowed ring group", "A group that may pick up", "group"),
+    ],
+    branches: &[Branch { key: "_", label: "Nothing is picked up" }],
+    keys: None,
+};
+
+static GROUP_PICKUP_FEATURE_STEP: StepType = StepType {
+    name: "group_pickup_feature",
+    label: "Directed pickup",
+    about: "Picks up a call that rings at the captured extension or ID",
+    category: Category::Dial,
+    settings: &[
+        word(
+            "type",
+            "Type",
+            "What the captured digits name",
+            &[EXTENSION, "device", "user", "group"],
+        )
+        .labeled(&["Extension", "Phone", "Person", "Ring group"])
+        .assumes(Preset::Word(EXTENSION)),
+        ignored("approved_device_id"),
+        ignored("approved_group_id"),
+        ignored("approved_user_id"),
+    ],
+    branches: &[Branch { key: "_", label: "Nothing is picked up" }],
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         device_id: &'a str = "device_id";
         user_id: &'a str = "user_id";
         group_id: &'a str = "group_id";
@@ -67,19 +108,8 @@ states! {
 pub(super) struct GroupPickup;
 
 impl Module for GroupPickup {
-    fn name(&self) -> &'static str {
-        "group_pickup"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &[
-            "approved_device_id",
-            "approved_group_id",
-            "approved_user_id",
-            "device_id",
-            "group_id",
-            "user_id",
-        ]
+    fn declaration(&self) -> &'static StepType {
+        &GROUP_PICKUP_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -88,11 +118,6 @@ impl Module for GroupPickup {
         } else {
             Move::next()
         }
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        let settings = Settings(&node.data);
-        Refers::live(settings.targets().into_iter().chain(settings.approved()).map(|(_, id)| id))
     }
 
     fn problem(&self, node: &Node) -> Option<String> {
@@ -105,12 +130,8 @@ impl Module for GroupPickup {
 pub(super) struct GroupPickupFeature;
 
 impl Module for GroupPickupFeature {
-    fn name(&self) -> &'static str {
-        "group_pickup_feature"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["type"]
+    fn declaration(&self) -> &'static StepType {
+        &GROUP_PICKUP_FEATURE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -123,12 +144,6 @@ impl Module for GroupPickupFeature {
                 &dialled,
             ),
         })
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let kind = Settings(&node.data).dialed_kind();
-        let is_valid = kind == EXTENSION || EndpointKind::of(kind).is_some();
-        (!is_valid).then(|| "set `type` to extension, device, user or group".to_owned())
     }
 }
 

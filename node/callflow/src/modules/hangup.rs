@@ -2,12 +2,23 @@
 
 use super::{Module, Nature};
 use crate::engine::{Move, Node, Turn};
+use crate::schema::{Category, StepType};
+
+static HANGUP_STEP: StepType = StepType {
+    name: "hangup",
+    label: "Hang up",
+    about: "Ends the call",
+    category: Category::End,
+    settings: &[],
+    branches: &[],
+    keys: None,
+};
 
 pub(super) struct Hangup;
 
 impl Module for Hangup {
-    fn name(&self) -> &'static str {
-        "hangup"
+    fn declaration(&self) -> &'static StepType {
+        &HANGUP_STEP
     }
 
     fn next(&self, _: &Turn<'_>) -> Move {

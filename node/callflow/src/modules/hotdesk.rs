@@ -9,12 +9,29 @@ use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::{remember, say};
 use super::pins::{self, Entered, TRIES, Verdict};
-use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
+use crate::engine::{Fields, Move, Turn, Wanted, states};
+use crate::schema::{Category, StepType, THEN, ignored, word};
 use crate::sound::{prompt, question};
 
 /// The longest number or PIN, and how long to wait for the first digit, in milliseconds.
 const DIGITS_MAX: u64 = 15;
 const FIRST_DIGIT_MS: u64 = 8_000;
+
+static HOTDESK_STEP: StepType = StepType {
+    name: "hotdesk",
+    label: "Hot desking",
+    about: "Logs a user in or out at the calling phone",
+    category: Category::Features,
+    settings: &[
+        word("action", "Action", "`toggle` logs out if somebody is logged in", &Action::WORDS)
+            .labeled(&["Log in", "Log out", "Toggle"])
+            .required(),
+        ignored("id"),
+        ignored("interdigit_timeout"),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 view! {
     /// What the node could not decrypt in a user's document.
@@ -53,12 +70,8 @@ states! {
 pub(super) struct Hotdesk;
 
 impl Module for Hotdesk {
-    fn name(&self) -> &'static str {
-        "hotdesk"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action"]
+    fn declaration(&self) -> &'static StepType {
+        &HOTDESK_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -85,11 +98,6 @@ impl Module for Hotdesk {
                 .after_writing(device, json!({ "hotdesk": null })),
             State::Over => Move::next(),
         }
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to login, logout or toggle".to_owned())
     }
 }
 

@@ -3,16 +3,48 @@
 use fipple_model::{self as model, view};
 
 use super::answer::answer;
-use super::collect_dtmf::Question;
+use super::collect_dtmf::{Question, WAIT_MAX_MS};
 use super::do_not_disturb::say;
 use super::pins::Entered;
-use super::{Module, Refers, menu_greeting, needs_id, record_greeting};
-use crate::engine::{Move, Node, Turn, states};
+use super::{Module, menu_greeting, record_greeting};
+use crate::engine::{Move, Turn, states};
 use crate::routing::pattern;
+use crate::schema::{Branch, BranchKeys, Category, StepType, Unit, id_of, integer};
 use crate::sound::{prompt, question, sound};
 
+static MENU_STEP: StepType = StepType {
+    name: "menu",
+    label: "Menu (IVR)",
+    about: "Plays a greeting, and continues with the branch whose digits the caller presses",
+    category: Category::Talk,
+    settings: &[
+        id_of(
+            "id",
+            "Menu (IVR)",
+            "The menu. Its `record_pin` records the greeting, from outside only with \
+             `allow_record_from_offnet`",
+            "menu",
+        )
+        .required(),
+        integer(
+            "interdigit_timeout",
+            "Inter-digit timeout",
+            "How long to wait for each further digit. By default as in the menu",
+            1,
+            WAIT_MAX_MS,
+        )
+        .unit(Unit::Milliseconds),
+    ],
+    branches: &[
+        Branch { key: "timeout", label: "Presses nothing" },
+        Branch { key: "max_retries", label: "Invalid input" },
+        Branch { key: "_", label: "Anything else" },
+    ],
+    keys: Some(BranchKeys::Digits),
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         next_digit_ms: Option<u64> = "interdigit_timeout";
     }
 }
@@ -34,12 +66,8 @@ states! {
 pub(super) struct Menu;
 
 impl Module for Menu {
-    fn name(&self) -> &'static str {
-        "menu"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["id", "interdigit_timeout"]
+    fn declaration(&self) -> &'static StepType {
+        &MENU_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -70,22 +98,6 @@ impl Module for Menu {
         menu_greeting::check(turn, menu, asked)
             .unwrap_or_else(|| try_again(turn, menu, asked, !digits.is_empty()))
     }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::compiled(node.id())
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "menu")
-    }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        ["_", "timeout", "max_retries"].contains(&branch) || is_digits(branch)
-    }
-}
-
-fn is_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || b"*#".contains(&byte))
 }
 
 /// Plays the menu again, unless the caller has had all his tries.
@@ -108,7 +120,7 @@ fn ask(turn: &Turn<'_>, menu: model::Menu<'_>, time: u64, was_wrong: bool) -> Mo
         Some(greeting) => files.push(greeting),
         None => files.extend(prompt(turn, "menu-no_prompt")),
     }
-    let keys = turn.node.children.keys().filter(|branch| is_digits(branch));
+    let keys = turn.node.children.keys().filter(|branch| BranchKeys::Digits.fits(branch));
     let longest = keys.clone().map(String::len).max().unwrap_or(1) as u64;
     let hunts = menu.allows_extensions();
     let extension = if hunts { menu.extension_digits_max() } else { 0 };

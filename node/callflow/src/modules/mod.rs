@@ -1,6 +1,6 @@
 //! What a callflow can do, one file for each module. To add one, write its file and name it in
-//! [`MODULES`]. A module reads its settings through a `view!`, and declares what it remembers with
-//! `states!`.
+//! [`MODULES`]. A module declares its settings and branches in a [`StepType`], reads the settings
+//! through a `view!`, and declares what it remembers with `states!`.
 
 mod answer;
 mod branch_variable;
@@ -42,10 +42,12 @@ mod temporal_route;
 mod transfer;
 mod tts;
 mod user;
+#[cfg(test)]
+mod view_tests;
 mod voicemail;
 
 use crate::engine::{Move, Node, Turn};
-use crate::is_cause;
+use crate::schema::StepType;
 
 pub use caller_list::LIST_ENTRIES;
 pub use conference::{has_conference_number, room_name};
@@ -54,17 +56,18 @@ pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
 pub(crate) use queue::{longest_wait, wait_arguments};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
+pub(crate) use ring_group::MEMBER_TYPE;
 pub use set_variables::PREFIX;
 pub use voicemail::MESSAGE;
 
 /// One kind of step.
 pub(crate) trait Module: Sync {
-    /// What callflows call it.
-    fn name(&self) -> &'static str;
+    /// Its name, settings and branches.
+    fn declaration(&self) -> &'static StepType;
 
-    /// The settings that it knows. `fipple flow check` reports others.
-    fn settings(&self) -> &'static [&'static str] {
-        &[]
+    /// What callflows call it.
+    fn name(&self) -> &'static str {
+        self.declaration().name
     }
 
     /// Decides what a call does at this step.
@@ -76,12 +79,7 @@ pub(crate) trait Module: Sync {
         false
     }
 
-    /// The documents that the settings of a step name.
-    fn refers(&self, _node: &Node) -> Refers {
-        Refers::default()
-    }
-
-    /// What is wrong with a step's settings, and what to do: `fipple flow check` prints it.
+    /// A fault in a step's settings that does not follow from the declaration, and what to do.
     fn problem(&self, _node: &Node) -> Option<String> {
         None
     }
@@ -93,17 +91,8 @@ pub(crate) trait Module: Sync {
 
     /// Whether a call can take this branch below the step.
     fn can_choose(&self, _node: &Node, branch: &str) -> bool {
-        branch == "_"
+        branch == "_" || self.declaration().has_branch(branch)
     }
-}
-
-/// Documents that a step names, by ID.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Refers {
-    /// Callflows and menus, which stay as they are while a call runs.
-    pub(crate) compiled: Vec<String>,
-    /// Documents that are looked up when a call needs them.
-    pub(crate) live: Vec<String>,
 }
 
 /// What a step means for those that follow it.
@@ -176,51 +165,4 @@ pub(crate) static MODULES: &[&dyn Module] = &[
 /// The module with this name.
 pub(crate) fn module(name: &str) -> Option<&'static dyn Module> {
     MODULES.iter().find(|module| module.name() == name).copied()
-}
-
-impl Refers {
-    /// One document that is compiled into the program.
-    pub(crate) fn compiled(id: &str) -> Self {
-        Self { compiled: non_empty([id]), ..Self::default() }
-    }
-
-    /// Documents that are looked up during the call.
-    pub(crate) fn live<'a>(ids: impl IntoIterator<Item = &'a str>) -> Self {
-        Self { live: non_empty(ids), ..Self::default() }
-    }
-}
-
-fn non_empty<'a>(ids: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    ids.into_iter().filter(|id| !id.is_empty()).map(str::to_owned).collect()
-}
-
-/// The branches below a step that dials: one for each cause of failure, or `_`.
-fn is_failure(branch: &str) -> bool {
-    branch == "_" || is_cause(branch)
-}
-
-/// Reports a missing `id`.
-fn needs_id(node: &Node, what: &str) -> Option<String> {
-    let is_missing = node.id().is_empty();
-    is_missing.then(|| format!("it names no {what}: set `id`"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_manual_describes_every_module_and_setting() {
-        let manual = include_str!("../../../../docs/office/callflows.md");
-        let rows: Vec<_> = manual.lines().filter(|line| line.starts_with("| `")).collect();
-        for module in MODULES {
-            let name = format!("`{}`", module.name());
-            let row = rows.iter().find(|row| row.split(" | ").next().unwrap().contains(&name));
-            let row = row.unwrap_or_else(|| panic!("{name} is missing"));
-            let same = if row.contains("| the same") { rows[0] } else { "" };
-            for setting in module.settings().iter().map(|setting| format!("`{setting}`")) {
-                assert!(row.contains(&setting) || same.contains(&setting), "{name}: {setting}");
-            }
-        }
-    }
 }

@@ -2,12 +2,23 @@
 
 use super::{Module, Nature};
 use crate::engine::{Move, Node, Turn};
+use crate::schema::{Category, StepType, THEN};
+
+static NOOP_STEP: StepType = StepType {
+    name: "noop",
+    label: "Do nothing",
+    about: "Continues with the next step",
+    category: Category::Branch,
+    settings: &[],
+    branches: THEN,
+    keys: None,
+};
 
 pub(super) struct Noop;
 
 impl Module for Noop {
-    fn name(&self) -> &'static str {
-        "noop"
+    fn declaration(&self) -> &'static StepType {
+        &NOOP_STEP
     }
 
     fn next(&self, _: &Turn<'_>) -> Move {

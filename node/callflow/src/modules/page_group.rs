@@ -3,23 +3,50 @@
 
 use fipple_model::{view, words};
 
+use super::Module;
 use super::answer::answer;
-use super::ring_group::{members, needs_members, refers};
-use super::{Module, Refers};
+use super::ring_group::{MEMBER_ID, MEMBER_TYPE, members, needs_members};
 use crate::caller::Caller;
 use crate::engine::{Application, Move, Node, Turn, states};
 use crate::phones::{Member, auto_answer, ringing};
 use crate::privacy::Privacy;
+use crate::schema::{Category, Kind, Preset, StepType, THEN, ignored, list, text, word};
 use crate::text::is_plain;
 
+static MEMBER: Kind = Kind::Object(&[
+    MEMBER_TYPE,
+    MEMBER_ID,
+    ignored("delay"),
+    ignored("timeout"),
+    ignored("weight"),
+]);
+
+static PAGE_GROUP_STEP: StepType = StepType {
+    name: "page_group",
+    label: "Paging",
+    about: "Pages several phones, which answer automatically",
+    category: Category::Dial,
+    settings: &[
+        list("endpoints", "Members", "The devices, users and groups to page", &MEMBER).required(),
+        word("audio", "Audio", "Whether the paged phones can talk back", &Talkback::WORDS)
+            .labeled(&["One-way", "Two-way"])
+            .assumes(Preset::Word("one-way")),
+        text("name", "Name", "What Monster UI calls the step").note(),
+        ignored("barge_calls"),
+        ignored("timeout"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         audio: Talkback = "audio" or Talkback::OneWay;
     }
 }
 
 words! {
-    enum Talkback {
+    pub(super) enum Talkback {
         OneWay = "one-way",
         TwoWay = "two-way",
     }
@@ -39,12 +66,8 @@ states! {
 pub(super) struct PageGroup;
 
 impl Module for PageGroup {
-    fn name(&self) -> &'static str {
-        "page_group"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["audio", "endpoints"]
+    fn declaration(&self) -> &'static StepType {
+        &PAGE_GROUP_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -60,10 +83,6 @@ impl Module for PageGroup {
             _ => None,
         }
         .unwrap_or_else(Move::next)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        refers(node)
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

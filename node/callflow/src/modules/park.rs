@@ -3,12 +3,13 @@
 
 use fipple_model::{view, words};
 
+use super::Module;
 use super::answer::answer;
 use super::transfer::capture;
-use super::{Module, Refers};
 use crate::dial::Target;
-use crate::engine::{Application, Move, Node, Turn, states};
+use crate::engine::{Application, Move, Turn, states};
 use crate::music::{HOLD_MUSIC, account_music};
+use crate::schema::{Category, Preset, StepType, THEN, Unit, ignored, integer, text, word};
 use crate::text::is_plain;
 
 /// The places that the switch chooses from if nobody names one.
@@ -20,8 +21,51 @@ const LAST: &str = "99";
 const REMINDS_MS: u64 = 45_000;
 const RINGS_MS: u64 = 30_000;
 
+/// Nobody stays parked for more than a day.
+const WAIT_MAX_MS: i64 = 86_400_000;
+
+static PARK_STEP: StepType = StepType {
+    name: "park",
+    label: "Call parking",
+    about: "Parks or retrieves a call",
+    category: Category::Talk,
+    settings: &[
+        word(
+            "action",
+            "Action",
+            "`auto` retrieves from an occupied slot, and parks otherwise",
+            &Action::WORDS,
+        )
+        .labeled(&["Automatic", "Park", "Retrieve"])
+        .assumes(Preset::Word("auto")),
+        text("slot", "Parking slot", "By default the captured digits, or a free slot"),
+        integer(
+            "default_ringback_timeout",
+            "Recall after",
+            "When the parker is recalled; 0 means never",
+            0,
+            WAIT_MAX_MS,
+        )
+        .unit(Unit::Milliseconds)
+        .assumes(Preset::Integer(REMINDS_MS as i64)),
+        integer(
+            "default_callback_timeout",
+            "Recall ring time",
+            "How long the recall rings",
+            1,
+            WAIT_MAX_MS,
+        )
+        .unit(Unit::Milliseconds)
+        .assumes(Preset::Integer(RINGS_MS as i64)),
+        ignored("default_presence_type"),
+        ignored("slots"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         slot: &'a str = "slot";
         ringback_after_ms: u64 = "default_ringback_timeout" or REMINDS_MS;
         ringback_ms: u64 = "default_callback_timeout" or RINGS_MS;
@@ -49,12 +93,8 @@ states! {
 pub(super) struct Park;
 
 impl Module for Park {
-    fn name(&self) -> &'static str {
-        "park"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "default_callback_timeout", "default_ringback_timeout", "slot"]
+    fn declaration(&self) -> &'static StepType {
+        &PARK_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -93,15 +133,6 @@ impl Module for Park {
         let music = account_music(turn);
         let argument = format!("fipple_park.lua keep {lot} {place}{reminder}");
         Move::run(Application::new("lua", argument).with_some(HOLD_MUSIC, music), State::Kept)
-    }
-
-    fn refers(&self, _: &Node) -> Refers {
-        Refers::default()
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to auto, park or retrieve".to_owned())
     }
 }
 

@@ -6,14 +6,55 @@ use serde_json::{Map, Value, json};
 use super::Module;
 use super::collect_dtmf::{DEFAULT_COLLECTION, collections};
 use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, states};
+use crate::schema::{
+    Branch, Category, Form, Preset, StepType, Unit, formed, ignored, integer, word,
+};
 
 /// How long the server may take, in milliseconds: as in Kazoo, and at most. The caller hears
 /// nothing meanwhile.
 const TIMEOUT_MS: u64 = 5_000;
 const TIMEOUT_MAX_MS: u64 = 10_000;
 
+static PIVOT_STEP: StepType = StepType {
+    name: "pivot",
+    label: "Ask a web server (Pivot)",
+    about: "Continues with the steps that your server returns",
+    category: Category::Branch,
+    settings: &[
+        formed("voice_url", "URL", "The URL to request", 8, 2048, Form::Url).required(),
+        word(
+            "method",
+            "HTTP method",
+            "How the call's fields are sent",
+            &["get", "post", "GET", "POST"],
+        )
+        .labeled(&["GET", "POST", "", ""])
+        .assumes(Preset::Word("get")),
+        word("req_body_format", "Format", "The body of a POST", &BodyFormat::WORDS)
+            .labeled(&["As a web form", "JSON"])
+            .assumes(Preset::Word("form")),
+        integer(
+            "req_timeout_ms",
+            "Timeout",
+            "How long the server may take",
+            1,
+            TIMEOUT_MAX_MS as i64,
+        )
+        .unit(Unit::Milliseconds)
+        .assumes(Preset::Integer(TIMEOUT_MS as i64)),
+        word("req_format", "Response format", "TwiML is not supported", &["kazoo"])
+            .assumes(Preset::Word("kazoo")),
+        ignored("cdr_url"),
+        ignored("custom_request_headers"),
+        ignored("debug"),
+        ignored("req_timeout"),
+    ],
+    branches: &[Branch { key: "_", label: "The request fails" }],
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         url: &'a str = "voice_url";
         method: &'a str = "method";
         body_format: BodyFormat = "req_body_format" or BodyFormat::Form;
@@ -23,14 +64,14 @@ view! {
 }
 
 words! {
-    enum BodyFormat {
+    pub(super) enum BodyFormat {
         Form = "form",
         Json = "json",
     }
 }
 
 words! {
-    enum Dialect {
+    pub(super) enum Dialect {
         Kazoo = "kazoo",
         Twiml = "twiml",
     }
@@ -46,12 +87,8 @@ states! {
 pub(super) struct Pivot;
 
 impl Module for Pivot {
-    fn name(&self) -> &'static str {
-        "pivot"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["method", "req_body_format", "req_format", "req_timeout_ms", "voice_url"]
+    fn declaration(&self) -> &'static StepType {
+        &PIVOT_STEP
     }
 
     /// The request is a decision of its own, so that the switch knows that a node has the call.

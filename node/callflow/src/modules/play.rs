@@ -1,14 +1,47 @@
 //! `play`: plays a media of the account, a tone or silence.
 
-use fipple_model::{List, is_media_id, view};
+use fipple_model::{List, view};
 
+use super::Module;
 use super::answer::answer;
-use super::{Module, Refers, needs_id};
-use crate::engine::{Application, Fields, Last, Move, Node, Turn};
+use crate::engine::{Application, Fields, Last, Move, Turn};
+use crate::schema::{Category, Field, Kind, Preset, StepType, THEN, flag, integer, list, text};
 use crate::sound::sound;
 
 /// The most repetitions. Nobody listens to more.
 const LOOPS_MAX: u64 = 1_000;
+
+pub(super) const KEYS: &[&str] = &["0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "*", "#"];
+pub(super) const LOOPS: Field =
+    integer("loop_count", "Times to play", "How many times it plays", 1, LOOPS_MAX as i64)
+        .assumes(Preset::Integer(1));
+pub(super) const ENDLESS: Field =
+    flag("endless_playback", "Repeat endlessly", "Whether it plays in a loop");
+pub(super) const TERMINATORS: Field = list(
+    "terminators",
+    "Digits that stop it",
+    "By default any digit stops it. With an empty list, callers hear it in full",
+    &Kind::Word(KEYS),
+);
+
+static PLAY_STEP: StepType = StepType {
+    name: "play",
+    label: "Play a greeting",
+    about: "Plays audio until it ends or a digit is pressed",
+    category: Category::Talk,
+    settings: &[
+        text("id", "Greeting", "A media document, or a tone such as `tone_stream://%(500,0,440)`")
+            .refers_to("media")
+            .required(),
+        LOOPS,
+        ENDLESS,
+        TERMINATORS,
+        flag("answer", "Answer first", "Otherwise it plays as early media")
+            .assumes(Preset::Flag(true)),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 view! {
     pub(super) struct Settings {
@@ -24,12 +57,8 @@ view! {
 pub(super) struct Play;
 
 impl Module for Play {
-    fn name(&self) -> &'static str {
-        "play"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["answer", "endless_playback", "id", "loop_count", "terminators"]
+    fn declaration(&self) -> &'static StepType {
+        &PLAY_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -49,14 +78,6 @@ impl Module for Play {
 
     fn is_predictable(&self) -> bool {
         true
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live(Some(node.id()).filter(|id| is_media_id(id)))
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "media")
     }
 }
 
@@ -79,7 +100,7 @@ pub(super) fn play(data: &Fields, file: String) -> Move {
 
 /// Whether this is one key of a phone.
 pub(super) fn is_key(key: &str) -> bool {
-    key.len() == 1 && key.bytes().all(|byte| byte.is_ascii_digit() || b"*#".contains(&byte))
+    KEYS.contains(&key)
 }
 
 #[cfg(test)]

@@ -7,16 +7,38 @@ use super::set_variables::set;
 use super::transfer::dial_captured;
 use crate::engine::{Move, Turn};
 use crate::privacy::PRIVACY;
+use crate::schema::{Category, Preset, StepType, THEN, ignored, word};
+
+static PRIVACY_STEP: StepType = StepType {
+    name: "privacy",
+    label: "Withhold the caller ID",
+    about: "Withholds the caller ID, and dials the captured digits if no step follows",
+    category: Category::CallerId,
+    settings: &[
+        word(
+            "mode",
+            "Withhold",
+            "What is withheld. `yes` means `full`",
+            &["full", "name", "number", "yes"],
+        )
+        .labeled(&["Name and number", "Name", "Number", ""])
+        .assumes(Preset::Word("full")),
+        ignored("action"),
+        ignored("endpoint_strategy"),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         /// A mode that nobody knows must not reveal the caller.
         mode: Mode = "mode" or Mode::Full;
     }
 }
 
 words! {
-    enum Mode {
+    pub(super) enum Mode {
         Full = "full",
         Name = "name",
         Number = "number",
@@ -26,12 +48,8 @@ words! {
 pub(super) struct Privacy;
 
 impl Module for Privacy {
-    fn name(&self) -> &'static str {
-        "privacy"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["mode"]
+    fn declaration(&self) -> &'static StepType {
+        &PRIVACY_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

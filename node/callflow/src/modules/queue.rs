@@ -4,13 +4,14 @@
 use fipple_model::{AgentStatus, Queue, User, words};
 use serde_json::{Value, json};
 
+use super::Module;
 use super::answer::answer;
 use super::do_not_disturb::{remember, say};
-use super::{Module, Refers, needs_id};
 use crate::caller::Caller;
 use crate::dial::Target;
-use crate::engine::{Application, Fields, Last, Move, Node, Turn, states};
+use crate::engine::{Application, Fields, Last, Move, Turn, states};
 use crate::music::account_music;
+use crate::schema::{Branch, Category, Field, StepType, THEN, id_of, ignored, word};
 use crate::sound::sound;
 use crate::text::{is_plain, name as shown_name};
 
@@ -20,6 +21,46 @@ const QUEUES_MAX: usize = 50;
 /// The channel variable with the ID of the caller's last queue, a colon, and the Unix time at which
 /// he entered it. The record of the call has it.
 pub const QUEUE: &str = "fipple_queue";
+
+const ACTION: Field = word("action", "Action", "The agent's new status", &Action::WORDS)
+    .labeled(&["Log in", "Log out", "Pause", "Resume"])
+    .required();
+
+static ACDC_MEMBER_STEP: StepType = StepType {
+    name: "acdc_member",
+    label: "Wait in a queue",
+    about: "Holds the caller in a queue until an agent is free",
+    category: Category::Talk,
+    settings: &[
+        id_of("id", "Queue", "The queue to enter", "queue").required(),
+        ignored("priority"),
+    ],
+    branches: &[Branch { key: "_", label: "Nobody is free" }],
+    keys: None,
+};
+
+static ACDC_QUEUE_STEP: StepType = StepType {
+    name: "acdc_queue",
+    label: "Agent login for one queue",
+    about: "Changes the caller's agent status in one queue",
+    category: Category::Features,
+    settings: &[
+        id_of("id", "Queue", "The queue whose calls the agent takes", "queue").required(),
+        ACTION,
+    ],
+    branches: THEN,
+    keys: None,
+};
+
+static ACDC_AGENT_STEP: StepType = StepType {
+    name: "acdc_agent",
+    label: "Agent login for all queues",
+    about: "Changes the caller's agent status in all of their queues",
+    category: Category::Features,
+    settings: &[ACTION, ignored("presence_id"), ignored("presence_state"), ignored("timeout")],
+    branches: THEN,
+    keys: None,
+};
 
 words! {
     enum Action {
@@ -44,12 +85,8 @@ states! {
 pub(super) struct Member;
 
 impl Module for Member {
-    fn name(&self) -> &'static str {
-        "acdc_member"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["id"]
+    fn declaration(&self) -> &'static StepType {
+        &ACDC_MEMBER_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -59,14 +96,6 @@ impl Module for Member {
             return Move::next();
         };
         answer(turn, Last::Answered).unwrap_or_else(|| wait(turn, Queue(queue), &name))
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "queue")
     }
 }
 
@@ -121,12 +150,8 @@ pub(crate) fn wait_arguments(turn: &Turn<'_>, queue: Queue<'_>) -> String {
 pub(super) struct Agent(pub(super) &'static str);
 
 impl Module for Agent {
-    fn name(&self) -> &'static str {
-        self.0
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        if self.has_id() { &["action", "id"] } else { &["action"] }
+    fn declaration(&self) -> &'static StepType {
+        if self.has_id() { &ACDC_QUEUE_STEP } else { &ACDC_AGENT_STEP }
     }
 
     /// The document tells all switches within seconds, and the script this one at once.
@@ -149,18 +174,6 @@ impl Module for Agent {
             }
             _ => Move::next(),
         }
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = Action::of(node.action()).is_some();
-        if !is_valid {
-            return Some("set `action` to login, logout, pause or resume".to_owned());
-        }
-        if self.has_id() { needs_id(node, "queue") } else { None }
     }
 }
 

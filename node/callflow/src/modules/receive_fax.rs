@@ -2,8 +2,9 @@
 
 use fipple_model::{List, view};
 
-use super::{Module, Nature, Refers};
+use super::{Module, Nature};
 use crate::engine::{Application, Move, Node, Turn, states};
+use crate::schema::{Category, Form, Kind, Preset, StepType, flag, id_of, list, object};
 use crate::sound::folder;
 use crate::text::is_plain;
 
@@ -18,8 +19,29 @@ const ADDRESSES_MAX: usize = 10;
 /// callers without it, which can still switch to T.38.
 const CODECS: &str = "PCMA,PCMU,G729,G722,OPUS,GSM";
 
+static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
+
+static RECEIVE_FAX_STEP: StepType = StepType {
+    name: "receive_fax",
+    label: "Receive a fax",
+    about: "Receives a fax and hangs up",
+    category: Category::Talk,
+    settings: &[
+        list("emails", "Email addresses that get it", "Up to ten recipients", &ADDRESS),
+        id_of("owner_id", "Person", "The user who gets the fax", "user"),
+        object(
+            "media",
+            "Media",
+            "How the fax is carried",
+            &[flag("fax_option", "T.38", "Whether to offer T.38").assumes(Preset::Flag(true))],
+        ),
+    ],
+    branches: &[],
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         owner_id: &'a str = "owner_id";
         emails: List<'a, &'a str> = "emails";
         offers_t38: bool = "media.fax_option" or true;
@@ -44,12 +66,8 @@ fn is_address(text: &str) -> bool {
 }
 
 impl Module for ReceiveFax {
-    fn name(&self) -> &'static str {
-        "receive_fax"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["emails", "media", "owner_id"]
+    fn declaration(&self) -> &'static StepType {
+        &RECEIVE_FAX_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -83,10 +101,6 @@ impl Module for ReceiveFax {
             }
             State::Done => Move::HangUp("NORMAL_CLEARING".to_owned()),
         }
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([Settings(&node.data).owner_id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

@@ -2,16 +2,48 @@
 
 use fipple_model::{RecordingRule, words};
 
+use super::Module;
 use super::answer::answer;
-use super::{Module, Refers};
-use crate::engine::{Application, Move, Node, Turn, states};
+use crate::engine::{Application, Move, Turn, states};
 use crate::recording::script;
+use crate::schema::{Category, Preset, StepType, THEN, Unit, flag, ignored, integer, word};
 use crate::sound::{folder, playlist, prompt};
 use crate::text::is_plain;
 
 /// A channel variable for each recording: this name and the step, with the path of the file. The
 /// record of the call has it.
 pub const RECORDING: &str = "fipple_recording_";
+
+static RECORD_CALL_STEP: StepType = StepType {
+    name: "record_call",
+    label: "Record the call",
+    about: "Records the call from here on, or stops recording",
+    category: Category::Talk,
+    settings: &[
+        word("action", "Action", "Whether recording starts or stops", &Action::WORDS)
+            .labeled(&["Start", "Stop"])
+            .assumes(Preset::Word("start")),
+        flag("announce", "Tell the caller", "Whether to announce the recording"),
+        integer(
+            "time_limit",
+            "Maximum length",
+            "When the recording stops; 0 sets no limit of its own",
+            0,
+            crate::RECORD_MAX_SECONDS as i64,
+        )
+        .unit(Unit::Seconds),
+        ignored("format"),
+        ignored("label"),
+        ignored("method"),
+        ignored("record_min_sec"),
+        ignored("record_on_answer"),
+        ignored("record_on_bridge"),
+        ignored("record_sample_rate"),
+        ignored("url"),
+    ],
+    branches: THEN,
+    keys: None,
+};
 
 words! {
     enum Action {
@@ -35,12 +67,8 @@ states! {
 pub(super) struct RecordCall;
 
 impl Module for RecordCall {
-    fn name(&self) -> &'static str {
-        "record_call"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "announce", "time_limit"]
+    fn declaration(&self) -> &'static StepType {
+        &RECORD_CALL_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -71,15 +99,6 @@ impl Module for RecordCall {
             }
             State::Done => Move::next(),
         }
-    }
-
-    fn refers(&self, _: &Node) -> Refers {
-        Refers::default()
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to start or stop".to_owned())
     }
 }
 

@@ -8,11 +8,22 @@ use super::answer::answer;
 use super::do_not_disturb::say;
 use super::voicemail::{folder_of, make_folder, menu, record};
 use crate::engine::{Move, Stored, Turn, states};
+use crate::schema::{Category, StepType, THEN};
 use crate::sound::prompt;
 use crate::time::{GREGORIAN_1970_S, local_time};
 
 /// How long a greeting can be, in seconds. Callers do not listen for longer.
 const GREETING_MAX_S: u64 = 120;
+
+static RECORD_GREETING_STEP: StepType = StepType {
+    name: "record_greeting",
+    label: "Record a greeting",
+    about: "Records a media document from one of the account's phones",
+    category: Category::Talk,
+    settings: &[],
+    branches: THEN,
+    keys: None,
+};
 
 states! {
     /// What the step has done last.
@@ -32,8 +43,8 @@ states! {
 pub(super) struct RecordGreeting;
 
 impl Module for RecordGreeting {
-    fn name(&self) -> &'static str {
-        "record_greeting"
+    fn declaration(&self) -> &'static StepType {
+        &RECORD_GREETING_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

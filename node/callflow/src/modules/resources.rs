@@ -1,17 +1,72 @@
 //! `resources`: calls a number in the public telephone network, through the account's carriers.
 
-use fipple_model::{List, is_media_id, view};
+use fipple_model::{List, view};
 
-use super::{Module, is_failure};
+use super::Module;
+use super::device::{RING_MAX_S, RINGBACK};
 use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
-use crate::engine::{Application, Move, Node, Turn, states, transferor};
+use crate::engine::{Application, Move, Turn, states, transferor};
 use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
 use crate::recording::Recording;
+use crate::schema::{
+    ANY_TEXT, BranchKeys, Category, Preset, StepType, Target, UNANSWERED, Unit, flag, ignored,
+    integer, list, text, word,
+};
 use crate::sound::{playlist, prompt, sound};
 
+static RESOURCES_STEP: StepType = StepType {
+    name: "resources",
+    label: "Call an outside number",
+    about: "Calls the PSTN through a SIP trunk",
+    category: Category::Dial,
+    settings: &[
+        text("to_did", "Number", "Replaces the dialed number").points_at(Target::Outside),
+        integer("timeout", "Ring time", "How long the number rings", 1, RING_MAX_S)
+            .unit(Unit::Seconds)
+            .assumes(Preset::Integer(Permit::TIMEOUT_S as i64)),
+        word(
+            "caller_id_type",
+            "Caller ID",
+            "Which of the caller's numbers is sent",
+            &["internal", "external", "emergency"],
+        )
+        .labeled(&["Internal", "External", "Emergency"]),
+        list(
+            "outbound_flags",
+            "Trunk flags",
+            "Only trunks with all of these flags are used",
+            &ANY_TEXT,
+        ),
+        RINGBACK,
+        flag(
+            "ignore_early_media",
+            "Ignore early media",
+            "Whether the caller hears ringback instead of the carrier's audio",
+        ),
+        ignored("bypass_e164"),
+        ignored("custom_sip_headers"),
+        ignored("do_not_normalize"),
+        ignored("dynamic_flags"),
+        ignored("emit_account_id"),
+        ignored("format_from_uri"),
+        ignored("from_uri_realm"),
+        ignored("hunt_account_id"),
+        ignored("use_local_resources"),
+    ],
+    branches: UNANSWERED,
+    keys: Some(BranchKeys::HangupCause),
+};
+
+static OFFNET_STEP: StepType = StepType {
+    name: "offnet",
+    label: "Call an outside number (offnet)",
+    about: "Does the same as `resources`",
+    ..RESOURCES_STEP
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         caller_id_type: Option<&'a str> = "caller_id_type";
         ignores_early_media: bool = "ignore_early_media";
         flags: List<'a, &'a str> = "outbound_flags";
@@ -37,12 +92,8 @@ states! {
 pub(super) struct Resources(pub(super) &'static str);
 
 impl Module for Resources {
-    fn name(&self) -> &'static str {
-        self.0
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["caller_id_type", "ignore_early_media", "outbound_flags", "ringback", "timeout", "to_did"]
+    fn declaration(&self) -> &'static StepType {
+        if self.0 == OFFNET_STEP.name { &OFFNET_STEP } else { &RESOURCES_STEP }
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -66,14 +117,6 @@ impl Module for Resources {
             }
             State::Told | State::Refused => Move::HangUp(NO_CREDIT.to_owned()),
         }
-    }
-
-    fn refers(&self, node: &Node) -> super::Refers {
-        super::Refers::live(Some(Settings(&node.data).ringback()).filter(|id| is_media_id(id)))
-    }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        is_failure(branch)
     }
 }
 

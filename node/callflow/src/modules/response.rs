@@ -1,14 +1,36 @@
 //! `response`: rejects the call with a SIP status, after an optional announcement.
 
-use fipple_model::{is_media_id, view};
+use fipple_model::view;
 
-use super::{Module, Nature, Refers};
+use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::is_cause;
+use crate::schema::{Category, Preset, StepType, integer, text};
 use crate::sound::sound;
 
+static RESPONSE_STEP: StepType = StepType {
+    name: "response",
+    label: "Reject the call",
+    about: "Rejects the call with a SIP status",
+    category: Category::End,
+    settings: &[
+        integer(
+            "code",
+            "SIP status",
+            "403, 404, 408, 480, 484, 488, 500 to 503, or 603. Any other means busy",
+            400,
+            699,
+        )
+        .assumes(Preset::Integer(486)),
+        text("message", "Hangup cause", "Such as `CALL_REJECTED`. It overrides the status"),
+        text("media", "Greeting", "The media or tone to play first").refers_to("media"),
+    ],
+    branches: &[],
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         code: u64 = "code" or 486;
         media: &'a str = "media";
         message: &'a str = "message";
@@ -18,12 +40,8 @@ view! {
 pub(super) struct Response;
 
 impl Module for Response {
-    fn name(&self) -> &'static str {
-        "response"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["code", "media", "message"]
+    fn declaration(&self) -> &'static StepType {
+        &RESPONSE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -33,10 +51,6 @@ impl Module for Response {
             return Move::run(Application::new("playback", file), Last::Played);
         }
         Move::HangUp(cause(turn.data))
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live(Some(Settings(&node.data).media()).filter(|id| is_media_id(id)))
     }
 
     fn nature(&self, _: &Node) -> Nature {

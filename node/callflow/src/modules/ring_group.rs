@@ -1,12 +1,16 @@
 //! `ring_group`: calls several devices, users and groups, together or one after the other.
 
-use fipple_model::{Endpoint, EndpointKind, Group, StepData};
+use fipple_model::{EndpointKind, Group, StepData};
 
-use super::device::{Settings, Strategy, timeout};
-use super::{Module, Refers, is_failure};
+use super::Module;
+use super::device::{DELAY, FAIL_ON_REJECT, RING_TIME, RINGBACK, Settings, Strategy, timeout};
 use crate::attempts::Attempts;
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::phones::{Member, devices_of};
+use crate::schema::{
+    BranchKeys, Category, Field, Kind, Preset, StepType, Target, UNANSWERED, Unit, ignored,
+    integer, list, text, word,
+};
 use crate::sound::sound;
 
 /// The most rounds. After an hour at 20 seconds each, nobody will answer.
@@ -16,15 +20,58 @@ const REPEATS_MAX: u64 = 180;
 /// contain itself.
 const DEPTH_MAX: usize = 5;
 
+pub(crate) const MEMBER_TYPE: Field =
+    word("endpoint_type", "Type", "What kind of member this is", &EndpointKind::WORDS)
+        .labeled(&["Phone", "Person", "Ring group"])
+        .assumes(Preset::Word("device"));
+pub(super) const MEMBER_ID: Field = text("id", "Member", "The device, user or group")
+    .points_at(Target::ChosenBy(MEMBER_TYPE.name))
+    .required();
+static MEMBER: Kind = Kind::Object(&[
+    MEMBER_TYPE,
+    MEMBER_ID,
+    RING_TIME,
+    DELAY,
+    integer("weight", "Weight", "In a random order, a higher weight tends to ring sooner", 1, 100)
+        .assumes(Preset::Integer(20)),
+]);
+
+static RING_GROUP_STEP: StepType = StepType {
+    name: "ring_group",
+    label: "Ring people",
+    about: "Rings devices, users and groups, at once or in turn",
+    category: Category::Dial,
+    settings: &[
+        list("endpoints", "Who rings", "The devices, users and groups", &MEMBER).required(),
+        word("strategy", "Strategy", "In which order the phones ring", &Strategy::WORDS)
+            .labeled(&["Ring all", "One after the other", "Random order"])
+            .assumes(Preset::Word("simultaneous")),
+        integer("repeats", "Rounds", "How many times the members are tried", 1, REPEATS_MAX as i64)
+            .assumes(Preset::Integer(1)),
+        RINGBACK,
+        FAIL_ON_REJECT,
+        integer(
+            "timeout",
+            "Ring time",
+            "A note for editors: calls use each member's own `timeout`",
+            0,
+            86_400,
+        )
+        .unit(Unit::Seconds)
+        .note(),
+        text("name", "Name", "What Monster UI calls the step").note(),
+        ignored("ignore_forward"),
+        ignored("ringtones"),
+    ],
+    branches: UNANSWERED,
+    keys: Some(BranchKeys::HangupCause),
+};
+
 pub(super) struct RingGroup;
 
 impl Module for RingGroup {
-    fn name(&self) -> &'static str {
-        "ring_group"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["endpoints", "fail_on_single_reject", "repeats", "ringback", "strategy", "timeout"]
+    fn declaration(&self) -> &'static StepType {
+        &RING_GROUP_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -47,16 +94,8 @@ impl Module for RingGroup {
         .next(turn)
     }
 
-    fn refers(&self, node: &Node) -> Refers {
-        refers(node)
-    }
-
     fn problem(&self, node: &Node) -> Option<String> {
         needs_members(node)
-    }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        is_failure(branch)
     }
 }
 
@@ -79,11 +118,6 @@ pub(super) fn devices_behind(turn: &Turn<'_>, kind: EndpointKind, id: &str) -> V
     let mut members = Vec::new();
     add(turn, &mut members, (kind, id), (0, 0), 0);
     members.into_iter().map(|member| member.device).collect()
-}
-
-/// The members by their IDs.
-pub(super) fn refers(node: &Node) -> Refers {
-    Refers::live(node.settings().endpoints().map(Endpoint::id))
 }
 
 /// Reports a step without members.

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
+use crate::schema::{Category, Kind, StepType, THEN, ignored, map, text, text_of};
 use crate::text::{is_plain, value};
 
 /// What the names of these channel variables begin with, so that a tenant cannot change what fipple
@@ -15,8 +16,36 @@ pub const PREFIX: &str = "account_";
 /// The longest name of a variable, in bytes.
 const NAME_MAX_BYTES: usize = 64;
 
+static SET_VARIABLE_STEP: StepType = StepType {
+    name: "set_variable",
+    label: "Set a variable",
+    about: "Sets the channel variable `account_NAME`",
+    category: Category::CallerId,
+    settings: &[
+        text_of("variable", "Variable", "Its name: letters, digits and _", 1, NAME_MAX_BYTES)
+            .required(),
+        text("value", "Value", "Its new value"),
+        ignored("channel"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
+static SET_VARIABLES_STEP: StepType = StepType {
+    name: "set_variables",
+    label: "Set variables",
+    about: "Sets several channel variables, each as `account_NAME`",
+    category: Category::CallerId,
+    settings: &[
+        map("custom_application_vars", "Variables", "The values, by name", &Kind::Any),
+        ignored("export"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         variable: &'a str = "variable";
         value: &'a str = "value";
         variables: Option<&'a Fields> = "custom_application_vars";
@@ -27,12 +56,8 @@ pub(super) struct SetVariable;
 pub(super) struct SetVariables;
 
 impl Module for SetVariable {
-    fn name(&self) -> &'static str {
-        "set_variable"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["value", "variable"]
+    fn declaration(&self) -> &'static StepType {
+        &SET_VARIABLE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -51,12 +76,8 @@ impl Module for SetVariable {
 }
 
 impl Module for SetVariables {
-    fn name(&self) -> &'static str {
-        "set_variables"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["custom_application_vars"]
+    fn declaration(&self) -> &'static StepType {
+        &SET_VARIABLES_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

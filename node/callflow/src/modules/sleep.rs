@@ -4,12 +4,28 @@ use fipple_model::view;
 
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
+use crate::schema::{Category, Preset, StepType, THEN, integer, word};
 
 /// The longest wait, in milliseconds. A day is longer than any caller waits.
 const SLEEP_MAX_MS: u64 = 86_400_000;
 
+static SLEEP_STEP: StepType = StepType {
+    name: "sleep",
+    label: "Wait",
+    about: "Waits, for a day at most",
+    category: Category::Talk,
+    settings: &[
+        integer("duration", "Duration", "How long to wait, in `unit`", 0, SLEEP_MAX_MS as i64),
+        word("unit", "Unit", "The unit of `duration`", &["ms", "s", "m", "h"])
+            .labeled(&["milliseconds", "seconds", "minutes", "hours"])
+            .assumes(Preset::Word("s")),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         duration: u64 = "duration";
         unit: &'a str = "unit" or "s";
     }
@@ -18,12 +34,8 @@ view! {
 pub(super) struct Sleep;
 
 impl Module for Sleep {
-    fn name(&self) -> &'static str {
-        "sleep"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["duration", "unit"]
+    fn declaration(&self) -> &'static StepType {
+        &SLEEP_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -37,11 +49,6 @@ impl Module for Sleep {
 
     fn is_predictable(&self) -> bool {
         true
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = duration_ms(&node.data).is_some();
-        (!is_valid).then(|| "set `unit` to ms, s, m or h".to_owned())
     }
 
     fn nature(&self, _: &Node) -> Nature {

@@ -1,14 +1,18 @@
 //! `stream` lets the caller talk to a program, and `listen` lets a program hear the call.
 
-use fipple_model::{is_media_id, view};
+use fipple_model::view;
 use serde_json::Value;
 
 use super::answer::answer;
-use super::{Module, Nature, Refers};
+use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted, states};
 use crate::music::account_music;
+use crate::schema::{
+    ANY_TEXT, Branch, BranchKeys, Category, Field, Form, Preset, StepType, THEN, flag, formed,
+    id_of, map, text, word,
+};
 use crate::sound::sound;
-use crate::stream::{STREAM_SCRIPT, StreamSettings, listen_argument, stream_wish};
+use crate::stream::{STREAM_SCRIPT, TRACKS, URL_MAX_BYTES, listen_argument, stream_wish};
 use crate::text::is_plain;
 
 /// The child for a program that cannot be reached.
@@ -19,8 +23,66 @@ const FAILED: &str = "failed";
 const BRANCHES_MAX: usize = 20;
 const BRANCH_MAX_BYTES: usize = 32;
 
+const URL: Field = formed(
+    "url",
+    "Address of the application",
+    "Its WebSocket URL",
+    1,
+    URL_MAX_BYTES,
+    Form::WebSocket,
+)
+.required();
+const PARAMETERS: Field = map(
+    "parameters",
+    "Parameters",
+    "Values for the application, up to 1,000 bytes in all",
+    &ANY_TEXT,
+);
+const API_KEY: Field =
+    id_of("api_key_id", "API key", "The key that signs the handshake", "api_key");
+const RECONNECT: Field =
+    flag("reconnect", "Reconnect", "Whether to connect again if the connection is lost");
+
+static STREAM_STEP: StepType = StepType {
+    name: "stream",
+    label: "Connect to an application",
+    about: "Connects the caller to a voice agent, which can hand over to a named branch",
+    category: Category::Talk,
+    settings: &[
+        URL,
+        PARAMETERS,
+        text("play_before", "Greeting", "The media or tone that callers first hear in full")
+            .refers_to("media"),
+        API_KEY,
+        RECONNECT,
+    ],
+    branches: &[
+        Branch { key: "_", label: "It has finished" },
+        Branch { key: FAILED, label: "It cannot be reached" },
+    ],
+    keys: Some(BranchKeys::Value),
+};
+
+static LISTEN_STEP: StepType = StepType {
+    name: "listen",
+    label: "Stream audio to an application",
+    about: "Forks the call's audio to an application, and continues",
+    category: Category::Talk,
+    settings: &[
+        URL,
+        word("track", "Audio", "Which direction the application hears", &TRACKS)
+            .labeled(&["Both directions", "From the caller", "To the caller"])
+            .assumes(Preset::Word("both")),
+        PARAMETERS,
+        API_KEY,
+        RECONNECT,
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         play_before: &'a str = "play_before";
     }
 }
@@ -56,12 +118,8 @@ fn wrong_setting(node: &Node) -> Option<String> {
 pub(super) struct Stream;
 
 impl Module for Stream {
-    fn name(&self) -> &'static str {
-        "stream"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["api_key_id", "parameters", "play_before", "reconnect", "url"]
+    fn declaration(&self) -> &'static StepType {
+        &STREAM_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -90,11 +148,6 @@ impl Module for Stream {
         Move::run(Application::new("lua", argument), State::Talked)
     }
 
-    fn refers(&self, node: &Node) -> Refers {
-        let sound = Some(Settings(&node.data).play_before()).filter(|id| is_media_id(id));
-        Refers::live(sound.into_iter().chain([StreamSettings(&node.data).api_key_id()]))
-    }
-
     fn problem(&self, node: &Node) -> Option<String> {
         let branches = node.children.keys().filter(|name| is_branch(name)).count();
         let too_many = format!("a program can hand over to {BRANCHES_MAX} children: remove some");
@@ -116,22 +169,14 @@ fn failed(turn: &Turn<'_>) -> Move {
 pub(super) struct Listen;
 
 impl Module for Listen {
-    fn name(&self) -> &'static str {
-        "listen"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["api_key_id", "parameters", "reconnect", "track", "url"]
+    fn declaration(&self) -> &'static StepType {
+        &LISTEN_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         let wish = wish(turn, true).filter(|_| turn.is_first());
         let argument = wish.and_then(|wish| Some(listen_argument(ticket(turn, &wish)?, &wish)));
         argument.map_or_else(Move::next, |it| Move::run(Application::new("lua", it), Last::Listens))
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([StreamSettings(&node.data).api_key_id()])
     }
 
     fn problem(&self, node: &Node) -> Option<String> {

@@ -4,12 +4,51 @@ use fipple_model::{List, view, words};
 use serde_json::{Value, json};
 
 use super::do_not_disturb::say;
-use super::{Module, Nature, Refers};
+use super::{Module, Nature};
 use crate::engine::{Last, Move, Node, Turn};
+use crate::schema::{
+    Branch, BranchKeys, Category, Form, ID, StepType, Target, formed, ignored, list, text, word,
+};
 use crate::time::rule_applies;
 
+static TEMPORAL_ROUTE_STEP: StepType = StepType {
+    name: "temporal_route",
+    label: "Time condition",
+    about: "Continues with the branch of the first time rule that applies",
+    category: Category::Branch,
+    settings: &[
+        list(
+            "rules",
+            "Time rules",
+            "They are tried in this order, before those that only a branch names",
+            &ID,
+        )
+        .points_at(Target::TIME_RULE),
+        text(
+            "rule_set",
+            "Set of time rules",
+            "It is tried last, and leads to the branch `rule_set`",
+        )
+        .points_at(Target::TIME_RULE),
+        formed("timezone", "Time zone", "By default the account's", 3, 64, Form::Timezone),
+        word(
+            "action",
+            "Action",
+            "Instead of branching, forces `rules` on or off, or returns them to their times",
+            &Action::WORDS,
+        )
+        .labeled(&["Turn on", "Turn off", "Reset"]),
+        ignored("interdigit_timeout"),
+    ],
+    branches: &[
+        Branch { key: "rule_set", label: "The set of rules applies" },
+        Branch { key: "_", label: "Any other time" },
+    ],
+    keys: Some(BranchKeys::TimeRule),
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         rules: List<'a, &'a str> = "rules";
         rule_set: &'a str = "rule_set";
         timezone: Option<&'a str> = "timezone";
@@ -27,12 +66,8 @@ words! {
 pub(super) struct TemporalRoute;
 
 impl Module for TemporalRoute {
-    fn name(&self) -> &'static str {
-        "temporal_route"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "rule_set", "rules", "timezone"]
+    fn declaration(&self) -> &'static StepType {
+        &TEMPORAL_ROUTE_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -48,21 +83,6 @@ impl Module for TemporalRoute {
         Settings(turn.data).rules().fold(say(turn, words, Last::Said), |then, rule| {
             then.after_writing(rule, json!({ "enabled": enabled, "enabled_until": null }))
         })
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        let branches = node.children.keys().map(String::as_str);
-        let branches = branches.filter(|branch| !["_", "rule_set"].contains(branch));
-        let mut live: Vec<_> = Settings(&node.data).rules().chain(branches).collect();
-        live.push(Settings(&node.data).rule_set());
-        live.sort_unstable();
-        live.dedup();
-        Refers::live(live)
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to enable, disable or reset, or remove it".to_owned())
     }
 
     fn nature(&self, node: &Node) -> Nature {

@@ -7,10 +7,26 @@ use crate::carriers::meant;
 use crate::dialplan::{self, outside_number};
 use crate::engine::{Move, Node, Turn};
 use crate::policy::{Actor, Call, Purpose, ask};
+use crate::schema::{Branch, Category, StepType, Target, ignored, text};
+
+static TRANSFER_STEP: StepType = StepType {
+    name: "transfer",
+    label: "Dial another number",
+    about: "Transfers the caller blind to an extension or a PSTN number",
+    category: Category::Branch,
+    settings: &[
+        text("target", "Number", "By default the captured digits").points_at(Target::Number),
+        ignored("captures"),
+        ignored("leg"),
+        ignored("transfer_type"),
+    ],
+    branches: &[Branch { key: "_", label: "No number is dialed" }],
+    keys: None,
+};
 
 view! {
     /// Kazoo's settings that fipple does not support.
-    struct Settings {
+    pub(super) struct Settings {
         leg: &'a str = "leg";
         transfer_type: &'a str = "transfer_type";
     }
@@ -19,12 +35,8 @@ view! {
 pub(super) struct Transfer;
 
 impl Module for Transfer {
-    fn name(&self) -> &'static str {
-        "transfer"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["target"]
+    fn declaration(&self) -> &'static StepType {
+        &TRANSFER_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {

@@ -5,13 +5,35 @@ use fipple_model::view;
 use super::Module;
 use super::answer::answer;
 use super::collect_dtmf::{CollectDtmf, collect};
-use super::play::{self, play};
+use super::play::{self, ENDLESS, LOOPS, TERMINATORS, play};
 use crate::engine::{Last, Move, Node, Turn};
+use crate::schema::{Category, Preset, StepType, THEN, ignored, text, text_of};
 use crate::sound::question;
 use crate::speech::{SPEECH_MAX, speech};
 
+static TTS_STEP: StepType = StepType {
+    name: "tts",
+    label: "Text to speech",
+    about: "Speaks a text until it ends or a digit is pressed",
+    category: Category::Talk,
+    settings: &[
+        text_of("text", "Text", "What to say", 1, SPEECH_MAX).required(),
+        text("voice", "Voice", "`female` or `male`")
+            .suggests(&["female", "male"])
+            .labeled(&["Female", "Male"])
+            .assumes(Preset::Word("female")),
+        LOOPS,
+        ENDLESS,
+        TERMINATORS,
+        ignored("engine"),
+        ignored("language"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 view! {
-    struct Settings {
+    pub(super) struct Settings {
         text: &'a str = "text";
         voice: &'a str = "voice";
     }
@@ -20,12 +42,8 @@ view! {
 pub(super) struct Tts;
 
 impl Module for Tts {
-    fn name(&self) -> &'static str {
-        "tts"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["endless_playback", "terminators", "text", "voice"]
+    fn declaration(&self) -> &'static StepType {
+        &TTS_STEP
     }
 
     /// The last state is `Played`, or `Asked` if the text was the question of a

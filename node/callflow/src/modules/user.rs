@@ -1,20 +1,41 @@
 //! `user`: calls all phones of a user.
 
-use super::device::{Settings, Strategy, member};
-use super::{Module, Refers, is_failure, needs_id};
+use super::Module;
+use super::device::{DELAY, FAIL_ON_REJECT, HIDE_CALLER, RING_TIME, Settings, Strategy, member};
 use crate::attempts::Attempts;
-use crate::engine::{Move, Node, Turn};
+use crate::engine::{Move, Turn};
 use crate::phones::devices_of;
+use crate::schema::{BranchKeys, Category, Preset, StepType, UNANSWERED, id_of, ignored, word};
+
+static USER_STEP: StepType = StepType {
+    name: "user",
+    label: "Ring a person",
+    about: "Rings a user's phones",
+    category: Category::Dial,
+    settings: &[
+        id_of("id", "Person", "The user to ring", "user").required(),
+        RING_TIME,
+        DELAY,
+        word("strategy", "Strategy", "In which order the phones ring", &["simultaneous", "single"])
+            .labeled(&["Ring all", "One after the other"])
+            .assumes(Preset::Word("simultaneous")),
+        FAIL_ON_REJECT,
+        HIDE_CALLER,
+        ignored("can_call_self"),
+        ignored("can_text_self"),
+        ignored("custom_sip_headers"),
+        ignored("ringback"),
+        ignored("static_invite"),
+    ],
+    branches: UNANSWERED,
+    keys: Some(BranchKeys::HangupCause),
+};
 
 pub(super) struct User;
 
 impl Module for User {
-    fn name(&self) -> &'static str {
-        "user"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["delay", "fail_on_single_reject", "id", "strategy", "suppress_clid", "timeout"]
+    fn declaration(&self) -> &'static StepType {
+        &USER_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -32,17 +53,5 @@ impl Module for User {
             ..Attempts::default()
         }
         .next(turn)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_id(node, "user")
-    }
-
-    fn can_choose(&self, _: &Node, branch: &str) -> bool {
-        is_failure(branch)
     }
 }

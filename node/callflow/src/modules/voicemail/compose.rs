@@ -15,10 +15,10 @@ use crate::spoken;
 const MESSAGES_MAX: u64 = 100;
 
 /// How long a message can be, in seconds, as in Kazoo.
-const MESSAGE_MAX_S: u64 = 500;
+pub(super) const MESSAGE_MAX_S: u64 = 500;
 
 view! {
-    struct Settings {
+    pub(crate) struct Settings {
         longest_seconds: u64 = "max_message_length" or MESSAGE_MAX_S;
     }
 }

@@ -3,17 +3,18 @@
 //! Each file below has its own states, which are stored with its name in front.
 
 mod check;
-mod compose;
+pub(super) mod compose;
 mod forward;
 mod listen;
 mod settings;
 
 use fipple_model::{Greeting, Mailbox, is_media_id, words};
 
+use super::Module;
 use super::collect_dtmf::Question;
 use super::transfer::capture;
-use super::{Module, Refers};
-use crate::engine::{Application, Move, Node, Stored, Turn, Wanted, states};
+use crate::engine::{Application, Move, Stored, Turn, Wanted, states};
+use crate::schema::{Category, Preset, StepType, THEN, Unit, id_of, ignored, integer, word};
 use crate::sound::{folder, question, sound};
 use crate::text::is_plain;
 
@@ -38,6 +39,38 @@ const DIGITS_MAX: u64 = 30;
 /// answers it wrongly, as in Kazoo.
 const TRIES: u64 = 3;
 
+static VOICEMAIL_STEP: StepType = StepType {
+    name: "voicemail",
+    label: "Send to voicemail",
+    about: "Takes a message, or plays a mailbox's messages",
+    category: Category::Talk,
+    settings: &[
+        id_of(
+            "id",
+            "Mailbox",
+            "By default the one with the captured number, or for `check` the caller's own",
+            "vmbox",
+        ),
+        word("action", "Action", "Whether the caller hears messages or leaves one", &Action::WORDS)
+            .labeled(&["Check messages", "Leave a message"])
+            .assumes(Preset::Word("compose")),
+        integer(
+            "max_message_length",
+            "Maximum length",
+            "The longest message",
+            1,
+            crate::RECORD_MAX_SECONDS as i64,
+        )
+        .unit(Unit::Seconds)
+        .assumes(Preset::Integer(compose::MESSAGE_MAX_S as i64)),
+        ignored("callerid_match_login"),
+        ignored("interdigit_timeout"),
+        ignored("single_mailbox_login"),
+    ],
+    branches: THEN,
+    keys: None,
+};
+
 words! {
     enum Action {
         Check = "check",
@@ -56,12 +89,8 @@ states! {
 pub(super) struct Voicemail;
 
 impl Module for Voicemail {
-    fn name(&self) -> &'static str {
-        "voicemail"
-    }
-
-    fn settings(&self) -> &'static [&'static str] {
-        &["action", "id", "max_message_length"]
+    fn declaration(&self) -> &'static StepType {
+        &VOICEMAIL_STEP
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
@@ -74,15 +103,6 @@ impl Module for Voicemail {
             compose::arrive(turn)
         };
         decided.unwrap_or_else(Move::next)
-    }
-
-    fn refers(&self, node: &Node) -> Refers {
-        Refers::live([node.id()])
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = node.action().is_empty() || Action::of(node.action()).is_some();
-        (!is_valid).then(|| "set `action` to compose or check".to_owned())
     }
 }
 

@@ -5,7 +5,7 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
-use fipple_pbx::accounts::types::{TYPES, Type, USER, type_of_collection};
+use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named, type_of_collection};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Shown, checked};
 use serde_json::{Map, json};
 
@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "/v2/schemas/{name}",
             Open,
             schema,
-            "Get the JSON Schema of a kind of document",
+            "Get the JSON Schema of a collection, of callflows.MODULE, or of all",
         )
         .returns(Data("JsonSchema")),
         account_route(
@@ -136,9 +136,9 @@ async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/schemas/{name}`
 async fn schema(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.path.get(1).map_or("", String::as_str);
-    let kind =
-        type_of_collection(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
-    Ok(Success::ok(&kind.schema())?.into_response())
+    let schema =
+        schema_named(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
+    Ok(Success::ok(&schema)?.into_response())
 }
 
 /// `PUT /v2/schemas/{name}/validation`: checks a document without writing it.

@@ -56,7 +56,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     };
     let create = create.takes(schema).creates(schema);
     let mut routes = Vec::new();
-    if kind.fields.iter().any(|field| field.name == "owner_id") {
+    if kind.fields.iter().any(|field| field.name == "owner_id" && field.is_strict()) {
         let of_user = format!("/v2/accounts/{{account_id}}/users/{{user_id}}/{}", kind.collection);
         let summary = format!("List {many} of a user");
         let list = kind_route(kind, Method::GET, &of_user, handlers::list_of_user, summary);

@@ -20,8 +20,8 @@ use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 use unicode_normalization::UnicodeNormalization;
 
-use super::field::INHERIT;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
+use super::validation::INHERIT;
 use super::{Accounts, Problems, Rejection, recurrence, webhook_login};
 
 /// How many accounts' keys are cached, at about 200 bytes each.

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use fipple_base::Error;
+use fipple_callflow::schema::Form;
 use fipple_model::User;
 use fipple_store::documents::{NOTIFY_INDEX, database_of};
 use serde_json::{Map, Value, json};
 
 use super::collections::unknown;
-use super::field::Form;
 use super::passwords::check_own_password;
 use super::rate_limits::source;
 use super::recovery::{INVITATION_S, MUST_CHANGE, RECOVERY};

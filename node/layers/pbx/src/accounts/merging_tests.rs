@@ -1,11 +1,11 @@
 //! Tests how documents of each kind merge after two sites have changed them while disconnected.
 
+use fipple_callflow::schema::{Field, Form, Kind};
 use fipple_crdt::{Authorship, Edit, Origin, SignedChange, Signer, Store, Verifier, Write};
 use fipple_protocol::NodeId;
 use fipple_store::documents::SCHEMA;
 use serde_json::{Map, Value, json};
 
-use super::field::{Field, Form, Kind};
 use super::types::{TYPES, Type};
 
 /// A node that all others trust.
@@ -54,6 +54,8 @@ fn sample(kind: &Kind, number: usize) -> Value {
         }
         Kind::Map(kind) => json!({ format!("key{number}"): sample(kind, number) }),
         Kind::List(kind) => json!([sample(kind, number)]),
+        Kind::Either(kinds) => sample(&kinds[0], number),
+        Kind::Any => json!(number),
         Kind::Step => {
             let next = json!({ "module": format!("next{number}") });
             json!({ "module": format!("first{number}"), "data": {}, "children": { "_": next } })

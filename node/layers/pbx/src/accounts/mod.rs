@@ -24,7 +24,6 @@ pub(crate) mod example;
 mod export;
 pub mod export_format;
 mod family;
-mod field;
 pub mod filters;
 #[cfg(feature = "server")]
 pub mod invitations;

@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 
 use fipple_base::message::Coded;
 use fipple_base::{Error, message};
+use fipple_callflow::schema::Form;
 use fipple_crdt::{Edit, Write};
 use fipple_store::documents::{OPERATORS_DATABASE, TYPE_INDEX};
 use ring::hmac;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::field::Form;
 use super::second_factor::Holder;
 use super::sessions::{SEPARATOR, SESSION_SECONDS, USER_ENDED_KEPT};
 use super::token::{self, Token};

@@ -3,13 +3,13 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::Error;
+use fipple_callflow::schema::Field;
 use fipple_crdt::{Edit, Write};
 use fipple_store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use serde_json::{Map, Value, json};
 
 use super::collections::{refusal, unknown};
 use super::credentials::whitelabel_realm;
-use super::field::Field;
 use super::types::{RATEDECK, TASK, USER, WHITELABEL};
 use super::validation::{correct, validate};
 use super::{Accounts, PRIVATE, Place, Rejection, Requester, Rights};

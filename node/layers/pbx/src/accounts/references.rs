@@ -6,45 +6,31 @@
 use std::collections::BTreeMap;
 
 use fipple_base::{Error, message};
-use fipple_model::{Document, Fields, Step, is_media_id};
+use fipple_callflow::schema::{Field, Reference, Target, references};
+use fipple_model::{Document, Fields, is_media_id};
 use fipple_store::documents::database_of;
-use serde_json::Value;
 
-use super::field::{Field, Kind};
 use super::types::{MEDIA, USER};
 use super::{Accounts, Place, Problems, Rejection, Rights, is_id};
 
 /// The kind of document that is wanted, by the path of the field and the ID in it.
-type References<'a> = BTreeMap<(String, &'a str), &'static str>;
-
-fn references<'a>(declared: &[Field], fields: &'a Fields, above: &str) -> References<'a> {
-    let mut found = References::new();
-    for field in declared {
-        let Some(value) = fields.get(field.name) else { continue };
-        let path = format!("{above}{}", field.name);
-        let (kind, ids) = match (field.refers_to, field.kind, value) {
-            (Some(kind), _, Value::String(id)) => (kind, vec![id.as_str()]),
-            (Some(kind), _, Value::Array(all)) => {
-                (kind, all.iter().filter_map(Value::as_str).collect())
-            }
-            (Some(kind), _, Value::Object(all)) => (kind, all.keys().map(String::as_str).collect()),
-            (None, Kind::Step, _) => (MEDIA, played_from(Step::of(value))),
-            (None, Kind::Object(declared), Value::Object(inner)) => {
-                found.append(&mut references(declared, inner, &format!("{path}.")));
-                continue;
-            }
-            _ => continue,
-        };
-        // Tones, streams and blanks name no document.
-        let ids = ids.into_iter().filter(|id| is_media_id(id));
-        found.extend(ids.map(|id| ((path.clone(), id), kind)));
-    }
-    found
+fn guarded(declared: &[Field], fields: &Fields) -> BTreeMap<(String, String), &'static str> {
+    let all = references(declared, fields).into_iter();
+    all.filter(|it| it.is_guarded && is_media_id(&it.value))
+        .filter_map(|it| match it.target {
+            Target::Document(kind) => Some(((field_of(&it), it.value), kind)),
+            _ => None,
+        })
+        .collect()
 }
 
-fn played_from(step: Step<'_>) -> Vec<&str> {
-    let later = step.children().flat_map(|(_, child)| played_from(child));
-    step.media_id().into_iter().chain(later).collect()
+/// Without its place in a list or flow: a reference that only moves there is not new.
+fn field_of(reference: &Reference) -> String {
+    match &reference.segments[..] {
+        [first, ..] if first == "flow" => first.clone(),
+        [field @ .., last] if reference.is_key || last.parse::<usize>().is_ok() => field.join("."),
+        _ => reference.path(),
+    }
 }
 
 impl Accounts {
@@ -57,13 +43,14 @@ impl Accounts {
         before: &Fields,
         after: &Fields,
     ) -> Result<(), Error> {
-        let [had, has] = [before, after].map(|fields| references(place.kind.fields, fields, ""));
+        let [had, has] = [before, after].map(|fields| guarded(place.kind.fields, fields));
         let user = match place.kind.name {
             USER => Some(place.id),
             _ => Document(after).owner_id().filter(|_| place.kind.is_self_service()),
         };
         let database = database_of(place.account);
         for ((path, id), kind) in has.into_iter().filter(|(key, _)| !had.contains_key(key)) {
+            let id = id.as_str();
             let target = if is_id(id) { self.documents().get(&database, id).await? } else { None };
             let fits = match target.map(|entry| entry.fields()) {
                 Some(target) if kind == MEDIA => Document(&target).is_media_for(user),

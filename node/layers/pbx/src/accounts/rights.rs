@@ -7,14 +7,13 @@
 
 use fipple_base::Error;
 use fipple_base::fair_share::Who;
+use fipple_callflow::schema::{Field, Kind, Writer};
 use fipple_crdt::Entry;
 use fipple_model::{Account, Document, Principal};
 use fipple_store::documents::redacted;
 use serde_json::{Map, Value};
 
-use super::field::{Field, Kind};
-use super::numbers::MAY_ADD;
-use super::types::{ACCOUNT, CONTACT, RATE, Type, USER, WHITELABEL};
+use super::types::{ACCOUNT, CONTACT, Type, USER};
 use super::{Accounts, Place, Rejection, Session};
 
 /// Who sends a request.
@@ -70,7 +69,7 @@ impl Standing {
 
 /// What fipple reads in a user, device or mailbox although its kind may not declare it. It is for
 /// admins, like any declared field that is not self-service.
-pub(super) const UNDECLARED: [&str; 20] = [
+pub(super) const UNDECLARED: [&str; 17] = [
     // Devices and users are read through one view.
     "access_lists",
     "call_restriction",
@@ -91,15 +90,7 @@ pub(super) const UNDECLARED: [&str; 20] = [
     "path",
     "sound",
     "uncollected",
-    // A mailbox's quota and lockout.
-    "locked_until",
-    "max_message_count",
-    "wrong_pins",
 ];
-
-/// The kinds of documents that only someone above the account writes: what limits it, and the
-/// domain of its Monster UI, which must not be another company's.
-const FROM_ABOVE: [&str; 3] = ["limits", RATE, WHITELABEL];
 
 /// Checks whether the caller may change what only someone above the account decides.
 ///
@@ -115,8 +106,9 @@ pub(super) fn check_from_above(
         Caller::Operator => true,
         Caller::Member(session) => session.account != place.account,
     };
-    let is_permission = place.kind.name == ACCOUNT && before.get(MAY_ADD) != after.get(MAY_ADD);
-    let is_from_above = FROM_ABOVE.contains(&place.kind.name) || is_permission;
+    let mut reserved = place.kind.fields.iter().filter(|field| field.writer == Writer::Parent);
+    let is_from_above = place.kind.writer == Writer::Parent
+        || reserved.any(|field| before.get(field.name) != after.get(field.name));
     if is_from_above && !is_above { Err(Rejection::ForAccountAbove) } else { Ok(()) }
 }
 
@@ -202,7 +194,7 @@ impl Rights {
 /// The path of a changed field that is not self-service. An object without any self-service field
 /// is protected whole: Kazoo has more ways to write `call_recording` than are declared.
 fn change_for_admins(fields: &[Field], before: &Value, after: &Value) -> Option<String> {
-    fields.iter().filter(|field| !field.is_self_service).find_map(|field| {
+    fields.iter().filter(|field| field.writer != Writer::User).find_map(|field| {
         let (before, after) = (&before[field.name], &after[field.name]);
         match field.kind {
             Kind::Object(inner) if field.has_self_service() => {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use fipple_callflow::schema::{Field, Form, Kind, Target};
 use fipple_crdt::Write;
 use fipple_model::{self as model, Role};
 use fipple_store::documents::{SCHEMA, database_of};
 use serde_json::{Value, json};
 
-use super::field::{Field, Form, Kind};
 use super::rights::UNDECLARED;
 use super::tests::{Lab, by, fields, kind, lab, rejection};
 use super::types::{Naming, TYPES, Type};
@@ -83,7 +83,8 @@ fn sample(kind: &Kind) -> Value {
         Kind::Text { .. } => json!("24680"),
         Kind::Word(words) => json!(words.last()),
         Kind::Integer { max, .. } => json!(max),
-        Kind::Amount => json!(1),
+        Kind::Either(kinds) => sample(&kinds[0]),
+        Kind::Amount | Kind::Any => json!(1),
         Kind::Flag => json!(true),
         Kind::Object([]) => json!({ "1": {} }),
         Kind::Object(inner) => inner
@@ -109,7 +110,9 @@ fn patches(declared: &[Field]) -> Vec<(String, Value)> {
                 };
                 return patches(inner).into_iter().map(nest).collect();
             }
-            _ if field.refers_to == Some("media") => json!("some-media"),
+            _ if field.link.is_some_and(|it| it.target == Target::Document("media")) => {
+                json!("some-media")
+            }
             _ if field.name == "outbound_privacy" => json!("full"),
             kind => sample(&kind),
         };

@@ -1,11 +1,17 @@
 //! Checks documents against the declared fields, and lists all errors at once.
 
+use fipple_base::email_address::is_address;
+use fipple_base::hex::mac;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::problems::{Problems, UNUSABLE};
+use fipple_callflow::number::country_of;
+use fipple_callflow::schema::{Field, Form, Kind, STEP, Strictness};
+use fipple_callflow::{REGIONS, is_date, is_timezone};
 use serde_json::{Map, Value, json};
 
-use super::field::{Field, Kind, STEP};
+/// What Monster UI writes for "the time zone of the account".
+pub(super) const INHERIT: &str = "inherit";
 
 /// Checks a document. Clients may add fields of their own, which are not checked.
 pub(super) fn validate(fields: &[Field], document: &Map<String, Value>) -> Problems {
@@ -16,7 +22,7 @@ pub(super) fn validate(fields: &[Field], document: &Map<String, Value>) -> Probl
 
 /// Corrects the types of values: web forms and spreadsheets send `"20"`, `20.0` or `"true"`.
 pub(super) fn correct(fields: &[Field], document: &mut Map<String, Value>) {
-    for field in fields {
+    for field in fields.iter().filter(|field| field.is_strict()) {
         if let Some(value) = document.get_mut(field.name) {
             correct_value(&field.kind, value);
         }
@@ -69,7 +75,7 @@ fn correct_value(kind: &Kind, value: &mut Value) {
 /// Adds the default values of fields that a new document does not have.
 pub(super) fn fill_in(fields: &[Field], document: &mut Map<String, Value>) {
     for field in fields {
-        if let Some(default) = field.default.value() {
+        if let Some(default) = field.default.value().filter(|_| field.stores_default) {
             document.entry(field.name).or_insert(default);
         }
         if let (Kind::Object(inner), Some(Value::Object(present))) =
@@ -87,6 +93,11 @@ fn check_fields(
     problems: &mut Problems,
 ) {
     for field in fields {
+        let kind = match field.strictness {
+            Strictness::Strict => field.kind,
+            Strictness::Shallow => Kind::Object(&[]),
+            Strictness::Lenient => continue,
+        };
         let path = below(above, field.name);
         match document.get(field.name) {
             None | Some(Value::Null) if field.is_required => {
@@ -94,7 +105,7 @@ fn check_fields(
             }
             // Clients send null for a field without a value.
             None | Some(Value::Null) => {}
-            Some(value) => check(&field.kind, value, &path, problems),
+            Some(value) => check(&kind, value, &path, problems),
         }
     }
 }
@@ -120,7 +131,7 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
                 wrong("maxLength", message!("must have at most {0} characters", max), json!(max));
             } else if !form.fits(text) {
                 wrong("pattern", form.problem(), json!(form.pattern()));
-            } else if !form.is_usable(text) {
+            } else if !is_usable(*form, text) {
                 wrong(UNUSABLE, form.problem(), Value::Null);
             }
         }
@@ -142,7 +153,11 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
                 wrong("minimum", "must be at least 0".into(), json!(0));
             }
         }
-        (Kind::Flag, Value::Bool(_)) => {}
+        (Kind::Flag, Value::Bool(_)) | (Kind::Any, _) => {}
+        (Kind::Either(kinds), _) => {
+            let meant = kinds.iter().find(|kind| kind.has_type_of(value)).or(kinds.first());
+            check(meant.unwrap_or(&Kind::Any), value, path, problems);
+        }
         (Kind::Object(fields), Value::Object(inner)) => check_fields(fields, inner, path, problems),
         (Kind::Map(kind), Value::Object(inner)) => {
             // Until the document is written, removed entries are null.
@@ -167,6 +182,25 @@ fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
     }
 }
 
+/// Whether such a text can have an effect. Only new values have to, because older documents and
+/// imports have others.
+fn is_usable(form: Form, text: &str) -> bool {
+    match form {
+        Form::Email => is_address(text),
+        Form::Timezone => is_timezone(text) || text == INHERIT,
+        Form::Country => country_of(text) == text,
+        Form::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
+        Form::Date => is_date(text),
+        Form::Time => text.contains(':') && text.parse::<jiff::civil::Time>().is_ok(),
+        // The switch would take what follows `@` for the realm.
+        Form::SipUsername => !text.contains('@') && !text.ends_with('.'),
+        Form::Mac => text.is_empty() || mac(text).is_some(),
+        Form::Free | Form::Realm | Form::Username | Form::Url | Form::WebSocket | Form::Network => {
+            true
+        }
+    }
+}
+
 const fn type_of(kind: &Kind) -> &'static str {
     match kind {
         Kind::Text { .. } | Kind::Word(_) => "string",
@@ -175,6 +209,7 @@ const fn type_of(kind: &Kind) -> &'static str {
         Kind::Flag => "boolean",
         Kind::Object(_) | Kind::Map(_) | Kind::Step => "object",
         Kind::List(_) => "array",
+        Kind::Either(_) | Kind::Any => "any",
     }
 }
 

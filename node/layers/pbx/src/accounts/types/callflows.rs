@@ -1,30 +1,38 @@
 //! Where calls go, and what callers hear.
 
 use fipple_callflow::SPEECH_MAX;
-
-use super::shared::{ANY_TEXT, ID, INTEGER_MAX, LANGUAGE, OWNER, name};
-use super::{CALLFLOW, Type, USER, kind};
-use crate::accounts::field::{
-    Field, Form, Kind, Preset, flag, formed, integer, list, map, object, step, text, text_of, word,
+use fipple_callflow::schema::{
+    ANY_TEXT, Field, Form, ID, Kind, Preset, Unit, Writer, flag, formed, id_of, integer, list, map,
+    object, step, text, text_of, word,
 };
+
+use super::shared::{INTEGER_MAX, LANGUAGE, OWNER, name};
+use super::{CALLFLOW, Type, USER, kind};
 
 static DIALED: Kind = Kind::Text { min: 1, max: 36, form: Form::Free };
 static CALLFLOW_FIELDS: [Field; 6] = [
-    text_of("name", "The name", 0, 128),
-    list("numbers", "The numbers that start this call flow, each unique in the account", &DIALED),
-    list("patterns", "Regular expressions for more numbers", &ANY_TEXT),
+    text_of("name", "Name", "The name", 0, 128),
+    list(
+        "numbers",
+        "Extension and outside numbers",
+        "The numbers that start this call flow, each unique in the account",
+        &DIALED,
+    ),
+    list("patterns", "Number patterns", "Regular expressions for more numbers", &ANY_TEXT),
     step(
         "flow",
+        "Steps",
         "The first step. If two people change the flow at the same time, one version wins",
     )
     .required(),
     OWNER,
     object(
         "featurecode",
+        "Star code",
         "For call flows that a star code starts",
         &[
-            text_of("name", "The name of the feature", 1, 128),
-            text_of("number", "The star code", 1, 30),
+            text_of("name", "Name", "The name of the feature", 1, 128),
+            text_of("number", "Number", "The star code", 1, 30),
         ],
     ),
 ];
@@ -38,19 +46,60 @@ pub(super) const CALLFLOWS: Type = kind(
 
 static MENU_FIELDS: [Field; 11] = [
     name("The name"),
-    integer("retries", "How many times to play it", 1, 10).or(Preset::Integer(3)),
-    integer("timeout", "Milliseconds to wait for the first digit", 1, 60_000),
-    integer("interdigit_timeout", "Milliseconds to wait for each further digit", 1, 10_000),
-    integer("max_extension_length", "The maximum number of digits", 1, 16),
-    flag("hunt", "Whether callers can dial extensions"),
-    text_of("hunt_allow", "A regular expression for the extensions they can dial", 1, 256),
-    text_of("hunt_deny", "A regular expression for the extensions they cannot dial", 1, 256),
-    text_of("record_pin", "The PIN for recording the greeting (only admins read it)", 3, 15),
-    flag("allow_record_from_offnet", "Whether the greeting can be recorded from outside"),
+    integer("retries", "Times to play", "How many times to play it", 1, 10).or(Preset::Integer(3)),
+    integer(
+        "timeout",
+        "First-digit timeout",
+        "Milliseconds to wait for the first digit",
+        1,
+        60_000,
+    )
+    .unit(Unit::Milliseconds)
+    .assumes(Preset::Integer(10_000)),
+    integer(
+        "interdigit_timeout",
+        "Inter-digit timeout",
+        "Milliseconds to wait for each further digit",
+        1,
+        10_000,
+    )
+    .unit(Unit::Milliseconds),
+    integer("max_extension_length", "Longest extension", "The maximum number of digits", 1, 16)
+        .assumes(Preset::Integer(4)),
+    flag("hunt", "Callers can also dial an extension", "Whether callers can dial extensions"),
+    text_of(
+        "hunt_allow",
+        "Allowed extensions",
+        "A regular expression for the extensions they can dial",
+        1,
+        256,
+    ),
+    text_of(
+        "hunt_deny",
+        "Blocked extensions",
+        "A regular expression for the extensions they cannot dial",
+        1,
+        256,
+    ),
+    text_of(
+        "record_pin",
+        "PIN for recording",
+        "The PIN for recording the greeting (only admins read it)",
+        3,
+        15,
+    )
+    .secret(),
+    flag(
+        "allow_record_from_offnet",
+        "Allow recording from outside",
+        "Whether the greeting can be recorded from outside",
+    ),
     object(
         "media",
+        "Greetings",
         "Prompts",
-        &[text_of("greeting", "The media ID of the greeting", 1, 2048).refers_to(super::MEDIA)],
+        &[text_of("greeting", "Greeting", "The media ID of the greeting", 1, 2048)
+            .refers_to(super::MEDIA)],
     ),
 ];
 pub(super) const MENUS: Type = kind(
@@ -61,22 +110,29 @@ pub(super) const MENUS: Type = kind(
     &["name"],
 );
 
-static MEDIA_FIELDS: [Field; 8] = [
+static MEDIA_FIELDS: [Field; 9] = [
     name("The name"),
-    text_of("description", "A description", 0, 128),
-    word("media_source", "The source", &["upload", "recording", "tts"]).or(Preset::Word("upload")),
-    text("content_type", "The MIME type, such as audio/wav"),
+    text_of("description", "Description", "A description", 0, 128),
+    word("media_source", "Source", "The source", &["upload", "recording", "tts"])
+        .labeled(&["From a file", "Recording", "Text to speech"])
+        .or(Preset::Word("upload")),
+    text("content_type", "MIME type", "The MIME type, such as audio/wav").written_by(Writer::Node),
     LANGUAGE,
-    text_of("prompt_id", "The ID of the prompt that it replaces", 0, 128),
-    flag("streamable", "Whether it can be streamed"),
+    text_of("prompt_id", "Replaces the prompt", "The ID of the prompt that it replaces", 0, 128),
+    flag("streamable", "Streamable", "Whether it can be streamed").stored_only(),
     object(
         "tts",
         "Text to speech",
+        "Text to speech",
         &[
-            text_of("text", "The text to read", 0, SPEECH_MAX),
-            text("voice", "The voice, such as female/en-US"),
+            text_of("text", "Text", "The text to read", 0, SPEECH_MAX),
+            text("voice", "Voice", "The voice, such as female/en-US")
+                .suggests(&["female", "male"])
+                .labeled(&["Female", "Male"]),
         ],
     ),
+    id_of("owner_id", "Owner", "The only user who may choose it as a greeting or music", USER)
+        .lenient(),
 ];
 pub(super) const MEDIA: Type = kind(
     ("media", "media"),
@@ -87,20 +143,26 @@ pub(super) const MEDIA: Type = kind(
 );
 
 const CONFERENCE_SIDE: &[Field] = &[
-    list("numbers", "The numbers to dial in to", &DIALED),
-    list("pins", "The PINs", &DIALED),
-    flag("join_muted", "Whether they join muted"),
-    flag("join_deaf", "Whether they join without hearing the others"),
+    list("numbers", "Numbers", "The numbers to dial in to", &DIALED),
+    list("pins", "PINs", "The PINs", &DIALED),
+    flag("join_muted", "Join muted", "Whether they join muted"),
+    flag("join_deaf", "Join without hearing", "Whether they join without hearing the others"),
 ];
 static CONFERENCE_FIELDS: [Field; 8] = [
     name("The name"),
     OWNER,
-    list("conference_numbers", "The numbers to dial in to", &DIALED),
-    object("member", "Settings for participants", CONFERENCE_SIDE),
-    object("moderator", "Settings for moderators", CONFERENCE_SIDE),
-    flag("play_name", "Whether to announce who joins"),
-    text("profile", "The conference profile on the switch"),
-    integer("max_participants", "The maximum number of participants", 1, 10_000),
+    list("conference_numbers", "Conference numbers", "The numbers to dial in to", &DIALED),
+    object("member", "Participants", "Settings for participants", CONFERENCE_SIDE),
+    object("moderator", "Moderators", "Settings for moderators", CONFERENCE_SIDE),
+    flag("play_name", "Announce who joins", "Whether to announce who joins").stored_only(),
+    text("profile", "Conference profile", "The conference profile on the switch"),
+    integer(
+        "max_participants",
+        "Maximum participants",
+        "The maximum number of participants",
+        1,
+        10_000,
+    ),
 ];
 pub(super) const CONFERENCES: Type = kind(
     ("conference", "conferences"),
@@ -112,13 +174,24 @@ pub(super) const CONFERENCES: Type = kind(
 
 static DIRECTORY_FIELDS: [Field; 6] = [
     name("The name"),
-    integer("min_dtmf", "How many keys a caller must press before the search starts", 1, 32)
-        .or(Preset::Integer(3)),
-    integer("max_dtmf", "The maximum number of keys; 0 means no limit", 0, 32),
-    word("sort_by", "Which name callers spell", &["first_name", "last_name"])
+    integer(
+        "min_dtmf",
+        "Minimum digits",
+        "How many keys a caller must press before the search starts",
+        1,
+        32,
+    )
+    .or(Preset::Integer(3)),
+    integer("max_dtmf", "Maximum digits", "The maximum number of keys; 0 means no limit", 0, 32),
+    word("sort_by", "Search by", "Which name callers spell", &["first_name", "last_name"])
+        .labeled(&["First name", "Last name"])
         .or(Preset::Word("last_name")),
-    flag("confirm_match", "Whether to ask the caller to confirm a single match"),
-    list("users", "The IDs of the users in it", &ID).refers_to(USER),
+    flag(
+        "confirm_match",
+        "Confirm a single match",
+        "Whether to ask the caller to confirm a single match",
+    ),
+    list("users", "People", "The IDs of the users in it", &ID).refers_to(USER),
 ];
 pub(super) const DIRECTORIES: Type = kind(
     ("directory", "directories"),
@@ -132,30 +205,89 @@ static QUEUE_FIELDS: [Field; 13] = [
     name("The name"),
     word(
         "strategy",
+        "Strategy",
         "Who rings: all free agents, each in turn, the longest idle, or the first in agent_order",
         &["ring_all", "round_robin", "most_idle", "agent_order"],
+    )
+    .labeled(&["Ring all", "Round robin", "Longest idle", "Fixed order"])
+    .assumes(Preset::Word("ring_all")),
+    list("agent_order", "Order of agents", "The IDs of the users that ring first", &ID)
+        .refers_to(USER),
+    flag(
+        "show_queue_name",
+        "Show the queue's name on agents' phones",
+        "Whether agents see the queue's name before the caller's",
     ),
-    list("agent_order", "The IDs of the users that ring first", &ID).refers_to(USER),
-    flag("show_queue_name", "Whether agents see the queue's name before the caller's"),
-    flag("permanent_agents", "Whether the agents on the roster take calls without logging in"),
-    integer("service_level_seconds", "The longest wait that meets the service level", 1, 3_600),
-    integer("agent_ring_timeout", "How long an agent's phone rings, in seconds", 1, 600)
-        .or(Preset::Integer(15)),
-    integer("agent_wrapup_time", "Wrap-up time after each call, in seconds", 0, 3_600)
-        .or(Preset::Integer(0)),
-    integer("connection_timeout", "How long a caller can wait, in seconds", 0, 86_400)
-        .or(Preset::Integer(3_600)),
-    integer("max_queue_size", "The maximum number of waiting callers; 0 means no limit", 0, 10_000)
-        .or(Preset::Integer(0)),
-    flag("enter_when_empty", "Whether callers may wait although no agent has logged in")
-        .or(Preset::Flag(true)),
-    text_of("moh", "The ID of the media with the hold music", 0, 2048).refers_to(super::MEDIA),
+    flag(
+        "permanent_agents",
+        "Ring these agents without a login",
+        "Whether the agents on the roster take calls without logging in",
+    ),
+    integer(
+        "service_level_seconds",
+        "Service level",
+        "The longest wait that meets the service level",
+        1,
+        3_600,
+    )
+    .unit(Unit::Seconds)
+    .assumes(Preset::Integer(20)),
+    integer(
+        "agent_ring_timeout",
+        "Ring time",
+        "How long an agent's phone rings, in seconds",
+        1,
+        600,
+    )
+    .unit(Unit::Seconds)
+    .or(Preset::Integer(15)),
+    integer(
+        "agent_wrapup_time",
+        "Wrap-up time",
+        "Wrap-up time after each call, in seconds",
+        0,
+        3_600,
+    )
+    .unit(Unit::Seconds)
+    .or(Preset::Integer(0)),
+    integer(
+        "connection_timeout",
+        "Longest wait",
+        "How long a caller can wait, in seconds",
+        0,
+        86_400,
+    )
+    .unit(Unit::Seconds)
+    .or(Preset::Integer(3_600)),
+    integer(
+        "max_queue_size",
+        "Maximum queue length",
+        "The maximum number of waiting callers; 0 means no limit",
+        0,
+        10_000,
+    )
+    .or(Preset::Integer(0)),
+    flag(
+        "enter_when_empty",
+        "Accept callers without agents",
+        "Whether callers may wait although no agent has logged in",
+    )
+    .or(Preset::Flag(true)),
+    text_of("moh", "Music on hold", "The ID of the media with the hold music", 0, 2048)
+        .refers_to(super::MEDIA),
     object(
         "announcements",
+        "Announcements",
         "What callers hear while they wait",
         &[
-            flag("position_announcements_enabled", "Whether to announce their position"),
-            integer("interval", "Seconds between two announcements", 10, 3_600),
+            flag(
+                "position_announcements_enabled",
+                "Tell callers their position",
+                "Whether to announce their position",
+            ),
+            integer("interval", "Interval", "Seconds between two announcements", 10, 3_600)
+                .unit(Unit::Seconds)
+                .assumes(Preset::Integer(30)),
         ],
     ),
 ];
@@ -181,40 +313,85 @@ static WEEKDAY: Kind = Kind::Word(&[
 ]);
 static DATE: Kind = Kind::Text { min: 10, max: 10, form: Form::Date };
 static CLOSURE: Kind = Kind::Object(&[
-    text_of("name", "Why the office is closed", 0, 128),
-    formed("from", "The first day, such as 2026-12-24", 10, 10, Form::Date).required(),
-    formed("until", "The last day, if there are several", 10, 10, Form::Date),
-    flag("yearly", "Whether it is closed on these days each year"),
-    formed("start", "When it starts on the first day, such as 13:00", 5, 5, Form::Time),
-    formed("end", "When it ends on the last day", 5, 5, Form::Time),
-    text_of("rrule", "How it repeats, as in iCalendar, such as FREQ=MONTHLY;BYDAY=1MO", 0, 256),
-    list("except", "The first days of the repeats that are canceled", &DATE),
+    text_of("name", "Reason", "Why the office is closed", 0, 128),
+    formed("from", "First day", "The first day, such as 2026-12-24", 10, 10, Form::Date).required(),
+    formed("until", "Last day", "The last day, if there are several", 10, 10, Form::Date),
+    flag("yearly", "Every year", "Whether it is closed on these days each year"),
+    formed(
+        "start",
+        "Closed from",
+        "When it starts on the first day, such as 13:00",
+        5,
+        5,
+        Form::Time,
+    ),
+    formed("end", "Closed until", "When it ends on the last day", 5, 5, Form::Time),
+    text_of(
+        "rrule",
+        "Repeats (iCalendar rule)",
+        "How it repeats, as in iCalendar, such as FREQ=MONTHLY;BYDAY=1MO",
+        0,
+        256,
+    ),
+    list("except", "Exceptions", "The first days of the repeats that are canceled", &DATE),
 ]);
-const OVERRIDE: Field = flag("enabled", "Overrides the times: always on or always off");
-const OVERRIDE_UNTIL: Field =
-    integer("enabled_until", "When `enabled` ends, in Gregorian seconds", 0, INTEGER_MAX);
+const OVERRIDE: Field =
+    flag("enabled", "Manual override", "Overrides the times: always on or always off");
+const OVERRIDE_UNTIL: Field = integer(
+    "enabled_until",
+    "Override ends",
+    "When `enabled` ends, in Gregorian seconds",
+    0,
+    INTEGER_MAX,
+)
+.unit(Unit::GregorianSeconds);
 static RULE_FIELDS: [Field; 14] = [
     name("The name"),
     word(
         "cycle",
+        "Repeats",
         "How the rule repeats",
         &["date", "daily", "weekly", "monthly", "yearly", "holidays"],
     )
+    .labeled(&["Once", "Daily", "Weekly", "Monthly", "Every year", "Holidays"])
     .required(),
-    formed("region", "For holidays: whose public holidays, such as DE-BY", 0, 6, Form::Region),
-    list("closures", "For holidays: further days", &CLOSURE),
-    integer("interval", "Repeat every so many cycles", 1, 1_000).or(Preset::Integer(1)),
-    list("days", "The days of the month", &DAY),
-    list("wdays", "The days of the week", &WEEKDAY),
+    formed(
+        "region",
+        "Public holidays of",
+        "For holidays: whose public holidays, such as DE-BY",
+        0,
+        6,
+        Form::Region,
+    ),
+    list("closures", "Closures", "For holidays: further days", &CLOSURE),
+    integer("interval", "Interval", "Repeat every so many cycles", 1, 1_000).or(Preset::Integer(1)),
+    list("days", "Days of the month", "The days of the month", &DAY),
+    list("wdays", "Days of the week", "The days of the week", &WEEKDAY).labeled(&[
+        "Monday",
+        "Tuesday",
+        "Wednesday",
+        "",
+        "Thursday",
+        "Friday",
+        "Saturday",
+        "Sunday",
+    ]),
     word(
         "ordinal",
+        "Week of the month",
         "Which of these weekdays in the month",
         &["every", "first", "second", "third", "fourth", "fifth", "last"],
-    ),
-    integer("month", "The month", 1, 12),
-    integer("start_date", "The first day, in Gregorian seconds", 0, INTEGER_MAX),
-    integer("time_window_start", "The start, in seconds after midnight", 0, 86_400),
-    integer("time_window_stop", "The end, in seconds after midnight", 0, 86_400),
+    )
+    .labeled(&["All", "First", "Second", "Third", "Fourth", "Fifth", "Last"])
+    .assumes(Preset::Word("first")),
+    integer("month", "Month", "The month", 1, 12).assumes(Preset::Integer(1)),
+    integer("start_date", "First day", "The first day, in Gregorian seconds", 0, INTEGER_MAX)
+        .unit(Unit::GregorianSeconds),
+    integer("time_window_start", "Start time", "The start, in seconds after midnight", 0, 86_400)
+        .unit(Unit::SecondsAfterMidnight),
+    integer("time_window_stop", "End time", "The end, in seconds after midnight", 0, 86_400)
+        .unit(Unit::SecondsAfterMidnight)
+        .assumes(Preset::Integer(86_400)),
     OVERRIDE,
     OVERRIDE_UNTIL,
 ];
@@ -228,7 +405,8 @@ pub(super) const TEMPORAL_RULES: Type = kind(
 
 static RULE_SET_FIELDS: [Field; 4] = [
     name("The name"),
-    list("temporal_rules", "The IDs of the time rules", &ID).refers_to("temporal_rule"),
+    list("temporal_rules", "Time rules", "The IDs of the time rules", &ID)
+        .refers_to("temporal_rule"),
     OVERRIDE,
     OVERRIDE_UNTIL,
 ];
@@ -240,11 +418,15 @@ pub(super) const TEMPORAL_RULES_SETS: Type = kind(
     &["name", "temporal_rules"],
 );
 
-static BLOCKED_NUMBER: Kind = Kind::Object(&[text("name", "Who it is")]);
+static BLOCKED_NUMBER: Kind = Kind::Object(&[text("name", "Name", "Who it is")]);
 static BLACKLIST_FIELDS: [Field; 3] = [
     name("The name"),
-    map("numbers", "The numbers of the callers, each with an object", &BLOCKED_NUMBER),
-    flag("should_block_anonymous", "Whether to reject callers without a number, too"),
+    map("numbers", "Numbers", "The numbers of the callers, each with an object", &BLOCKED_NUMBER),
+    flag(
+        "should_block_anonymous",
+        "Block callers who withhold their number",
+        "Whether to reject callers without a number, too",
+    ),
 ];
 pub(super) const BLACKLISTS: Type = kind(
     ("blacklist", "blacklists"),
@@ -256,8 +438,8 @@ pub(super) const BLACKLISTS: Type = kind(
 
 static LIST_FIELDS: [Field; 3] = [
     name("The name"),
-    text_of("description", "A description", 1, 128),
-    text("org", "The full name of the organization"),
+    text_of("description", "Description", "A description", 1, 128),
+    text("org", "Organization", "The full name of the organization").stored_only(),
 ];
 pub(super) const LISTS: Type = kind(
     ("list", "lists"),
@@ -269,9 +451,9 @@ pub(super) const LISTS: Type = kind(
 
 /// The fields of an entry in a list.
 pub static LIST_ENTRY_FIELDS: [Field; 5] = [
-    text_of("number", "The first digits of the numbers, or a whole number", 1, 35),
-    text_of("pattern", "A regular expression for the numbers", 1, 256),
-    text_of("displayname", "The name that phones show", 1, 128),
-    text_of("firstname", "The first name", 1, 128),
-    text_of("lastname", "The last name", 1, 128),
+    text_of("number", "Number", "The first digits of the numbers, or a whole number", 1, 35),
+    text_of("pattern", "Number pattern", "A regular expression for the numbers", 1, 256),
+    text_of("displayname", "Name", "The name that phones show", 1, 128),
+    text_of("firstname", "First name", "The first name", 1, 128),
+    text_of("lastname", "Last name", "The last name", 1, 128),
 ];

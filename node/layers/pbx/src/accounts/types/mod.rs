@@ -7,22 +7,24 @@ mod callflows;
 mod carriers;
 mod emergency;
 mod numbers;
+mod paths;
 mod people;
 mod prices;
 mod programs;
+#[cfg(test)]
+mod schema_tests;
+mod schemas;
 mod shared;
-mod stored_only;
 mod tenants;
 #[cfg(test)]
 mod view_tests;
 
 pub use callflows::LIST_ENTRY_FIELDS;
+use fipple_callflow::schema::{Field, Writer};
 #[cfg(test)]
 pub(crate) use programs::HOOK_NAMES;
 pub(super) use programs::webhook_problem;
-use serde_json::{Value, json};
-
-use super::field::{Field, schema_of};
+pub use schemas::schema_named;
 
 /// A kind of document, such as devices.
 #[derive(Clone, Copy, Debug)]
@@ -43,6 +45,8 @@ pub struct Type {
     pub summary: &'static [&'static str],
     /// How a new document gets its ID.
     pub naming: Naming,
+    /// Who writes such documents, apart from their self-service fields.
+    pub writer: Writer,
 }
 
 /// How a new document gets its ID.
@@ -101,7 +105,17 @@ const fn kind(
     fields: &'static [Field],
     summary: &'static [&'static str],
 ) -> Type {
-    Type { name, collection, one, many, about, fields, summary, naming: Naming::Random }
+    Type {
+        name,
+        collection,
+        one,
+        many,
+        about,
+        fields,
+        summary,
+        naming: Naming::Random,
+        writer: Writer::Admin,
+    }
 }
 
 /// All kinds.
@@ -147,16 +161,6 @@ pub fn type_of_collection(collection: &str) -> Option<&'static Type> {
 }
 
 impl Type {
-    /// The JSON Schema of its documents, as clients see them.
-    pub fn schema(&self) -> Value {
-        let mut schema = schema_of(self.fields);
-        schema["$schema"] = json!("https://json-schema.org/draft/2020-12/schema");
-        schema["title"] = json!(self.collection);
-        schema["description"] = json!(self.about);
-        stored_only::mark(self.collection, &mut schema);
-        schema
-    }
-
     /// Whether users may change anything in their own documents of this kind.
     pub(crate) fn is_self_service(&self) -> bool {
         self.fields.iter().any(Field::has_self_service)
@@ -164,17 +168,17 @@ impl Type {
 
     /// The paths of its fields, such as `sip.username`.
     pub fn paths(&self) -> Vec<String> {
-        super::field::paths_of(self.fields)
+        paths::paths_of(self.fields)
     }
 
     /// Whether a path leads into a field in which clients choose the names.
     pub fn is_open_at(&self, path: &str) -> bool {
-        super::field::is_open_at(self.fields, path)
+        paths::is_open_at(self.fields, path)
     }
 
     /// Whether a path leads to a flag.
     pub fn is_flag_at(&self, path: &str) -> bool {
-        super::field::is_flag_at(self.fields, path)
+        paths::is_flag_at(self.fields, path)
     }
 }
 

@@ -1,34 +1,52 @@
 //! Users, their phones and their mailboxes.
 
+use fipple_callflow::schema::{
+    ANY_TEXT, Field, Form, ID, Kind, Preset, Target, Unit, Writer, either, flag, formed, integer,
+    list, map, object, text, text_of, word,
+};
+use fipple_model::KeyKind;
+
 use super::emergency::DEVICE_LOCATION;
 use super::shared::{
-    ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
-    ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, OWNER, TIMEZONE, name,
+    ACCESS_LISTS, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
+    INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, OWNER, TIMEZONE, name,
 };
 use super::{CONTACT, MEDIA, Type, USER, kind};
-use crate::accounts::field::{
-    Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
-};
 
-static USER_FIELDS: [Field; 23] = [
-    text_of("first_name", "The first name", 1, 128).self_service().required(),
-    text_of("last_name", "The last name; empty if there is none", 0, 128).self_service().required(),
-    formed("username", "The name to log in with, unique in the account", 1, 256, Form::Username),
-    text_of("password", "The password to log in with (write-only)", 1, 256).self_service(),
-    formed("email", "The email address", 3, 254, Form::Email).self_service(),
+static USER_FIELDS: [Field; 24] = [
+    text_of("first_name", "First name", "The first name", 1, 128).self_service().required(),
+    text_of("last_name", "Last name", "The last name; empty if there is none", 0, 128)
+        .self_service()
+        .required(),
+    formed(
+        "username",
+        "Login name",
+        "The name to log in with, unique in the account",
+        1,
+        256,
+        Form::Username,
+    ),
+    text_of("password", "Login password", "The password to log in with (write-only)", 1, 256)
+        .secret()
+        .self_service(),
+    formed("email", "Email", "The email address", 3, 254, Form::Email).self_service(),
     word(
         "priv_level",
+        "Role",
         "admin: may do everything in the account and the accounts below it. user: may read and \
          change what belongs to the user",
         &["user", "admin"],
     )
+    .labeled(&["Employee", "Admin"])
     .or(Preset::Word("user")),
     ENABLED,
     TIMEZONE.self_service(),
     LANGUAGE.self_service(),
-    text("presence_id", "The presence ID that lamps on other phones watch"),
-    text("zone", "The zone whose switches the user's phones are given"),
-    flag("vm_to_email_enabled", "Whether to send voicemail by email").self_service(),
+    text("presence_id", "Presence ID", "The presence ID that lamps on other phones watch"),
+    text("zone", "Zone", "The zone whose switches the user's phones are given"),
+    flag("vm_to_email_enabled", "Voicemail to email", "Whether to send voicemail by email")
+        .assumes(Preset::Flag(true))
+        .self_service(),
     CALL_RECORDING,
     METAFLOWS,
     CALLER_ID,
@@ -39,23 +57,42 @@ static USER_FIELDS: [Field; 23] = [
     DO_NOT_DISTURB.self_service(),
     map(
         "directories",
+        "Dial-by-name directories",
         "The directories that list the user, each with the call flow that reaches the user",
         &ID,
     )
-    .refers_to("directory"),
+    .points_at(Target::Document(super::CALLFLOW))
+    .keys_refer_to("directory"),
     object(
         "hotdesk",
+        "Hot desking",
         "Hot desking: how the user logs in at another phone",
         &[
-            flag("enabled", "Whether the user can do so"),
-            text("id", "The ID that the user enters to log in"),
-            text("pin", "The PIN (only admins read it)").self_service(),
-            flag("require_pin", "Whether the phone asks for the PIN, as it does by default"),
-            flag("keep_logged_in_elsewhere", "Whether to stay logged in at other phones")
-                .self_service(),
+            flag("enabled", "Enabled", "Whether the user can do so").assumes(Preset::Flag(true)),
+            text("id", "Hot desk ID", "The ID that the user enters to log in"),
+            text("pin", "PIN", "The PIN (only admins read it)").secret().self_service(),
+            flag(
+                "require_pin",
+                "Ask for the PIN",
+                "Whether the phone asks for the PIN, as it does by default",
+            )
+            .assumes(Preset::Flag(true)),
+            flag(
+                "keep_logged_in_elsewhere",
+                "Stay logged in at other phones",
+                "Whether to stay logged in at other phones",
+            )
+            .self_service(),
         ],
     ),
-    list("queues", "The queues in which the user is an agent", &ID).refers_to("queue"),
+    list("queues", "Queues", "The queues in which the user is an agent", &ID).refers_to("queue"),
+    flag(
+        "send_email_on_creation",
+        "Send an invitation",
+        "Whether a new user gets an email with a link to choose a password",
+    )
+    .self_service()
+    .lenient(),
 ];
 pub(super) const USERS: Type = kind(
     (USER, "users"),
@@ -75,55 +112,125 @@ pub(super) const USERS: Type = kind(
     ],
 );
 
-const CALLER_ID_OPTIONS: Field = object(
+pub(super) const CALLER_ID_OPTIONS: Field = object(
     "caller_id_options",
     "Caller ID privacy",
-    &[text("outbound_privacy", "What outbound calls withhold: full, name, number or none")],
+    "Caller ID privacy",
+    &[text(
+        "outbound_privacy",
+        "Withhold",
+        "What outbound calls withhold: full, name, number or none",
+    )
+    .suggests(&["full", "name", "number", "none"])
+    .labeled(&["Name and number", "Name", "Number", "None"])],
 )
 .self_service();
-const CALL_FORWARD: Field = object(
+pub(super) const CALL_FORWARD: Field = object(
     "call_forward",
     "Call forwarding",
+    "Call forwarding",
     &[
-        flag("enabled", "Whether forwarding is on"),
-        text_of("number", "The number to forward to", 0, 35),
-        flag("substitute", "Whether the phone itself does not ring"),
+        flag("enabled", "Enabled", "Whether forwarding is on"),
+        text_of("number", "Forward them to", "The number to forward to", 0, 35)
+            .points_at(Target::Number),
+        flag(
+            "substitute",
+            "Ring only the forwarding number",
+            "Whether the phone itself does not ring",
+        )
+        .assumes(Preset::Flag(true)),
         flag(
             "require_keypress",
+            "Press 1 to accept",
             "Whether the person who answers must press a key to accept the call",
+        )
+        .assumes(Preset::Flag(true)),
+        flag(
+            "keep_caller_id",
+            "Keep the original caller ID",
+            "Whether to show the original caller's number",
+        )
+        .assumes(Preset::Flag(true)),
+        flag(
+            "failover",
+            "Only while the phone is offline",
+            "Whether to forward only while no phone is registered",
         ),
-        flag("keep_caller_id", "Whether to show the original caller's number"),
-        flag("failover", "Whether to forward only while no phone is registered"),
         flag(
             "direct_calls_only",
+            "Direct calls only",
             "Whether to forward only calls to this user or device, not to its groups",
         ),
     ],
 )
 .self_service();
 pub(super) static PHONE_LINE: Kind = Kind::Text { min: 0, max: 1_024, form: Form::Free };
+pub(super) const BRANDS: &[&str] = &["grandstream", "polycom", "snom", "yealink"];
+const DIGITS: Kind = Kind::Integer { min: 0, max: INTEGER_MAX };
+const KEY_TARGET: &str = "The extension, number or parking slot that the key dials or watches";
+const LABELED_TARGET: Kind = Kind::Object(&[
+    either("value", "Number", KEY_TARGET, &[ANY_TEXT, DIGITS]),
+    text("label", "Label", "What the display shows beside the key"),
+]);
+static COMBO_KEY: Kind = Kind::Object(&[
+    word("type", "Type", "What the key does", &KeyKind::WORDS).labeled(&[
+        "BLF",
+        "Call parking",
+        "Speed dial",
+        "None",
+    ]),
+    either("value", "Number", KEY_TARGET, &[ANY_TEXT, DIGITS, LABELED_TARGET])
+        .points_at(Target::PhoneKey),
+]);
 static DEVICE_FIELDS: [Field; 24] = [
     name("The name").self_service(),
     object(
         "sip",
+        "SIP",
         "SIP settings",
         &[
-            formed("username", "The SIP username, unique in the account", 2, 64, Form::SipUsername),
-            text_of("password", "The SIP password (only admins read it)", 5, 64),
-            word("method", "How the device authenticates", &["password", "ip"]),
-            text_of("ip", "The device's address, for the method ip", 0, 45),
+            formed(
+                "username",
+                "Username",
+                "The SIP username, unique in the account",
+                2,
+                64,
+                Form::SipUsername,
+            ),
+            text_of("password", "Password", "The SIP password (only admins read it)", 5, 64)
+                .secret(),
+            word("method", "Authentication", "How the device authenticates", &["password", "ip"])
+                .labeled(&["Password", "IP address"])
+                .assumes(Preset::Word("password")),
+            text_of("ip", "IP address", "The device's address, for the method ip", 0, 45),
             word(
                 "invite_format",
+                "Format of called numbers",
                 "The format of the number in INVITE requests",
                 &["contact", "username", "e164", "npan", "1npan", "route"],
-            ),
-            text("route", "The SIP URI to call, for the format route"),
-            integer("expire_seconds", "How many seconds a registration is valid", 30, 86_400),
-            map("custom_sip_headers", "SIP headers to send to the device", &ANY_TEXT),
+            )
+            .assumes(Preset::Word("contact")),
+            text("route", "SIP URI", "The SIP URI to call, for the format route").stored_only(),
+            integer(
+                "expire_seconds",
+                "Registration expiry",
+                "How many seconds a registration is valid",
+                30,
+                86_400,
+            )
+            .unit(Unit::Seconds),
+            map(
+                "custom_sip_headers",
+                "Custom SIP headers",
+                "SIP headers to send to the device",
+                &ANY_TEXT,
+            )
+            .stored_only(),
         ],
     ),
     word(
         "device_type",
+        "Type",
         "The type of device",
         &[
             "sip_device",
@@ -137,38 +244,59 @@ static DEVICE_FIELDS: [Field; 24] = [
             "sip_uri",
             "application",
         ],
-    ),
+    )
+    .assumes(Preset::Word("sip_device")),
     OWNER,
     ENABLED,
-    text("zone", "The zone whose switches the phone is given. Without it, its owner's"),
-    formed("mac_address", "The MAC address", 0, 17, Form::Mac),
+    text("zone", "Zone", "The zone whose switches the phone is given. Without it, its owner's"),
+    formed("mac_address", "MAC address", "The MAC address", 0, 17, Form::Mac),
     object(
         "media",
+        "Media",
         "Codecs and encryption",
         &[
-            flag("own_hold_music", "Whether it plays its own hold music, as a PBX does"),
-            flag("prefer_opus", "Whether to use Opus even if the switch has to transcode"),
+            flag(
+                "own_hold_music",
+                "It is a PBX with its own hold music",
+                "Whether it plays its own hold music, as a PBX does",
+            ),
+            flag(
+                "prefer_opus",
+                "Prefer Opus, for a poor connection",
+                "Whether to use Opus even if the switch has to transcode",
+            ),
             object(
                 "audio",
                 "Audio",
-                &[list("codecs", "The codecs, in order of preference", &ANY_TEXT)],
+                "Audio",
+                &[list("codecs", "Codecs", "The codecs, in order of preference", &ANY_TEXT)],
             )
+            .stored_only()
             .self_service(),
             object(
                 "video",
                 "Video",
-                &[list("codecs", "The codecs, in order of preference", &ANY_TEXT)],
+                "Video",
+                &[list("codecs", "Codecs", "The codecs, in order of preference", &ANY_TEXT)],
             )
+            .stored_only()
             .self_service(),
             object(
                 "encryption",
+                "Encryption",
                 "Media encryption",
                 &[
-                    flag("enforce_security", "Whether to refuse calls without encryption"),
-                    list("methods", "The encryption methods", &ANY_TEXT).self_service(),
+                    flag(
+                        "enforce_security",
+                        "Refuse calls without encryption (SRTP)",
+                        "Whether to refuse calls without encryption",
+                    ),
+                    list("methods", "Methods", "The encryption methods", &ANY_TEXT)
+                        .stored_only()
+                        .self_service(),
                 ],
             ),
-            flag("fax_option", "Whether it supports T.38 fax").self_service(),
+            flag("fax_option", "T.38", "Whether it supports T.38 fax").stored_only().self_service(),
         ],
     ),
     CALLER_ID,
@@ -178,7 +306,7 @@ static DEVICE_FIELDS: [Field; 24] = [
     CALL_RESTRICTION,
     MUSIC_ON_HOLD.self_service(),
     DO_NOT_DISTURB.self_service(),
-    text("presence_id", "The presence ID that lamps on other phones watch"),
+    text("presence_id", "Presence ID", "The presence ID that lamps on other phones watch"),
     TIMEZONE.self_service(),
     LANGUAGE.self_service(),
     CALL_RECORDING,
@@ -186,24 +314,60 @@ static DEVICE_FIELDS: [Field; 24] = [
     ACCESS_LISTS,
     object(
         "provision",
+        "Desk phone provisioning",
         "Provisioning of a desk phone",
         &[
-            text("endpoint_brand", "grandstream, polycom, snom or yealink"),
-            text("endpoint_model", "Such as GXP2170. Without it, the phone names its model"),
-            object("combo_keys", "What the phone's keys do, by their number", &[]).self_service(),
-            list("lines", "More settings for its configuration, as `name = value`", &PHONE_LINE),
-            text_of("password", "Its admin password. A new phone gets a random one", 8, 30),
-            text("secret", "The phone's own key (write-only)"),
-            integer("since_ms", "When it got that key, in Unix milliseconds", 0, INTEGER_MAX),
+            text("endpoint_brand", "Brand", "grandstream, polycom, snom or yealink")
+                .suggests(BRANDS),
+            text(
+                "endpoint_model",
+                "Model",
+                "Such as GXP2170. Without it, the phone names its model",
+            ),
+            map("combo_keys", "BLF keys", "What the phone's keys do, by their number", &COMBO_KEY)
+                .lenient_inside()
+                .self_service(),
+            list(
+                "lines",
+                "Custom settings",
+                "More settings for its configuration, as `name = value`",
+                &PHONE_LINE,
+            ),
+            text_of(
+                "password",
+                "Admin password",
+                "Its admin password. A new phone gets a random one",
+                8,
+                30,
+            )
+            .secret(),
+            text("secret", "Provisioning key", "The phone's own key (write-only)")
+                .written_by(Writer::Node)
+                .secret(),
+            integer(
+                "since_ms",
+                "Provisioned at",
+                "When it got that key, in Unix milliseconds",
+                0,
+                INTEGER_MAX,
+            )
+            .unit(Unit::UnixMilliseconds)
+            .written_by(Writer::Node),
         ],
     ),
     object(
         "hotdesk",
+        "Hot desking",
         "Who has logged in here instead of the owner",
-        &[object("users", "The user, by ID", &[]).refers_to(USER)],
+        &[object("users", "People", "The user, by ID", &[]).keys_refer_to(USER)],
     ),
-    flag("mwi_unsolicited_updates", "Whether to notify it of new voicemail without a subscription")
-        .self_service(),
+    flag(
+        "mwi_unsolicited_updates",
+        "Unsolicited MWI",
+        "Whether to notify it of new voicemail without a subscription",
+    )
+    .assumes(Preset::Flag(true))
+    .self_service(),
 ];
 pub(super) const DEVICES: Type = kind(
     ("device", "devices"),
@@ -215,9 +379,9 @@ pub(super) const DEVICES: Type = kind(
 
 static CONTACT_FIELDS: [Field; 4] = [
     name("The name"),
-    text_of("company", "The company", 0, 128),
-    text_of("number", "The number to call", 1, 35).required(),
-    text_of("mobile", "A second number", 0, 35),
+    text_of("company", "Company", "The company", 0, 128),
+    text_of("number", "Number", "The number to call", 1, 35).points_at(Target::Number).required(),
+    text_of("mobile", "Mobile", "A second number", 0, 35).points_at(Target::Number),
 ];
 pub(super) const CONTACTS: Type = kind(
     (CONTACT, "contacts"),
@@ -228,15 +392,19 @@ pub(super) const CONTACTS: Type = kind(
 );
 
 static ENDPOINT: Kind = Kind::Object(&[
-    word("type", "What kind of member this is", &["user", "device", "group"]),
-    integer("delay", "Seconds to wait before it rings", 0, 600),
-    integer("timeout", "Seconds to let it ring", 0, 600),
-    integer("weight", "Its place in the order", 1, 100),
+    word("type", "Type", "What kind of member this is", &["user", "device", "group"])
+        .labeled(&["Person", "Phone", "Ring group"])
+        .assumes(Preset::Word("device")),
+    integer("delay", "Delay", "Seconds to wait before it rings", 0, 600).unit(Unit::Seconds),
+    integer("timeout", "Ring time", "Seconds to let it ring", 0, 600).unit(Unit::Seconds),
+    integer("weight", "Position", "Its place in the order", 1, 100).assumes(Preset::Integer(20)),
 ]);
 static GROUP_FIELDS: [Field; 3] = [
     name("The name"),
-    map("endpoints", "The members, by the ID of the user, device or group", &ENDPOINT).required(),
-    MUSIC_ON_HOLD,
+    map("endpoints", "Members", "The members, by the ID of the user, device or group", &ENDPOINT)
+        .keys_point_at(Target::ChosenBy("type"))
+        .required(),
+    MUSIC_ON_HOLD.stored_only(),
 ];
 pub(super) const GROUPS: Type = kind(
     ("group", "groups"),
@@ -247,40 +415,93 @@ pub(super) const GROUPS: Type = kind(
 );
 
 static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
-static MAILBOX_FIELDS: [Field; 14] = [
+static MAILBOX_FIELDS: [Field; 17] = [
     name("The name").self_service(),
-    text_of("mailbox", "The mailbox number, unique in the account", 1, 30).required(),
-    text_of("pin", "The PIN (only admins read it)", 4, 15).self_service(),
+    text_of("mailbox", "Mailbox number", "The mailbox number, unique in the account", 1, 30)
+        .required(),
+    text_of("pin", "PIN", "The PIN (only admins read it)", 4, 15).secret().self_service(),
     OWNER,
-    flag("require_pin", "Whether the owner's phones need the PIN too"),
-    flag("check_if_owner", "Whether the owner's phones open the mailbox directly"),
-    flag("skip_greeting", "Whether to skip the greeting").self_service(),
-    flag("skip_instructions", "Whether to skip the instructions").self_service(),
-    flag("delete_after_notify", "Whether to delete messages after sending them by email")
+    flag("require_pin", "Ask for the PIN", "Whether the owner's phones need the PIN too"),
+    flag(
+        "check_if_owner",
+        "Recognize the owner's phones",
+        "Whether the owner's phones open the mailbox directly",
+    )
+    .assumes(Preset::Flag(true)),
+    flag("skip_greeting", "Skip the greeting", "Whether to skip the greeting").self_service(),
+    flag("skip_instructions", "Skip the instructions", "Whether to skip the instructions")
         .self_service(),
-    list("notify_email_addresses", "More email addresses to send messages to", &ADDRESS)
-        .self_service(),
-    formed("transcription_url", "The program that transcribes messages", 0, 500, Form::WebSocket),
-    text("email_problem", "Who did not get the last message by email, and why. The node sets it"),
+    flag(
+        "delete_after_notify",
+        "Delete after emailing",
+        "Whether to delete messages after sending them by email",
+    )
+    .self_service(),
+    list(
+        "notify_email_addresses",
+        "Send messages by email to",
+        "More email addresses to send messages to",
+        &ADDRESS,
+    )
+    .self_service(),
+    formed(
+        "transcription_url",
+        "Transcription service",
+        "The program that transcribes messages",
+        0,
+        500,
+        Form::WebSocket,
+    ),
+    text(
+        "email_problem",
+        "Emails do not arrive",
+        "Who did not get the last message by email, and why. The node sets it",
+    )
+    .written_by(Writer::Node),
     object(
         "media",
         "Greetings",
+        "Greetings",
         &[
-            text_of("unavailable", "The media ID of the greeting", 1, 64).refers_to(MEDIA),
-            text_of("busy", "The media ID of the greeting while the phone is busy", 1, 64)
+            text_of("unavailable", "Greeting", "The media ID of the greeting", 1, 64)
                 .refers_to(MEDIA),
             text_of(
+                "busy",
+                "Busy greeting",
+                "The media ID of the greeting while the phone is busy",
+                1,
+                64,
+            )
+            .refers_to(MEDIA),
+            text_of(
                 "temporary_unavailable",
+                "Temporary greeting",
                 "The media ID of the temporary greeting, which replaces the others",
                 1,
                 64,
             )
             .refers_to(MEDIA),
-            text_of("name", "The media ID of the owner's name", 1, 64).refers_to(MEDIA),
+            text_of("name", "Recorded name", "The media ID of the owner's name", 1, 64)
+                .refers_to(MEDIA),
         ],
     )
     .self_service(),
     TIMEZONE.self_service(),
+    integer(
+        "max_message_count",
+        "Maximum messages",
+        "How many messages it holds: 100 by default",
+        0,
+        INTEGER_MAX,
+    )
+    .lenient(),
+    integer("wrong_pins", "Wrong PINs", "How many were entered in a row", 0, INTEGER_MAX)
+        .written_by(Writer::Node)
+        .lenient(),
+    integer("locked_until", "Locked until", "When it accepts a PIN again", 0, INTEGER_MAX)
+        .unit(Unit::UnixSeconds)
+        .written_by(Writer::Node)
+        .lenient(),
 ];
 pub(super) const VMBOXES: Type = kind(
     ("vmbox", "vmboxes"),

@@ -2,26 +2,48 @@
 
 use fipple_base::message;
 use fipple_base::message::Message;
+use fipple_callflow::schema::{
+    ANY_TEXT, Field, Form, Preset, Target, Unit, Writer, flag, formed, integer, list, map, text,
+    text_of, word,
+};
 use serde_json::Value;
 
-use super::shared::{ANY_TEXT, ENABLED, INTEGER_MAX, name};
+use super::shared::{ENABLED, INTEGER_MAX, name};
 use super::{CLICK_TO_CALL, Naming, RECORDING, SMS_OPT_OUT, TASK, Type, kind};
-use crate::accounts::field::{
-    Field, Form, Preset, flag, formed, integer, list, map, text, text_of, word,
-};
 
 static WEBHOOK_FIELDS: [Field; 11] = [
     name("The name"),
-    formed("uri", "The URL to call", 8, 2048, Form::Url).required(),
-    text_of("hook", "The event", 1, 64).required(),
-    word("http_verb", "The HTTP method", &["get", "post", "put"]).or(Preset::Word("post")),
-    integer("retries", "How many times to retry", 0, 4).or(Preset::Integer(2)),
+    formed("uri", "URL", "The URL to call", 8, 2048, Form::Url).required(),
+    text_of("hook", "When", "The event", 1, 64).suggests(&HOOK_NAMES).required(),
+    word("http_verb", "HTTP method", "The HTTP method", &["get", "post", "put"])
+        .or(Preset::Word("post")),
+    integer("retries", "Retries", "How many times to retry", 0, 4)
+        .stored_only()
+        .or(Preset::Integer(2)),
     ENABLED,
-    map("custom_data", "Additional data to send", &ANY_TEXT),
-    text_of("secret", "The key that signs the request (write-only)", 8, 256),
-    text("format", "The format of the body: form-data or json"),
-    integer("lost_events", "Consecutive events that could not be delivered", 0, INTEGER_MAX),
-    text("last_problem", "Why the last event could not be delivered"),
+    map(
+        "custom_data",
+        "Custom data",
+        "Additional data to send. For the hook `object`, `type` and `action` also filter the \
+         events",
+        &ANY_TEXT,
+    )
+    .suggests(&["type", "action"]),
+    text_of("secret", "Signing secret", "The key that signs the request (write-only)", 8, 256)
+        .secret(),
+    text("format", "Format", "The format of the body: form-data or json")
+        .suggests(&["form-data", "json"])
+        .labeled(&["As a web form", "JSON"]),
+    integer(
+        "lost_events",
+        "Lost events",
+        "Consecutive events that could not be delivered",
+        0,
+        INTEGER_MAX,
+    )
+    .written_by(Writer::Node),
+    text("last_problem", "Last failure", "Why the last event could not be delivered")
+        .written_by(Writer::Node),
 ];
 pub(super) const WEBHOOKS: Type = kind(
     ("webhook", "webhooks"),
@@ -62,20 +84,28 @@ pub(in crate::accounts) fn webhook_problem(
 
 static CLICK_TO_CALL_FIELDS: [Field; 8] = [
     name("The name"),
-    text_of("extension", "The extension that the visitor talks to", 1, 35).required(),
-    flag("auth_required", "Whether the call can only be started with a token")
+    text_of("extension", "Extension", "The extension that the visitor talks to", 1, 35)
+        .points_at(Target::Number)
+        .required(),
+    flag("auth_required", "Require a token", "Whether the call can only be started with a token")
         .or(Preset::Flag(true)),
-    word("dial_first", "Who is called first", &["extension", "contact"]),
-    text_of("caller_id_number", "The number that the visitor sees", 0, 35),
+    word("dial_first", "Call first", "Who is called first", &["extension", "contact"])
+        .labeled(&["Extension", "Visitor"])
+        .assumes(Preset::Word("extension")),
+    text_of("caller_id_number", "Caller ID", "The number that the visitor sees", 0, 35),
     list(
         "whitelist",
+        "Allowed numbers",
         "Regular expressions for the numbers that can be called. Each has to fit the whole number, \
          or its beginning if it starts with ^ and has no $. Without any, a button that needs no \
          token calls only extensions of the account",
         &ANY_TEXT,
     ),
-    integer("throttle", "Seconds between two calls", 0, 86_400),
-    integer("timeout", "Seconds to let the first phone ring", 1, 120),
+    integer("throttle", "Pause between calls", "Seconds between two calls", 0, 86_400)
+        .unit(Unit::Seconds),
+    integer("timeout", "Ring time", "Seconds to let the first phone ring", 1, 120)
+        .unit(Unit::Seconds)
+        .assumes(Preset::Integer(30)),
 ];
 pub(super) const CLICKTOCALL: Type = kind(
     (CLICK_TO_CALL, "clicktocall"),
@@ -87,8 +117,16 @@ pub(super) const CLICKTOCALL: Type = kind(
 
 static CALL_BUTTON_FIELDS: [Field; 4] = [
     name("The name, which phones show as the caller"),
-    list("numbers", "The numbers of the callflows that visitors can call", &ANY_TEXT).required(),
-    integer("max_calls", "The most calls at the same time", 1, 1_000).or(Preset::Integer(5)),
+    list(
+        "numbers",
+        "Numbers that visitors can call",
+        "The numbers of the callflows that visitors can call",
+        &ANY_TEXT,
+    )
+    .points_at(Target::Extension)
+    .required(),
+    integer("max_calls", "Concurrent calls", "The most calls at the same time", 1, 1_000)
+        .or(Preset::Integer(5)),
     ENABLED,
 ];
 pub(super) const CALL_BUTTONS: Type = kind(
@@ -99,20 +137,33 @@ pub(super) const CALL_BUTTONS: Type = kind(
     &["name", "numbers", "enabled"],
 );
 
-static TASK_FIELDS: [Field; 10] = [
-    text("category", "The kind of documents"),
-    text("action", "What happens to them: create or delete"),
-    text("file_name", "The name of the CSV file"),
-    text("status", "pending, executing, stopped, success, partial or failure"),
-    integer("total_count", "How many lines there are", 0, INTEGER_MAX),
-    integer("success_count", "How many were carried out", 0, INTEGER_MAX),
-    integer("failure_count", "How many failed", 0, INTEGER_MAX),
-    integer("submit_timestamp", "When it was added, in seconds since the year 0", 0, INTEGER_MAX),
-    integer("start_timestamp", "When it was started", 0, INTEGER_MAX),
-    integer("end_timestamp", "When it ended", 0, INTEGER_MAX),
+static TASK_FIELDS: [Field; 11] = [
+    text("category", "Category", "The kind of documents"),
+    text("action", "Action", "What happens to them: create or delete"),
+    text("file_name", "File", "The name of the CSV file"),
+    text("status", "Status", "pending, executing, stopped, success, partial or failure"),
+    integer("total_count", "Total", "How many lines there are", 0, INTEGER_MAX),
+    integer("success_count", "Done", "How many were carried out", 0, INTEGER_MAX),
+    integer("failure_count", "Failed", "How many failed", 0, INTEGER_MAX),
+    integer(
+        "submit_timestamp",
+        "Submitted",
+        "When it was added, in seconds since the year 0",
+        0,
+        INTEGER_MAX,
+    )
+    .unit(Unit::GregorianSeconds),
+    integer("start_timestamp", "Start time", "When it was started", 0, INTEGER_MAX)
+        .unit(Unit::GregorianSeconds),
+    integer("end_timestamp", "End time", "When it ended", 0, INTEGER_MAX)
+        .unit(Unit::GregorianSeconds),
+    integer("progress_timestamp", "Progress", "When it last advanced", 0, INTEGER_MAX)
+        .unit(Unit::GregorianSeconds)
+        .lenient(),
 ];
 pub(super) const TASKS: Type = Type {
     naming: Naming::ReadOnly,
+    writer: Writer::Node,
     ..kind(
         (TASK, "tasks"),
         ("a task", "tasks"),
@@ -133,18 +184,26 @@ pub(super) const TASKS: Type = Type {
 };
 
 static RECORDING_FIELDS: [Field; 9] = [
-    text("call", "The UUID of the call"),
-    text("caller_name", "The caller's name"),
-    text("caller_number", "The caller's number"),
-    text("dialled_number", "The number that the caller dialed"),
-    text("callee_name", "The name of the party that the caller talks to"),
-    text("callee_number", "That party's number"),
-    integer("timestamp", "When the call ended, in seconds since the year 0", 0, INTEGER_MAX),
-    text("switch", "The switch that recorded it"),
-    list("users", "The IDs of the users who talk in it", &ANY_TEXT),
+    text("call", "Call ID", "The UUID of the call"),
+    text("caller_name", "Caller name", "The caller's name"),
+    text("caller_number", "Caller number", "The caller's number"),
+    text("dialled_number", "Dialed number", "The number that the caller dialed"),
+    text("callee_name", "Called name", "The name of the party that the caller talks to"),
+    text("callee_number", "Called number", "That party's number"),
+    integer(
+        "timestamp",
+        "Time",
+        "When the call ended, in seconds since the year 0",
+        0,
+        INTEGER_MAX,
+    )
+    .unit(Unit::GregorianSeconds),
+    text("switch", "Switch", "The switch that recorded it"),
+    list("users", "People", "The IDs of the users who talk in it", &ANY_TEXT),
 ];
 pub(super) const RECORDINGS: Type = Type {
     naming: Naming::ReadOnly,
+    writer: Writer::Node,
     ..kind(
         (RECORDING, "recordings"),
         ("a recording", "call recordings"),
@@ -155,11 +214,13 @@ pub(super) const RECORDINGS: Type = Type {
 };
 
 static SMS_OPT_OUT_FIELDS: [Field; 2] = [
-    text("number", "The number"),
-    integer("timestamp", "When it replied, in Gregorian seconds", 0, INTEGER_MAX),
+    text("number", "Number", "The number"),
+    integer("timestamp", "Time", "When it replied, in Gregorian seconds", 0, INTEGER_MAX)
+        .unit(Unit::GregorianSeconds),
 ];
 pub(super) const SMS_OPT_OUTS: Type = Type {
     naming: Naming::ReadOnly,
+    writer: Writer::Node,
     ..kind(
         (SMS_OPT_OUT, "sms_opt_outs"),
         ("an SMS opt-out", "SMS opt-outs"),
@@ -171,10 +232,13 @@ pub(super) const SMS_OPT_OUTS: Type = Type {
 
 static SWITCH_FIELDS: [Field; 5] = [
     name("The name from the nodes' configuration"),
-    text_of("address", "The address of its Event Socket, as HOST:PORT", 3, 261),
-    text_of("password", "The password of its Event Socket (write-only)", 1, 128),
-    text_of("zone", "The zone", 1, 63),
-    text("description", "Notes"),
+    text_of("address", "Event Socket", "The address of its Event Socket, as HOST:PORT", 3, 261)
+        .note(),
+    text_of("password", "Password", "The password of its Event Socket (write-only)", 1, 128)
+        .note()
+        .secret(),
+    text_of("zone", "Zone", "The zone", 1, 63).note(),
+    text("description", "Description", "Notes"),
 ];
 pub(super) const SWITCHES: Type = kind(
     ("switch", "switches"),

@@ -1,37 +1,56 @@
 //! The account itself, and what limits, brands and watches it.
 
-use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
-use super::people::PHONE_LINE;
-use super::shared::{
-    ACCESS_LISTS, ANY_TEXT, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
-    ID, INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
-};
-use super::{ACCOUNT, API_KEY, AUDIT, Naming, Type, WHITELABEL, kind};
-use crate::accounts::field::{
-    Field, Form, Kind, Preset, flag, formed, integer, list, map, object, text, text_of, word,
+use fipple_callflow::schema::{
+    ANY_TEXT, Field, Form, ID, Kind, Preset, Target, Unit, Writer, flag, formed, integer, list,
+    map, object, text, text_of, word,
 };
 
+use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
+use super::people::{BRANDS, CALL_FORWARD, CALLER_ID_OPTIONS, PHONE_LINE};
+use super::shared::{
+    ACCESS_LISTS, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
+    INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
+};
+use super::{ACCOUNT, API_KEY, AUDIT, Naming, Type, WHITELABEL, kind};
+
 static APP_PERMISSION: Kind = Kind::Object(&[
-    word("allowed_users", "Who sees it in Monster UI", &["all", "admins", "specific"]),
-    list("users", "The users who see it, if only some do", &APP_USER),
+    word(
+        "allowed_users",
+        "Visible to",
+        "Who sees it in Monster UI",
+        &["all", "admins", "specific"],
+    )
+    .labeled(&["All", "Admins", "Chosen people"]),
+    list("users", "People", "The users who see it, if only some do", &APP_USER),
 ]);
-static APP_USER: Kind = Kind::Object(&[text_of("id", "The ID of the user", 1, 64)]);
+static APP_USER: Kind =
+    Kind::Object(&[text_of("id", "Person", "The ID of the user", 1, 64)
+        .points_at(Target::Document(super::USER))]);
 static PHONE_LINES: Kind = Kind::List(&PHONE_LINE);
-const EMAIL_WORDS: &[Field] = &[text("subject", "The subject"), text("text", "The text")];
-static ACCOUNT_FIELDS: [Field; 28] = [
+const EMAIL_WORDS: &[Field] =
+    &[text("subject", "Subject", "The subject"), text("text", "Text", "The text")];
+static ACCOUNT_FIELDS: [Field; 30] = [
     name("The name, unique in the cluster"),
-    formed("realm", "The SIP realm of its phones, unique in the cluster", 4, 253, Form::Realm),
+    formed(
+        "realm",
+        "Domain",
+        "The SIP realm of its phones, unique in the cluster",
+        4,
+        253,
+        Form::Realm,
+    ),
     ENABLED,
     TIMEZONE,
     LANGUAGE,
     formed(
         "country",
+        "Country",
         "How people there dial, such as DE. Without it, the time zone tells",
         0,
         2048,
         Form::Country,
     ),
-    text("org", "The full name of the organization"),
+    text("org", "Organization", "The full name of the organization").stored_only(),
     CALLER_ID,
     MAIN_ADDRESS,
     OTHER_SITES,
@@ -39,11 +58,26 @@ static ACCOUNT_FIELDS: [Field; 28] = [
     CALL_RESTRICTION,
     MUSIC_ON_HOLD,
     DO_NOT_DISTURB,
-    object("voicemail_email", "The subject and text of emails about new messages", EMAIL_WORDS),
-    object("recovery_email", "The subject and text of emails for new passwords", EMAIL_WORDS),
-    text("notice_email", "The address that gets the notices about the account"),
+    object(
+        "voicemail_email",
+        "Voicemail email",
+        "The subject and text of emails about new messages",
+        EMAIL_WORDS,
+    ),
+    object(
+        "recovery_email",
+        "Password reset email",
+        "The subject and text of emails for new passwords",
+        EMAIL_WORDS,
+    ),
+    text(
+        "notice_email",
+        "Email for notices",
+        "The address that gets the notices about the account",
+    ),
     integer(
         "max_connect_failures",
+        "Missed calls before agent logout",
         "Missed callers in a row that log an agent out; 0 means never",
         0,
         1_000,
@@ -51,38 +85,88 @@ static ACCOUNT_FIELDS: [Field; 28] = [
     CALL_RECORDING,
     METAFLOWS,
     ACCESS_LISTS,
-    list("hidden_apps", "The apps of Monster UI that the accounts below do not see", &ID),
-    map("apps", "Who sees which app in Monster UI, by the app's ID", &APP_PERMISSION),
+    list(
+        "hidden_apps",
+        "Hidden Monster UI apps",
+        "The apps of Monster UI that the accounts below do not see",
+        &ID,
+    ),
+    map(
+        "apps",
+        "Monster UI apps",
+        "Who sees which app in Monster UI, by the app's ID",
+        &APP_PERMISSION,
+    ),
     object(
         "provision",
+        "Desk phone provisioning",
         "Provisioning of the account's desk phones",
         &[
-            text("url", "The HTTPS address where phones reach a node"),
-            text("registrar", "Where phones register instead of the primary switch, as HOST:PORT"),
-            text("backup_registrar", "The same for the backup switch"),
-            formed("srv_domain", "The domain with SRV records for both", 1, 253, Form::Realm),
+            text(
+                "url",
+                "HTTPS address of the nodes",
+                "The HTTPS address where phones reach a node",
+            ),
+            text(
+                "registrar",
+                "Primary server",
+                "Where phones register instead of the primary switch, as HOST:PORT",
+            ),
+            text("backup_registrar", "Backup server", "The same for the backup switch"),
+            formed(
+                "srv_domain",
+                "SRV domain",
+                "The domain with SRV records for both",
+                1,
+                253,
+                Form::Realm,
+            ),
             integer(
                 "phones_updated_ms",
+                "Phones updated at",
                 "When the phones that were set up by hand got the backup, in Unix milliseconds",
                 0,
                 INTEGER_MAX,
-            ),
-            map("lines", "More settings for each brand's phones, as `name = value`", &PHONE_LINES),
-            text("secret", "The key for new phones (write-only)"),
+            )
+            .unit(Unit::UnixMilliseconds),
+            map(
+                "lines",
+                "Settings by brand",
+                "More settings for each brand's phones, as `name = value`",
+                &PHONE_LINES,
+            )
+            .suggests(BRANDS),
+            text("secret", "Provisioning key", "The key for new phones (write-only)")
+                .written_by(Writer::Node)
+                .secret(),
         ],
     ),
-    integer("recording_days", "How many days call recordings are kept", 0, 36_500),
-    list("blacklists", "The IDs of the blacklists for calls from outside", &ID)
+    integer(
+        "recording_days",
+        "Keep call recordings for",
+        "How many days call recordings are kept",
+        0,
+        36_500,
+    )
+    .unit(Unit::Days),
+    list("blacklists", "Blocked callers", "The IDs of the blacklists for calls from outside", &ID)
         .refers_to("blacklist"),
     flag(
         "wnm_allow_additions",
+        "May add any DID",
         "Whether its admins may add any phone number. Only the account above can change this",
-    ),
+    )
+    .written_by(Writer::Parent),
     object(
         "preflow",
+        "Preflow",
         "What runs before every call flow",
-        &[text("always", "The ID of a call flow")],
-    ),
+        &[text("always", "Callflow", "The ID of a call flow")
+            .points_at(Target::Document(super::CALLFLOW))],
+    )
+    .stored_only(),
+    CALLER_ID_OPTIONS.written_by(Writer::Admin).lenient(),
+    CALL_FORWARD.written_by(Writer::Admin).lenient(),
 ];
 pub(super) const ACCOUNTS: Type = kind(
     (ACCOUNT, "accounts"),
@@ -100,18 +184,45 @@ static PERCENT: Kind = Kind::Integer { min: 0, max: 100 };
 static LIMITS_FIELDS: [Field; 18] = [
     integer(
         "resource_consuming_calls",
+        "Concurrent call limit",
         "The maximum number of simultaneous calls through carriers on each switch. Emergency calls \
          do not count. Without it, or with -1, there is no limit. New accounts get 10",
         UNLIMITED,
         CALLS_MAX,
     ),
-    map("quantities", "How many documents the account may have, such as devices", &QUANTITY),
-    text_of("ratedeck_id", "The ID of the rate deck for its calls and those below it", 0, 64),
-    flag("prepaid", "Whether its calls and text messages need credit"),
-    map("credit_share", "The percentage of its credit that a zone gets beforehand", &PERCENT),
-    text_of("sms_ratedeck_id", "The ID of the rate deck for its text messages", 0, 64),
+    map(
+        "quantities",
+        "Quotas",
+        "How many documents the account may have, such as devices",
+        &QUANTITY,
+    ),
+    text_of(
+        "ratedeck_id",
+        "Rate deck",
+        "The ID of the rate deck for its calls and those below it",
+        0,
+        64,
+    )
+    .points_at(Target::Inherited(super::RATEDECK)),
+    flag("prepaid", "Prepaid", "Whether its calls and text messages need credit"),
+    map(
+        "credit_share",
+        "Share of credit by zone",
+        "The percentage of its credit that a zone gets beforehand",
+        &PERCENT,
+    )
+    .unit(Unit::Percent),
+    text_of(
+        "sms_ratedeck_id",
+        "SMS rate deck",
+        "The ID of the rate deck for its text messages",
+        0,
+        64,
+    )
+    .points_at(Target::Inherited(super::RATEDECK)),
     integer(
         "sms_per_day",
+        "SMS per day",
         "How many SMS it may send in 24 hours, or -1 for any number. Without it, 100 unless it is \
          prepaid",
         UNLIMITED,
@@ -119,48 +230,88 @@ static LIMITS_FIELDS: [Field; 18] = [
     ),
     object(
         "fraud",
+        "Fraud",
         "What raises a fraud alarm. 0 switches a limit off",
         &[
-            integer("calls", "The most outside calls at once: 50", 0, CALLS_MAX),
-            integer("calls_abroad", "The most calls abroad at once: 8", 0, CALLS_MAX),
+            integer(
+                "calls",
+                "Concurrent outside calls",
+                "The most outside calls at once: 50",
+                0,
+                CALLS_MAX,
+            )
+            .assumes(Preset::Integer(50)),
+            integer(
+                "calls_abroad",
+                "Concurrent international calls",
+                "The most calls abroad at once: 8",
+                0,
+                CALLS_MAX,
+            )
+            .assumes(Preset::Integer(8)),
             integer(
                 "calls_to_new_destinations",
+                "Calls to new countries in 15 minutes",
                 "The most calls in 15 minutes to countries that it has not called before: 4",
                 0,
                 CALLS_MAX,
+            )
+            .assumes(Preset::Integer(4)),
+            list(
+                "usual_destinations",
+                "Trusted countries",
+                "Prefixes that are never new, such as +44",
+                &ID,
             ),
-            list("usual_destinations", "Prefixes that are never new, such as +44", &ID),
-            flag("stop", "Whether an alarm also stops such calls"),
+            flag(
+                "stop",
+                "Stop such calls when there is an alarm",
+                "Whether an alarm also stops such calls",
+            ),
         ],
     ),
     flag(
         "own_caller_ids",
+        "Only own and approved caller IDs",
         "Whether it presents only its own and approved numbers on a parent's trunks",
     ),
-    list("approved_caller_ids", "The other numbers that it may present, in E.164 format", &ID),
+    list(
+        "approved_caller_ids",
+        "Approved caller IDs",
+        "The other numbers that it may present, in E.164 format",
+        &ID,
+    ),
     object(
         "billing_address",
+        "Billing address",
         "Where the customer is taxed",
         &[
-            text_of("street_address", "Street and house number", 0, 128),
-            text_of("locality", "The city", 0, 128),
-            text_of("region", "The state or region", 0, 128),
-            text_of("postal_code", "The postal code", 0, 16),
-            formed("country", "Such as DE", 0, 2, Form::Country),
+            text_of("street_address", "Street and number", "Street and house number", 0, 128),
+            text_of("locality", "City", "The city", 0, 128),
+            text_of("region", "State or region", "The state or region", 0, 128),
+            text_of("postal_code", "Postal code", "The postal code", 0, 16),
+            formed("country", "Country", "Such as DE", 0, 2, Form::Country),
         ],
     ),
-    word("customer_type", "The tax class of the customer", &["business", "residential"]),
-    integer("calls", STORED, UNLIMITED, CALLS_MAX),
-    integer("twoway_trunks", STORED, UNLIMITED, CALLS_MAX),
-    integer("inbound_trunks", STORED, UNLIMITED, CALLS_MAX),
-    integer("outbound_trunks", STORED, UNLIMITED, CALLS_MAX),
-    integer("burst_trunks", STORED, UNLIMITED, CALLS_MAX),
-    flag("allow_prepay", STORED),
+    word(
+        "customer_type",
+        "Customer type",
+        "The tax class of the customer",
+        &["business", "residential"],
+    )
+    .labeled(&["Business", "Residential"]),
+    integer("calls", "Calls", STORED, UNLIMITED, CALLS_MAX).stored_only(),
+    integer("twoway_trunks", "Two-way trunks", STORED, UNLIMITED, CALLS_MAX).stored_only(),
+    integer("inbound_trunks", "Inbound trunks", STORED, UNLIMITED, CALLS_MAX).stored_only(),
+    integer("outbound_trunks", "Outbound trunks", STORED, UNLIMITED, CALLS_MAX).stored_only(),
+    integer("burst_trunks", "Burst trunks", STORED, UNLIMITED, CALLS_MAX).stored_only(),
+    flag("allow_prepay", "Allow prepay", STORED).stored_only(),
 ];
 /// Monster UI and Kazoo's clients write these fields together with the others.
 const STORED: &str = "For programs that bill calls";
 pub(super) const LIMITS: Type = Type {
     naming: Naming::Single("limits"),
+    writer: Writer::Parent,
     ..kind(
         ("limits", "limits"),
         ("the limits", "limits"),
@@ -171,19 +322,37 @@ pub(super) const LIMITS: Type = Type {
 };
 
 static WHITELABEL_FIELDS: [Field; 5] = [
-    formed("domain", "The host name of Monster UI, unique in the cluster", 1, 253, Form::Realm)
-        .required(),
-    text_of("company_name", "The name that users see", 1, 128),
-    flag("hide_powered", "Whether to hide who makes the software"),
+    formed(
+        "domain",
+        "Domain",
+        "The host name of Monster UI, unique in the cluster",
+        1,
+        253,
+        Form::Realm,
+    )
+    .required(),
+    text_of("company_name", "Company", "The name that users see", 1, 128),
+    flag("hide_powered", "Hide the vendor", "Whether to hide who makes the software"),
     object(
         "nav",
         "Links",
-        &[text("help", "The address of the help"), text("learn_more", "More about the company")],
+        "Links",
+        &[
+            text("help", "Help", "The address of the help"),
+            text("learn_more", "Learn more", "More about the company"),
+        ],
     ),
-    object("port", "Porting of numbers", &[text("support_email", "The address for questions")]),
+    object(
+        "port",
+        "Number porting",
+        "Porting of numbers",
+        &[text("support_email", "Support email", "The address for questions")],
+    ),
 ];
 pub(super) const BRANDING: Type = Type {
     naming: Naming::Single(WHITELABEL),
+    // The domain must not be another company's.
+    writer: Writer::Parent,
     ..kind(
         (WHITELABEL, "whitelabel"),
         ("the branding", "the branding"),
@@ -203,10 +372,10 @@ pub(super) const API_KEYS: Type = kind(
 );
 
 static ALERT_FIELDS: [Field; 4] = [
-    text_of("title", "The title", 1, 128).required(),
-    text("message", "The text").required(),
-    text_of("category", "Such as system", 1, 64).or(Preset::Word("system")),
-    flag("clearable", "Whether users can delete it").or(Preset::Flag(true)),
+    text_of("title", "Title", "The title", 1, 128).required(),
+    text("message", "Text", "The text").required(),
+    text_of("category", "Category", "Such as system", 1, 64).or(Preset::Word("system")),
+    flag("clearable", "Can be dismissed", "Whether users can delete it").or(Preset::Flag(true)),
 ];
 pub(super) const ALERTS: Type = kind(
     ("alert", "alerts"),
@@ -217,23 +386,25 @@ pub(super) const ALERTS: Type = kind(
 );
 
 static AUDIT_FIELDS: [Field; 6] = [
-    word("action", "What was done", &["create", "replace", "patch", "delete", "import"]),
-    text("type", "The kind of document"),
-    text("document", "The ID of the document"),
-    list("fields", "The names of the changed fields", &ANY_TEXT),
+    word("action", "Action", "What was done", &["create", "replace", "patch", "delete", "import"]),
+    text("type", "Type", "The kind of document"),
+    text("document", "Document", "The ID of the document"),
+    list("fields", "Fields", "The names of the changed fields", &ANY_TEXT),
     object(
         "by",
+        "Changed by",
         "Who did it",
         &[
-            text("account_id", "The ID of the account"),
-            text("id", "The ID of the user or API key"),
-            text("name", "The name of the user or API key"),
+            text("account_id", "Account", "The ID of the account"),
+            text("id", "ID", "The ID of the user or API key"),
+            text("name", "Name", "The name of the user or API key"),
         ],
     ),
-    text("request_id", "The ID of the request"),
+    text("request_id", "Request ID", "The ID of the request"),
 ];
 pub(super) const AUDIT_LOG: Type = Type {
     naming: Naming::ReadOnly,
+    writer: Writer::Node,
     ..kind(
         (AUDIT, "audit"),
         ("an entry of the audit log", "the audit log, the latest entry first"),

@@ -11,6 +11,7 @@ use super::type_of_collection;
 /// Each view, and the places that it is used for. A field has to be declared in one of them.
 const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Account::ACCESSORS, "accounts"),
+    (model::Address::ACCESSORS, "devices.emergency_location"),
     (model::Blacklist::ACCESSORS, "blacklists"),
     (model::CallButton::ACCESSORS, "call_buttons"),
     (model::CallForward::ACCESSORS, "users.call_forward"),
@@ -22,6 +23,7 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Connectivity::ACCESSORS, "connectivity"),
     (model::Device::ACCESSORS, "devices"),
     (model::Directory::ACCESSORS, "directories"),
+    (model::FraudLimits::ACCESSORS, "limits.fraud"),
     (model::Gateway::ACCESSORS, "resources.gateways"),
     (model::Group::ACCESSORS, "groups"),
     (model::Hotdesk::ACCESSORS, "users.hotdesk"),
@@ -30,8 +32,11 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Media::ACCESSORS, "media"),
     (model::Menu::ACCESSORS, "menus"),
     (model::Pbx::ACCESSORS, "connectivity.servers"),
+    (model::PbxCallerId::ACCESSORS, "connectivity.servers.options.caller_id"),
     (model::PhoneNumber::ACCESSORS, "phone_numbers"),
     (model::Queue::ACCESSORS, "queues"),
+    (model::RateOverride::ACCESSORS, "rates"),
+    (model::Recording::ACCESSORS, "recordings"),
     (model::RecordingRule::ACCESSORS, "users.call_recording.any.any"),
     (model::Settings::ACCESSORS, "devices users accounts"),
     (model::Smpp::ACCESSORS, "resources.smpp"),
@@ -43,14 +48,6 @@ const VIEWS: &[(&[Accessor], &str)] = &[
 
 /// The known differences.
 const EXCEPTIONS: &[&str] = &[
-    // Kazoo's fields, which REST accepts without validation.
-    "connectivity.servers.options.caller_id is not declared",
-    "connectivity.servers.options.emergency_caller_id is not declared",
-    "phone_numbers.e911.notification_contact_emails is not declared",
-    "vmboxes.max_message_count is not declared",
-    // Calls write these.
-    "vmboxes.locked_until is not declared",
-    "vmboxes.wrong_pins is not declared",
     // Keys of a free-form map.
     "webhooks.custom_data.action is not declared",
     "webhooks.custom_data.type is not declared",
@@ -83,7 +80,12 @@ fn difference(schema: Option<Value>, read: fn(&Value) -> String) -> Option<&'sta
     if samples.iter().map(read).collect::<BTreeSet<_>>().len() < samples.len() {
         return Some("has another type");
     }
-    (read(&schema["default"]) != read(&Value::Null)).then_some("has another default")
+    let unset = read(&Value::Null);
+    let has_default = unset == "true" || unset.parse::<u64>().is_ok_and(|number| number > 0);
+    if has_default && schema["default"].is_null() {
+        return Some("has a default that is not declared");
+    }
+    (read(&schema["default"]) != unset).then_some("has another default")
 }
 
 #[test]
