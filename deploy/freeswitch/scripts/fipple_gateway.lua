@@ -412,7 +412,8 @@ function Gateway.expect_redirect(target)
     if Common.variable(cause):find("^sip:30") and session:ready() then
       local contact = cdr:match("<sip_redirected_to>(.-)<")
       contact = contact and contact:gsub("%%(%x%x)", Common.from_hex)
-      return Gateway.redirect(target, contact)
+      -- If the CDR has no Contact either, dialing again would not find one.
+      return (contact or not is_expected) and Gateway.redirect(target, contact) or nil
     end
   end
 end

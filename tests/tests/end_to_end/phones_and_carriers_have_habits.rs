@@ -302,10 +302,13 @@ fn carriers_send_nobody_elsewhere(town: &Town) {
     assert_eq!(town.heard_by(&call).0, MOBILE);
     town.ends_the_day();
     town.carrier("telco", &[(100, Act::Redirects("sip:+5355501234@telco.example".into()))]);
-    let before = town.legs(MOBILE);
-    let call = town.dials("101", MOBILE);
-    town.hears(&call, MOBILE);
-    assert_eq!(town.legs_to(MOBILE, before), 2, "the second carrier took it");
+    // A trunk's first redirected call is dialed twice, to read the Contact.
+    for legs in [3, 2] {
+        let before = town.legs(MOBILE);
+        let call = town.dials("101", MOBILE);
+        town.hears(&call, MOBILE);
+        assert_eq!(town.legs_to(MOBILE, before), legs, "the second carrier took it");
+    }
     assert_eq!(town.legs("+5355501234"), 0);
 }
 
