@@ -87,7 +87,8 @@ def test_a_spool_that_cannot_be_listed_is_reported_and_its_backlog_arrives(offic
     call(ada, ben, seconds=5)
     model = wait_for("the call has a CDR", lambda: list(spool.glob("*.cdr.[jx]*")))[0]
     leave_message(ada, f"*99{ben.extension}")
-    assert "cannot list" in notices.raised(pbx, "records")["title"]
+    assert "cannot list" in notices.raised(pbx, "switch_self_test")["title"]
+    assert not notices.find(pbx, "records"), "one cause gives one notice"
 
     leg, legs = model.name.split(".")[0], sorted(str(uuid.uuid4()) for _ in range(BACKLOG))
     files = [spool / model.name.replace(leg, it) for it in legs]
