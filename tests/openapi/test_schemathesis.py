@@ -3,6 +3,7 @@
 EXAMPLES sets the number of random requests for each operation.
 """
 
+import json
 import os
 import subprocess
 import sys
@@ -31,7 +32,12 @@ def test_the_account_api_responds_as_described(machines, tmp_path):
     # Without an account, the requests would only test the response 404.
     account = node.ask("PUT", "/v2/accounts", {"name": "Schemathesis"})["id"]
     (tmp_path / "schemathesis.toml").write_text(f'[parameters]\naccount_id = "{account}"\n')
+    # Schemathesis would cross each module with each child. Responses are checked at any depth.
+    api = node.ask("GET", "/openapi.json")
+    api["components"]["schemas"]["Children"]["additionalProperties"] = {"type": "object"}
+    (tmp_path / "openapi.json").write_text(json.dumps(api))
     flags = {
+        "url": f"http://{node.api}",
         "header": "X-Auth-Token: " + (node.dir / "admin.key").read_text().strip(),
         # The cluster's own API could remove the node.
         "include-path-regex": "^/v2/(accounts|schemas|user_auth|api_auth|token_auth)",
@@ -43,6 +49,6 @@ def test_the_account_api_responds_as_described(machines, tmp_path):
         "seed": 7,
     }
     command = [Path(sys.executable).with_name("schemathesis"), "--config-file=schemathesis.toml"]
-    command += ["run", f"http://{node.api}/openapi.json", "--no-color"]
+    command += ["run", "openapi.json", "--no-color"]
     command += [f"--{name}={value}" for name, value in flags.items()]
     subprocess.run(command, cwd=tmp_path, env=os.environ | {"no_proxy": "*"}, check=True)

@@ -18,6 +18,16 @@ pip_install() (
     echo "${*:2}" >"$venv/$1.installed"
 ) 9>"$cache/lock"
 
+# npm_install FOLDER PACKAGE...
+npm_install() (
+    flock 9
+    [ "$(cat "$cache/$1/npm.installed" 2>/dev/null)" != "${*:2}" ] || return 0
+    command -v npm >/dev/null || apt_install nodejs npm
+    command -v npm >/dev/null || return 0
+    npm install --prefix "$cache/$1" --no-audit --no-fund --silent "${@:2}"
+    echo "${*:2}" >"$cache/$1/npm.installed"
+) 9>"$cache/lock"
+
 # Only as root on Debian. Elsewhere, the tests say what they lack.
 apt_install() {
     local package missing=()
@@ -37,7 +47,13 @@ install_for() {
     case $1 in
         base) pip_install "$1" 'pytest==9.*' 'pytest-xdist==3.*' aiosmtpd websockets ;;
         bots) pip_install "$1" 'pipecat-ai[websocket,runner]' ;;
-        openapi) pip_install "$1" schemathesis==4.32.5 ;;
+        openapi)
+            pip_install "$1" schemathesis==4.32.5
+            # The generator's own pins must not constrain the other suites.
+            venv=$cache/generators pip_install "$1" openapi-python-client==0.29.1 mypy==1.20.2
+            npm_install generators openapi-typescript@7.13.0 openapi-fetch@0.17.0 \
+                typescript@5.9.3 @types/node@20.19.0
+            ;;
         rabbitmq) pip_install "$1" 'pika==1.*' ;;
         numbering)
             pip_install "$1" 'mypy==1.*' \

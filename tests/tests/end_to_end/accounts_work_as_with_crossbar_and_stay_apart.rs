@@ -200,7 +200,7 @@ fn no_tenant_gets_at_anothers_documents_by_any_route() {
         for known in [&north.user, &device] {
             let path = path.replace("{id}", known).replace("{document}", known);
             for (method, operation) in operations.as_object().expect("a path has methods") {
-                let is_open = operation["security"].as_array().is_some_and(Vec::is_empty);
+                let is_open = operation["x-access"][0] == "anybody";
                 let is_watched = ["/health", "/ready", "/metrics"].contains(&path.as_str());
                 if method == "parameters" || is_open || is_watched || is_own(&path) {
                     continue;

@@ -104,7 +104,8 @@ impl Target {
 }
 
 impl Kind {
-    fn schema(&self) -> Value {
+    /// The JSON Schema of its values.
+    pub fn schema(&self) -> Value {
         match self {
             Self::Text { min, max, form } => {
                 let mut schema = json!({ "type": "string", "maxLength": max });

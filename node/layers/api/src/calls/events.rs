@@ -18,7 +18,7 @@ use crate::http::outcome::Failure;
 use crate::http::proxies::UNBUFFERED;
 use crate::http::recheck::Recheck;
 use crate::http::route::Access::LoggedIn;
-use crate::http::route::Content::Other;
+use crate::http::route::Content::Events;
 use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -43,7 +43,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "EventHeaders",
             "EventFormat",
         ])
-        .returns(Other),
+        .returns(Events),
     ]
 }
 

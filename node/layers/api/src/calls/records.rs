@@ -35,6 +35,7 @@ const CDRS: &[&str] = &[
     "PageSize",
     "StartKey",
     "CreatedFrom",
+    "CreatedTo",
     "RecordNumber",
     "RecordText",
     "RecordCall",
@@ -81,7 +82,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .describe("Sends CSV if the request accepts `text/csv`.")
         .parameters(CDRS)
-        .returns(List("CallRecord")),
+        .returns(List("Cdr")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/cdrs/interaction",
@@ -90,7 +91,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the account's calls, each once",
         )
         .parameters(CDRS)
-        .returns(List("CallRecord")),
+        .returns(List("Cdr")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/cdrs/legs/{interaction_id}",
@@ -98,7 +99,7 @@ pub(crate) fn routes() -> Vec<Route> {
             legs,
             "List the legs of a call",
         )
-        .returns(List("CallRecord")),
+        .returns(List("Cdr")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/users/{id}/cdrs",
@@ -107,7 +108,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the call records of a user",
         )
         .parameters(LIST)
-        .returns(List("CallRecord")),
+        .returns(List("Cdr")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/cdrs/{id}",
@@ -115,7 +116,7 @@ pub(crate) fn routes() -> Vec<Route> {
             get,
             "Get a call record",
         )
-        .returns(Data("CallRecord")),
+        .returns(Data("Cdr")),
     ]
 }
 

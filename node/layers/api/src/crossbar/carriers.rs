@@ -15,7 +15,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::PUT, &path, AccountAdmin, create, "Create several carriers")
             .describe("`data` is a list. If one carrier is invalid, those before it stay.")
-            .takes("Carriers")
+            .takes("NewCarriers")
             .creates("Carriers"),
     ]
 }

@@ -56,6 +56,8 @@ pub(super) fn routes() -> Vec<Route> {
              one the extensions of the account. No button calls emergency numbers. POST responds \
              when the first phone is answered.",
         )
+        .may_need_token()
+        .parameters(&["ContactNumber"])
         .accepts("Empty")
         .errors(&[409, 429, 503])
     };
@@ -189,6 +191,10 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
         && !ranges(&request.state.documents, account, &country).await?.takes_alias(&contact)
     {
         return Err(Rejection::Invalid(Problems::one("contact", "invalid", NO_EMERGENCY)).into());
+    }
+    if accounts.is_vacant(account, button.extension()).await? {
+        let why = Problems::one("extension", "invalid", "nobody has this extension");
+        return Err(Rejection::Invalid(why).into());
     }
     let place = request.place(kind(CLICK_TO_CALL)?);
     note_call(&request, (place.id, button), &contact).await?;

@@ -39,7 +39,7 @@ pub(super) fn routes() -> Vec<Route> {
             groups,
             "List the groups of a user",
         )
-        .returns(List("Summary")),
+        .returns(List("groups")),
         account_route(
             GET,
             &below("users/{id}/vcard"),
@@ -57,7 +57,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .describe("Newest first. Without `page_size` or `start_key`, the response has all of them.")
         .parameters(LIST)
-        .returns(List("Summary")),
+        .returns(List("recordings")),
         login_route("users/{id}/user_auth"),
         login_route("users/{id}/auth"),
         account_route(

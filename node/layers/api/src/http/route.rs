@@ -14,7 +14,8 @@ use crate::accounts::request::AccountRequest;
 use crate::state::ApiState;
 
 /// The parameters of lists under `/v2/accounts`.
-pub(crate) const LIST: &[&str] = &["PageSize", "StartKey", "HasKey", "CreatedFrom", "FullDocs"];
+pub(crate) const LIST: &[&str] =
+    &["PageSize", "StartKey", "HasKey", "CreatedFrom", "CreatedTo", "FullDocs"];
 
 pub(crate) const RECEPTION: &[Role] = &[Role::Receptionist];
 pub(crate) const SUPERVISORS: &[Role] = &[Role::Supervisor];
@@ -28,9 +29,13 @@ pub(crate) struct Route {
     /// What the route does, in one line that starts with a verb.
     pub(crate) summary: String,
     pub(crate) access: Access,
+    /// Whether the handler of an open route may still ask for a token.
+    pub(crate) may_need_token: bool,
     /// Whom it serves like an admin, in their own account.
     pub(crate) roles: &'static [Role],
     pub(crate) handler: Handler,
+    /// Whether its handler honors `dry_run`. Other routes refuse it.
+    pub(crate) has_dry_run: bool,
     /// What a client developer must know beyond the summary.
     pub(crate) description: &'static str,
     /// Query parameters and headers, by their names under `parameters` in openapi.json.
@@ -69,7 +74,7 @@ pub(crate) enum Handler {
 pub(crate) type AccountHandler =
     Box<dyn Fn(AccountRequest) -> BoxFuture<'static, Result<Response, Failure>> + Send + Sync>;
 
-/// What a successful response contains. Schemas are named as in openapi.json.
+/// What a successful response contains. Schemas are named as in openapi.json, or by a collection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Content {
     /// JSON with this schema in `data`.
@@ -80,6 +85,8 @@ pub(crate) enum Content {
     List(&'static str),
     /// The same, but entries may be missing if a node does not answer.
     ListWithGaps(&'static str),
+    /// A stream of live events.
+    Events,
     /// Lines of JSON.
     Lines,
     /// A web page.
@@ -133,7 +140,9 @@ impl Route {
             path: path.to_owned(),
             summary: summary.into(),
             access,
+            may_need_token: false,
             roles: &[],
+            has_dry_run: false,
             handler,
             description: "",
             parameters: &[],
@@ -148,9 +157,17 @@ impl Route {
         Self { access: Access::Open, ..self }
     }
 
+    pub(crate) fn may_need_token(self) -> Self {
+        Self { may_need_token: true, ..self }
+    }
+
     /// Serves users with these roles like an admin.
     pub(crate) fn also_for(self, roles: &'static [Role]) -> Self {
         Self { roles, ..self }
+    }
+
+    pub(crate) fn with_dry_run(self) -> Self {
+        Self { has_dry_run: true, ..self }
     }
 
     pub(crate) fn describe(self, description: &'static str) -> Self {

@@ -26,7 +26,7 @@ pub(crate) fn routes() -> Vec<Route> {
             list,
             "List text messages, the latest first",
         )
-        .parameters(&["PageSize", "StartKey", "CreatedFrom", "SmsNumber"])
+        .parameters(&["PageSize", "StartKey", "CreatedFrom", "CreatedTo", "SmsNumber"])
         .returns(List("Sms")),
         account_route(Method::PUT, path, AccountAdmin, send, "Send a text message")
             .describe("To an extension, or as SMS to a public number. 402 without credit.")

@@ -68,7 +68,7 @@ pub(crate) fn routes() -> Vec<Route> {
             file,
             "Move a message to another folder",
         )
-        .takes("MessageFolder")
+        .takes("FolderChange")
         .returns(Data("Message")),
         account_route(
             Method::DELETE,

@@ -1,6 +1,13 @@
 //! What the API says about itself: `/v2`, `/openapi.json` and `/docs`. All of it comes from the
-//! table in `routes`. The schemas and parameters that it refers to are generated from the structs
-//! in `fipple_rest`, or else written in openapi.json.
+//! table in `routes`. Schemas follow from the declarations of documents and steps, and from the
+//! structs in `fipple_rest`. The rest is written in openapi*.json, which tests/openapi compares
+//! with what a node sends.
+
+mod bodies;
+mod documents;
+mod operation_ids;
+mod schemas;
+mod steps;
 
 use std::sync::Arc;
 
@@ -10,9 +17,11 @@ use axum::http::{Method, header};
 use axum::response::{Html, IntoResponse};
 use fipple_base::embedded::Packed;
 use fipple_base::packed;
-use fipple_pbx::accounts::types::TYPES;
 use serde_json::{Map, Value, json};
 
+use self::bodies::json_of;
+use self::operation_ids::{operation_id, parameter};
+use self::schemas::{Schemas, named, parsed};
 use super::http::outcome::{Failure, Success};
 use super::http::route::Content::{List, Other};
 use super::http::route::{Access, Content, Handler, Route, route};
@@ -32,9 +41,6 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Everything in `/openapi.json` that does not follow from the table of routes.
 const SCHEMAS: Packed = packed!("openapi.json");
-
-/// The schemas of the structs in `fipple_rest`.
-const GENERATED: Packed = packed!("schemas.json");
 
 /// Shows `/openapi.json` in a browser. Loads nothing from other servers.
 const DOCS: Packed = packed!("docs.html");
@@ -111,21 +117,14 @@ pub(super) fn list_of(routes: &[Route]) -> Value {
 
 /// Builds the response of `GET /openapi.json`.
 pub(super) fn document_of(routes: &[Route]) -> Bytes {
-    let mut document = parsed(SCHEMAS);
-    if let Value::Object(generated) = parsed(GENERATED) {
-        for (name, schema) in generated {
-            document["components"]["schemas"][name] = schema;
-        }
-    }
-    for kind in &TYPES {
-        let mut schema = kind.schema();
-        if let Some(schema) = schema.as_object_mut() {
-            schema.remove("$schema");
-        }
-        document["components"]["schemas"][kind.collection] = schema;
-    }
+    let mut document = Value::Object(parsed(SCHEMAS));
+    let written = document.pointer_mut("/components/schemas").and_then(Value::as_object_mut);
+    let mut schemas = Schemas::new(written.map(std::mem::take).unwrap_or_default());
+    schemas.steps();
+    schemas.list_entry();
     for (status, name, description) in ERRORS {
-        let mut response = json!({ "description": description, "content": json_of("Failure") });
+        let mut response =
+            json!({ "description": description, "content": json_of(&named("Failure")) });
         if [429, 503].contains(&status) {
             response["headers"]["Retry-After"] = reference("headers", "RetryAfter");
         }
@@ -136,27 +135,19 @@ pub(super) fn document_of(routes: &[Route]) -> Bytes {
         if path.is_null() {
             *path = with_path_parameters(&route.path);
         }
-        path[route.method.as_str().to_lowercase()] = operation(route);
+        path[route.method.as_str().to_lowercase()] = operation(route, &mut schemas);
     }
+    document["components"]["schemas"] = schemas.finish();
     document.to_string().into()
-}
-
-fn parsed(file: Packed) -> Value {
-    // A test checks that it is JSON.
-    serde_json::from_str(&file.text()).unwrap_or_default()
 }
 
 fn reference(section: &str, name: &str) -> Value {
     json!({ "$ref": format!("#/components/{section}/{name}") })
 }
 
-fn json_of(schema: &str) -> Value {
-    json!({ "application/json": { "schema": reference("schemas", schema) } })
-}
-
 /// The entry of a path: the parameters that all of its operations share.
 fn with_path_parameters(path: &str) -> Value {
-    let names = path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
+    let names = path.split('/').filter_map(parameter);
     let parameters: Vec<_> = names
         .map(|name| {
             let schema = json!({ "type": "string" });
@@ -166,30 +157,33 @@ fn with_path_parameters(path: &str) -> Value {
     if parameters.is_empty() { json!({}) } else { json!({ "parameters": parameters }) }
 }
 
-fn operation(route: &Route) -> Value {
+fn operation(route: &Route, schemas: &mut Schemas) -> Value {
     let mut operation = Map::from_iter([
         ("summary".to_owned(), route.summary.as_str().into()),
-        ("responses".to_owned(), responses(route)),
+        ("responses".to_owned(), responses(route, schemas)),
+        ("operationId".to_owned(), operation_id(route).into()),
     ]);
     if !route.description.is_empty() {
         operation.insert("description".into(), route.description.into());
     }
-    if !route.parameters.is_empty() {
-        let parameters = route.parameters.iter().map(|name| reference("parameters", name));
+    let mut parameters = route.parameters.to_vec();
+    if route.method != Method::GET && matches!(route.handler, Handler::Account(_)) {
+        parameters.push("Strict");
+    }
+    if route.has_dry_run && !parameters.contains(&"DryRun") {
+        parameters.push("DryRun");
+    }
+    if !parameters.is_empty() {
+        let parameters = parameters.iter().map(|name| reference("parameters", name));
         operation.insert("parameters".into(), parameters.collect());
     }
-    if let Some(schema) = route.takes {
-        let schema = json!({
-            "type": "object",
-            "required": ["data"],
-            "properties": { "data": reference("schemas", schema) },
-        });
-        let content = json!({ "application/json": { "schema": schema } });
+    if let Some(content) = schemas.request(route) {
         operation.insert("requestBody".into(), json!({ "required": true, "content": content }));
     }
     operation.insert("x-access".into(), access(route));
     if route.access == Access::Open {
-        operation.insert("security".into(), json!([]));
+        let security = if route.may_need_token { json!([{ "key": [] }, {}]) } else { json!([]) };
+        operation.insert("security".into(), security);
     }
     if let Handler::Account(_) = route.handler {
         operation.insert("tags".into(), json!(["accounts"]));
@@ -209,17 +203,18 @@ fn access(route: &Route) -> Value {
     all.split(' ').chain(route.roles.iter().map(|role| role.name())).collect()
 }
 
-fn responses(route: &Route) -> Value {
+fn responses(route: &Route, schemas: &mut Schemas) -> Value {
     let mut responses = Map::new();
     for (status, content) in &route.returns {
         let mut response = json!({ "description": "Success" });
-        if let Some(content) = success(*content) {
+        if let Some(content) = schemas.response(*content) {
             response["content"] = content;
         }
         responses.insert(status.to_string(), response);
     }
     if let Handler::Account(_) = route.handler {
-        let error = json!({ "description": "Error", "content": json_of("CrossbarFailure") });
+        let error =
+            json!({ "description": "Error", "content": json_of(&named("CrossbarFailure")) });
         responses.insert("default".into(), error);
         return Value::Object(responses);
     }
@@ -232,30 +227,13 @@ fn responses(route: &Route) -> Value {
     Value::Object(responses)
 }
 
-fn success(content: Content) -> Option<Value> {
-    let of = |schema| reference("schemas", schema);
-    let (envelope, data) = match content {
-        Content::Data(schema) => ("Success", of(schema)),
-        Content::DataOrUnset(schema) => ("Success", json!({ "anyOf": [of(schema), of("Unset")] })),
-        Content::List(schema) => ("Success", json!({ "type": "array", "items": of(schema) })),
-        Content::ListWithGaps(schema) => {
-            ("Listing", json!({ "type": "array", "items": of(schema) }))
-        }
-        Content::Lines => {
-            return Some(json!({ "application/x-ndjson": { "schema": { "type": "string" } } }));
-        }
-        Content::Html => return Some(json!({ "text/html": { "schema": { "type": "string" } } })),
-        Content::Other => return None,
-    };
-    let with_data = json!({ "type": "object", "properties": { "data": data } });
-    Some(json!({ "application/json": { "schema": { "allOf": [of(envelope), with_data] } } }))
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
+    use fipple_pbx::records::Record;
     use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
+    use serde::de::{self, Deserialize, Deserializer, Visitor};
 
     use super::super::http::body::RequestData;
     use super::super::http::refusal;
@@ -307,11 +285,46 @@ mod tests {
     }
 
     #[test]
-    fn no_generated_schema_is_also_written_by_hand() {
-        let written = parsed(SCHEMAS);
-        for name in parsed(GENERATED).as_object().unwrap().keys() {
-            assert!(written["components"]["schemas"].get(name).is_none(), "{name}");
+    fn no_two_routes_have_the_same_operation_id() {
+        let mut ids = BTreeSet::new();
+        for route in routes::all() {
+            assert!(ids.insert(operation_id(&route)), "{} {}", route.method, route.path);
         }
+    }
+
+    /// Fails with the names of a struct's fields.
+    struct FieldNames;
+
+    impl<'de> Deserializer<'de> for FieldNames {
+        type Error = de::value::Error;
+
+        fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Self::Error> {
+            unreachable!("not a struct")
+        }
+
+        fn deserialize_struct<V: Visitor<'de>>(
+            self,
+            _: &'static str,
+            fields: &'static [&'static str],
+            _: V,
+        ) -> Result<V::Value, Self::Error> {
+            Err(de::Error::custom(fields.join(" ")))
+        }
+
+        serde::forward_to_deserialize_any! {
+            bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
+            unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
+        }
+    }
+
+    /// No call in tests/openapi has them all.
+    #[test]
+    fn every_field_of_a_stored_cdr_is_described() {
+        let fields = Record::deserialize(FieldNames).unwrap_err().to_string();
+        let document = document();
+        let described = document["components"]["schemas"]["CallRecord"]["properties"].as_object();
+        let described: BTreeSet<_> = described.unwrap().keys().map(String::as_str).collect();
+        assert_eq!(described, fields.split(' ').chain(["sound"]).collect());
     }
 
     #[test]
@@ -329,7 +342,7 @@ mod tests {
     fn branding_may_be_unset_only_when_it_is_read() {
         let document = document();
         let path = &document["paths"]["/v2/accounts/{account_id}/whitelabel"];
-        let may_be_unset = |method: &str| path[method].to_string().contains("schemas/Unset");
+        let may_be_unset = |method: &str| path[method].to_string().contains("OrUnsetResponse");
         assert_eq!(["get", "post"].map(may_be_unset), [true, false]);
     }
 }

@@ -1,0 +1,85 @@
+//! The names that generated clients give to routes, such as `list_account_devices`.
+//!
+//! A name depends only on its own route, so a new route renames no other.
+//! tests/openapi/operation-ids.txt pins those that have been published.
+
+use axum::http::Method;
+use fipple_pbx::accounts::types::type_of_collection;
+
+use crate::http::route::{Content, Route};
+
+/// Where the rule gives a name twice, or a poor one.
+const EXCEPTIONS: [(&str, &str, &str); 10] = [
+    ("GET", "/v2", "list_routes"),
+    ("PUT", "/v2/accounts/{account_id}", "create_sub_account"),
+    ("PUT", "/v2/api_auth", "log_in_with_api_key"),
+    ("PUT", "/v2/user_auth", "log_in_as_user"),
+    ("POST", "/v2/user_auth/recovery", "log_in_with_recovery_link"),
+    ("PUT", "/v2/schemas/{name}/validation", "validate_document"),
+    ("PUT", "/v2/accounts/{account_id}/schemas/{name}/validation", "validate_account_document"),
+    ("POST", "/v2/channels/{uuid}", "control_channel"),
+    ("POST", "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}", "update_twilio_call"),
+    ("GET", "/provision/{account}/{key}/{file}", "get_provisioning_file"),
+];
+
+/// A verb, then the path's words. A word before a parameter is in the singular. If that cannot
+/// tell one from all, the parameter is named: `get_account_media_by_id`.
+pub(super) fn operation_id(route: &Route) -> String {
+    let exception = EXCEPTIONS.iter().find(|it| route.method == it.0 && route.path == it.1);
+    if let Some((.., id)) = exception {
+        return (*id).to_owned();
+    }
+    let verb = verb(route);
+    let parts: Vec<_> = route.path.split('/').filter(|part| !["", "v2"].contains(part)).collect();
+    let mut words = vec![verb.to_owned()];
+    for (place, word) in parts.iter().enumerate().filter(|(_, part)| parameter(part).is_none()) {
+        let is_last = place + 2 >= parts.len();
+        words.push(match parts.get(place + 1).map(|next| parameter(next)) {
+            Some(Some("id")) if !is_last => singular(word),
+            Some(Some(name)) if (is_last && verb == "list") || singular(word) == *word => {
+                format!("{word}_by_{name}")
+            }
+            Some(Some(_)) => singular(word),
+            None if verb == "create" => singular(word),
+            _ => (*word).to_owned(),
+        });
+    }
+    words.join("_").replace(['-', '.'], "_").replace("__", "_")
+}
+
+/// The name in a part of a path such as `{id}`.
+pub(super) fn parameter(part: &str) -> Option<&str> {
+    part.strip_prefix('{')?.strip_suffix('}')
+}
+
+fn verb(route: &Route) -> &'static str {
+    let is_list = |(_, content): &(u16, Content)| {
+        matches!(content, Content::List(_) | Content::ListWithGaps(_))
+            || matches!(content, Content::Data("Ids" | "NumberList"))
+    };
+    match route.method {
+        Method::GET if route.returns.iter().any(is_list) => "list",
+        Method::GET => "get",
+        Method::DELETE => "delete",
+        Method::PATCH => "update",
+        _ if route.returns.iter().any(|(status, _)| *status == 201) => "create",
+        Method::PUT => "put",
+        _ if route.takes.and_then(type_of_collection).is_some() => "replace",
+        _ => "post",
+    }
+}
+
+fn singular(word: &str) -> String {
+    const ENDINGS: [(&str, &str); 8] = [
+        ("people", "person"),
+        ("sms", "sms"),
+        ("status", "status"),
+        ("ies", "y"),
+        ("xes", "x"),
+        ("ches", "ch"),
+        ("sses", "ss"),
+        ("s", ""),
+    ];
+    let changed = |(many, one): &(&str, &str)| Some(word.strip_suffix(many)?.to_owned() + one);
+    ENDINGS.iter().find_map(changed).unwrap_or_else(|| word.to_owned())
+}

@@ -1,0 +1,46 @@
+//! The schemas of callflow steps: a union by `module`, from the modules' declarations.
+
+use fipple_callflow::schema::{StepType, step_types};
+use serde_json::{Value, json};
+
+use super::documents::Usage;
+use super::schemas::{Schemas, named, pointer, type_name};
+
+impl Schemas {
+    /// Defines `Step`, which admits only what runs, and `StoredStep`, which admits all that is
+    /// accepted with a warning too.
+    pub(super) fn steps(&mut self) {
+        let known: Value = step_types().map(|step| self.step(step, Usage::Input)).collect();
+        let mapping: Value = step_types().map(|it| (it.name, pointer(&name_of(it)))).collect();
+        let discriminator = json!({ "propertyName": "module", "mapping": mapping });
+        self.define("Step", json!({ "oneOf": known, "discriminator": discriminator }));
+
+        let known = step_types().map(|step| self.step(step, Usage::Stored));
+        let stored: Value = known.chain([named("OtherStep")]).collect();
+        self.define("StoredStep", json!({ "anyOf": stored }));
+    }
+
+    fn step(&mut self, step: &StepType, usage: Usage) -> Value {
+        let fields: Vec<_> = step.fields().copied().collect();
+        let stem = format!("{}Settings", type_name(step.name));
+        let settings = self.object(&stem, &fields, Usage::Input);
+        let needs_data = fields.iter().any(|field| field.is_required);
+        let own = json!({
+            "type": "object",
+            "required": if needs_data { json!(["module", "data"]) } else { json!(["module"]) },
+            "properties": {
+                "module": { "const": step.name, "default": step.name },
+                "data": self.define(&stem, settings),
+            },
+        });
+        // Validators try every module. The children come last, or each try would descend into them.
+        let children = named(&usage.name("Children"));
+        let next = json!({ "type": "object", "properties": { "children": children } });
+        let schema = json!({ "description": step.about, "allOf": [own, next] });
+        self.define(&usage.name(&name_of(step)), schema)
+    }
+}
+
+fn name_of(step: &StepType) -> String {
+    format!("{}Step", type_name(step.name))
+}
