@@ -1,6 +1,6 @@
 //! What follows from the declarations: schemas, leniency and references.
 
-use fipple_callflow::schema::{Effect, Field, Kind, Rewrite, references, rewrite, step_types};
+use fipple_callflow::schema::{Field, Kind, Rewrite, references, rewrite, step_types};
 use fipple_store::documents::SECRET_FIELDS;
 use serde_json::{Value, json};
 
@@ -33,19 +33,6 @@ fn every_declaration_is_consistent() {
         for link in field.link.iter().chain(&field.key_link) {
             let exists = |name: &&str| TYPES.iter().any(|kind| kind.name == *name);
             assert!(link.target.kinds().iter().all(exists), "{path}");
-        }
-    }
-}
-
-#[test]
-fn the_manual_names_the_fields_that_are_only_stored() {
-    let manual = include_str!("../../../../../../docs/provider/accounts.md");
-    let (_, table) = manual.split_once("| collection | stored only |").unwrap();
-    for kind in &TYPES {
-        let row = table.lines().find(|row| row.starts_with(&format!("| {} |", kind.collection)));
-        for (path, field) in inside(Kind::Object(kind.fields), "") {
-            let is_listed = row.is_some_and(|row| row.contains(&format!("`{path}`")));
-            assert_eq!(field.effect == Effect::Ignored, is_listed, "{}.{path}", kind.collection);
         }
     }
 }

@@ -1,0 +1,41 @@
+"""The manual's reference and the operation IDs. UPDATE_DOCS=1 writes both."""
+
+import os
+import re
+
+import pytest
+
+from openapi.reference import page
+from rig.installed import REPOSITORY
+
+MODULES = REPOSITORY / "docs/office/modules.md"
+OPERATION_IDS = REPOSITORY / "tests/openapi/operation-ids.txt"
+IS_UPDATE = "UPDATE_DOCS" in os.environ
+ADVICE = "run this test again with UPDATE_DOCS=1"
+
+
+@pytest.fixture
+def node(machines):
+    return machines.node("a").found()
+
+
+def test_the_reference_of_modules_is_up_to_date(node):
+    generated = page(node.ask("GET", "/v2/schemas/all")["$defs"])
+    if IS_UPDATE:
+        MODULES.write_text(generated)
+    assert MODULES.read_text() == generated, ADVICE
+
+
+def test_operation_ids_are_unique_and_never_change(node):
+    lines = sorted(
+        f"{operation['operationId']} {method.upper()} {path}\n"
+        for path, operations in node.ask("GET", "/openapi.json")["paths"].items()
+        for method, operation in operations.items()
+        if method != "parameters"
+    )
+    assert len({re.match(r"[a-z0-9_]+ ", line)[0] for line in lines}) == len(lines)
+    lost = set(OPERATION_IDS.read_text().splitlines(keepends=True)) - set(lines)
+    assert not lost, "clients call these: keep their names with EXCEPTIONS in operation_ids.rs"
+    if IS_UPDATE:
+        OPERATION_IDS.write_text("".join(lines))
+    assert OPERATION_IDS.read_text() == "".join(lines), ADVICE
