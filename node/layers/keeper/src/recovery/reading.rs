@@ -26,8 +26,8 @@ const ROUND: Duration = Duration::from_millis(50);
 /// Changes come in bursts, and one reading covers a burst.
 const ANSWERED_DELAY: Duration = Duration::from_millis(100);
 
-/// A leg that rings is only needed to end it.
-const RINGING_DELAY: Duration = Duration::from_secs(1);
+/// A leg that rings is only needed to end it. One that has not been read yet rings on.
+const RINGING_DELAY: Duration = Duration::from_millis(500);
 
 /// How often everything is read without an event.
 const REFRESH: Duration = Duration::from_secs(30);
