@@ -93,4 +93,4 @@ class Trial:
         if failed and cause:
             [text] = [f"{it['title']} {it['remedy']}" for it in raised]
             assert re.search(cause, text), text
-        assert not left
+        assert not left, left

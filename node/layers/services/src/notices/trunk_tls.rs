@@ -7,6 +7,7 @@ use fipple_base::external::{connect_to_any, handshake};
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_model::Transport;
+use rustls::CertificateError;
 use tokio::time::timeout;
 
 use super::Notices;
@@ -40,9 +41,16 @@ impl Notices {
             ));
         };
         let error = timeout(TIMEOUT, handshake(stream, server.name())).await.ok()?.err()?;
-        let cause = error.get_ref()?.downcast_ref();
-        matches!(cause, Some(rustls::Error::InvalidCertificate(_))).then(|| {
-            message!("the TLS certificate of {0} is not valid ({1})", server.name(), error)
+        let rustls::Error::InvalidCertificate(cause) = error.get_ref()?.downcast_ref()? else {
+            return None;
+        };
+        Some(match cause {
+            // rustls has no words for these. A self-signed certificate is usually `Other`.
+            CertificateError::UnknownIssuer | CertificateError::Other(_) => message!(
+                "the TLS certificate of {0} is self-signed, malformed or from an unknown CA",
+                server.name()
+            ),
+            _ => message!("the TLS certificate of {0} is not valid ({1})", server.name(), cause),
         })
     }
 }
