@@ -8,6 +8,9 @@ const PATIENCE_S = 8;
 /** Since when the node has not answered, in Unix milliseconds; 0 while it does. */
 export let silentSince = 0;
 
+/** What the node has said about the last write. */
+export let warned = { page: "", path: "", warnings: /** @type {Warning[]} */ ([]) };
+
 /** Why a request has failed. */
 export class Refusal extends Error {
   /** @param {string} message @param {number} status @param {Record<string, string>} fields */
@@ -45,16 +48,20 @@ function refusal(status, answer) {
 }
 
 /**
- * Sends a request, and returns the whole answer. `data` can be a file.
+ * Sends a request, and returns the whole answer. `data` can be a file. Writes are strict, unless
+ * the path says otherwise.
  * @param {string} method @param {string} path @param {unknown} [data] @param {number} [seconds]
  * @param {Record<string, string>} [headers]
  * @returns {Promise<any>}
  */
 export async function exchange(method, path, data, seconds = PATIENCE_S, headers = {}) {
   const file = data instanceof Blob && data;
+  const isWrite = method !== "GET" && path.startsWith("/v2/accounts");
+  const joint = path.includes("?") ? "&" : "?";
+  const strict = isWrite && !path.includes("strict=") ? `${joint}strict=true` : "";
   let response, text;
   try {
-    response = await fetch(path, {
+    response = await fetch(path + strict, {
       method,
       cache: "no-store",
       headers: {
@@ -76,6 +83,10 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
   const answer = isFromNode ? JSON.parse(text) : {};
   learn(answer.messages);
   if (!response.ok || !isFromNode) throw refusal(response.status, answer);
+  if (isWrite && !/dry_run|validation/.test(path) && (answer.warnings || path === warned.path)) {
+    warned = { page: location.pathname, path, warnings: answer.warnings ?? [] };
+    announce();
+  }
   return answer;
 }
 

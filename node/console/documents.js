@@ -2,39 +2,72 @@
 import { ask } from "./api.js";
 import { below } from "./session.js";
 import { oncePerAnswer, refresh, useData } from "./store.js";
+import { useEffect, useState } from "./ui.js";
 import { compare } from "./words.js";
 
 /** @param {Doc} one @param {Doc} other */
 export const byName = (one, other) => compare(one.name ?? "", other.name ?? "");
 
-const sorted = oncePerAnswer((/** @type {Doc[]} */ all) => all.toSorted(byName));
+/** What people call a document. @param {Doc} document @returns {string} */
+export const titleOf = ({ name, first_name, last_name = "", title, prefix, numbers, id }) =>
+  first_name ? `${first_name} ${last_name}` : `${name || title || prefix || numbers?.[0] || id}`;
+
+// Kazoo lists phone numbers as the keys of an object.
+const sorted = oncePerAnswer((/** @type {Doc} */ all) =>
+  all.numbers ? Object.keys(all.numbers).map((id) => ({ id })) : all.toSorted(byName),
+);
 
 /** Sorted by name. @param {string} collection @returns {Doc[] | undefined} */
-export const useDocuments = (collection) =>
-  sorted(useData(below(`${collection}?paginate=false&full_docs=true`), 60));
+export function useDocuments(collection) {
+  const all = useData(below(`${collection}?paginate=false&full_docs=true`), 60);
+  // Kazoo lists only the IDs of these.
+  return collection === "connectivity" ? useEach(collection, all) : sorted(all);
+}
+
+/** @param {string} collection @param {string[]} [ids] @returns {Doc[] | undefined} */
+function useEach(collection, ids) {
+  const [known, setKnown] = useState({});
+  useEffect(() => {
+    const read = async (/** @type {string} */ id) => [id, await ask("GET", pathOf(collection, id))];
+    // The next list tries again.
+    Promise.all(ids?.map(read) ?? []).then(
+      (all) => setKnown(Object.fromEntries(all)),
+      () => {},
+    );
+  }, [ids]);
+  return ids?.map((id) => known[id] ?? { id, name: "…" }).toSorted(byName);
+}
 
 /** @param {string} collection @param {string} id */
 export const pathOf = (collection, id) => below(`${collection}/${encodeURIComponent(id)}`);
 
 /** Reads a collection again, and what the node computes from it. @param {string} collection */
-export const reread = (collection) => refresh(new RegExp(`/(${collection}|hours|people)`));
+export const reread = (collection) =>
+  refresh(new RegExp(`/(${collection}|hours|people|dangling_references)`));
 
 /**
  * Changes some fields of a document, or creates one if there is no ID.
  * @param {string} collection @param {string | undefined} id @param {object} fields
  * @returns {Promise<Doc>}
  */
-export async function save(collection, id, fields) {
+export async function save(collection, id, fields, method = "PATCH") {
   const saved = await (id
-    ? ask("PATCH", pathOf(collection, id), fields)
+    ? ask(method, pathOf(collection, id), fields)
     : ask("PUT", below(collection), fields));
   await reread(collection);
   return saved;
 }
 
-/** @param {string} collection @param {string} id */
+/**
+ * Deletes a document even if it is in use, so people must have been asked.
+ * @param {string} collection @param {string} id
+ */
+export const forceDeletion = (collection, id) =>
+  ask("DELETE", `${pathOf(collection, id)}?strict=false`);
+
+/** @type {typeof forceDeletion} */
 export async function remove(collection, id) {
-  await ask("DELETE", pathOf(collection, id));
+  await forceDeletion(collection, id);
   await reread(collection);
 }
 

@@ -45,6 +45,7 @@ const buttons = () => ({
   emergency_caller_id: { text: t`Enter the number`, href: "/emergency" },
   external_caller_id: { text: t`Enter the number`, href: "/office" },
   unlimited_calls: { text: t`Set a limit`, href: "/office" },
+  dangling_references: { text: t`Show them`, href: "/numbers" },
   conflicts: { text: t`Decide`, href: "/machines" },
   username_conflict: { text: t`Show them`, href: "/phones" },
   phones_unreachable: { text: t`Show them`, href: "/phones" },

@@ -1,4 +1,5 @@
 // The pages, their groups, and the words by which the search finds them.
+import { collectionAt } from "./homes.js";
 import { Backups } from "./pages/backups.js";
 import { BlockedCallers } from "./pages/blocked-callers.js";
 import { CallButtons } from "./pages/call-buttons.js";
@@ -14,6 +15,7 @@ import { Email } from "./pages/email.js";
 import { Emergency } from "./pages/emergency.js";
 import { Faxes } from "./pages/faxes.js";
 import { Fraud } from "./pages/fraud.js";
+import { Generated, MoreSettings, Single } from "./pages/generated.js";
 import { Greetings } from "./pages/greetings.js";
 import { Groups } from "./pages/groups.js";
 import { Home } from "./pages/home.js";
@@ -34,12 +36,13 @@ import { Queues } from "./pages/queues.js";
 import { Retention } from "./pages/retention.js";
 import { RouteTest } from "./pages/route-test.js";
 import { SipTraces } from "./pages/sip.js";
+import { StarCodes } from "./pages/star-codes.js";
 import { Statements } from "./pages/statements.js";
 import { SwitchSettings } from "./pages/switch.js";
 import { Texts } from "./pages/texts.js";
 import { Updates } from "./pages/updates.js";
 import { Webhooks } from "./pages/webhooks.js";
-import { account, hasRole, isAdmin, isOperator, session } from "./session.js";
+import { account, hasRole, isAbove, isAdmin, isOperator, session } from "./session.js";
 import { t } from "./words.js";
 
 /**
@@ -47,9 +50,11 @@ import { t } from "./words.js";
  * @property {string} path
  * @property {string} icon
  * @property {string} name
- * @property {string} topics What people look for there, with commas between.
- * @property {((properties: { id?: string }) => View) | undefined} Content
+ * @property {string} topics What the trade also calls it, with commas between.
+ * @property {((given: { id?: string, page: Page, pages: Page[] }) => View) | undefined} Content
  * @property {string} group Empty for the pages that are always listed.
+ * @property {string} collection The documents that it edits, if any.
+ * @property {boolean} isListed Otherwise, the page More settings leads to it.
  */
 
 /** @typedef {[string, string, string, Page["Content"], string, boolean?]} Line */
@@ -108,6 +113,14 @@ const table = () => [
         isAtHome(),
       ],
       ["/contacts", "book", t`Contacts`, Contacts, t`Phone book, Address book`, true],
+      ["/directories", "book", t`Dial by name`, Generated, t`Company directory, Name search`],
+      [
+        "/star-codes",
+        "key",
+        t`Star codes`,
+        StarCodes,
+        t`Feature codes, Service codes, Short codes`,
+      ],
     ],
   ],
   [
@@ -182,6 +195,13 @@ const table = () => [
         t`Carriers, Providers, Gateways, Outbound routes, LCR, SMPP`,
       ],
       ["/emergency", "warning", t`Emergency calls`, Emergency, t`E911, 112, 999, Sites, Addresses`],
+      [
+        "/lists",
+        "people",
+        t`Caller lists`,
+        Generated,
+        t`VIP, Boss and secretary, Caller ID routing`,
+      ],
       ["/route-test", "search", t`Route test`, RouteTest, t`Dry run, Troubleshooting`],
       ["/probes", "pulse", t`Uptime`, Probes, t`Monitoring, Test calls, Call quality`],
       ["/fraud", "shield", t`Fraud`, Fraud, t`Toll fraud, Trusted countries`],
@@ -215,6 +235,7 @@ const table = () => [
       ],
       ["/webhooks", "hook", t`Webhooks`, Webhooks, t`API, Integrations, CRM`],
       ["/retention", "clock", t`Retention`, Retention, t`GDPR, Privacy, Erasure`],
+      ["/more", "menu", t`More settings`, MoreSettings, t`Advanced`],
     ],
   ],
   [
@@ -239,20 +260,40 @@ const table = () => [
   ],
 ];
 
+/** The pages for rarer documents. @returns {Line[]} */
+const unlisted = () => [
+  ["/menus", "menu", t`IVR menus`, Generated, ""],
+  ["/phone_numbers", "outside", t`DID inventory`, Generated, t`Phone numbers, Porting`],
+  ["/connectivity", "carrier", t`Connected PBXs`, Generated, t`Trunking, Asterisk, 3CX`],
+  ["/temporal_rules", "clock", t`Time rules`, Generated, ""],
+  ["/temporal_rules_sets", "clock", t`Sets of time rules`, Generated, ""],
+  ["/blacklists", "shield", t`Lists of blocked callers`, Generated, ""],
+  ["/clicktocall", "call", t`Callback buttons`, Generated, t`Click to call, Click to dial`],
+  ["/api_keys", "key", t`API keys`, Generated, t`Tokens, REST credentials`],
+  ["/limits", "shield", t`Limits`, Single, t`Quotas, Channels`, isAbove()],
+  ["/rates", "price", t`Special rates`, Generated, "", isAbove()],
+  ["/whitelabel", "office", t`Branding`, Single, t`White label, Monster UI`, isAbove()],
+  ["/alerts", "warning", t`News in Monster UI`, Generated, ""],
+];
+
 const isAtHome = () => session?.account_id === account?.id;
 
 /** The pages that the reader may open. The first is the default. @returns {Page[]} */
 export const pages = () =>
-  table().flatMap(([group, lines]) =>
-    lines
-      .filter(([, , , , , isShown = isAdmin()]) => isShown)
-      // The few pages of an employee need no groups.
-      .map(([path, icon, name, Content, topics]) => ({
-        path,
-        icon,
-        name,
-        Content,
-        topics,
-        group: isAdmin() ? group : "",
-      })),
+  [...table(), /** @type {[string, Line[]]} */ ([t`Account`, unlisted()])].flatMap(
+    ([group, lines], place, all) =>
+      lines
+        .filter(([, , , , , isShown = isAdmin()]) => isShown)
+        // The few pages of an employee need no groups.
+        .map(([path, icon, name, Content, topics]) => ({
+          path,
+          icon,
+          name,
+          Content,
+          topics,
+          collection:
+            Content === Generated || Content === Single ? path.slice(1) : collectionAt(path),
+          isListed: place < all.length - 1,
+          group: isAdmin() ? group : "",
+        })),
   );

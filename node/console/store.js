@@ -52,11 +52,13 @@ export async function refresh(pattern = /./) {
  */
 export function useAnswer(path, everySeconds) {
   useChanges();
+  const shown = path ? entries.get(path) : undefined;
   useEffect(() => {
     if (!path) return undefined;
     const unused = [...entries].filter(([, { users }]) => !users);
     unused.slice(0, -UNUSED_MAX).forEach(([old]) => entries.delete(old));
-    const entry = entries.get(path) ?? { users: 0 };
+    // What has just been drawn may be among those.
+    const entry = entries.get(path) ?? shown ?? { users: 0 };
     entries.set(path, entry);
     if (entry.users++ === 0) load(path, entry);
     const poll = () => document.hidden || entry.loading || load(path, entry);
@@ -66,8 +68,7 @@ export function useAnswer(path, everySeconds) {
       clearInterval(timer);
     };
   }, [path, everySeconds]);
-  const entry = path ? entries.get(path) : undefined;
-  return { ...entry, data: entry?.answer?.data };
+  return { ...shown, data: shown?.answer?.data };
 }
 
 /** Its `data`; undefined until that has come. @param {Parameters<typeof useAnswer>} wanted */

@@ -44,6 +44,8 @@ interface Account {
     lines?: Record<string, string[]>;
   };
   realm?: string;
+  /** In lists: the accounts above it, from the top. */
+  tree?: string[];
   language?: string;
   music_on_hold?: { media_id?: string };
   emergency_location?: Address;
@@ -350,6 +352,7 @@ interface Step {
 interface Draft {
   name: string;
   numbers: string[];
+  patterns?: string[];
   flow?: Step;
 }
 
@@ -358,6 +361,8 @@ interface Things {
   lists: Record<string, Doc[]>;
   get: (id: string) => Doc | undefined;
   name: (id: string) => string;
+  /** Whether it is a former extension that a step still dials. */
+  isVacant: (number: string) => boolean;
 }
 
 /** A branch of a step that chooses. */
@@ -393,11 +398,76 @@ interface Kind {
   text?: string;
   /** When the call goes on after a step that rings. */
   after?: string;
+  /** When the call continues after a step that otherwise takes it over. */
+  failure?: string;
+  /** Whether the preview asks which branch the call takes. */
+  forks?: boolean;
   arms?: AboutStep<Arm[]>;
   isLast?: boolean;
   /** Its part of a sentence: what happens, or what the caller does. */
   says?: AboutStep<string>;
   does?: AboutStep<string>;
+}
+
+interface Reference {
+  types?: string[];
+  inherited?: boolean;
+  type_from?: string;
+  number?: string;
+}
+
+/** A part of /v2/schemas/all. */
+interface Schema {
+  type?: string;
+  title?: string;
+  description?: string;
+  default?: unknown;
+  enum?: string[];
+  minLength?: number;
+  minimum?: number;
+  maximum?: number;
+  properties?: Record<string, Schema>;
+  required?: string[];
+  additionalProperties?: Schema;
+  items?: Schema;
+  anyOf?: Schema[];
+  "x-branch-keys"?: string;
+  "x-branches"?: { key: string; title: string }[];
+  "x-category"?: string;
+  "x-choices"?: { value: string; title?: string }[];
+  "x-effect"?: string;
+  "x-form"?: string;
+  "x-keys-refer-to"?: Reference;
+  "x-order"?: string[];
+  "x-refers-to"?: Reference;
+  "x-secret"?: boolean;
+  "x-step"?: boolean;
+  "x-type"?: string;
+  "x-unit"?: string;
+  "x-writer"?: string;
+}
+
+interface Warning {
+  path: string;
+  message: string;
+}
+
+interface Findable {
+  icon: string;
+  name: string;
+  hint: string;
+  /** Other names for it. */
+  terms?: string[];
+  /** Added to its score. */
+  weight?: number;
+  /** What it is listed under while nothing is typed. */
+  heading?: string;
+}
+
+interface Result extends Findable {
+  path: string;
+  /** The `data-setting` of a generated field, or "" for a label on a hand-made page. */
+  setting?: string;
 }
 
 /** An event of a field. */

@@ -16,13 +16,23 @@ export const locale = navigator.languages.find((one) => one.startsWith(language)
 const { words, messages } = await (await fetch(`/console/words/${language}.json`)).json();
 const plural = new Intl.PluralRules(language);
 
+/** The node replaces each key with this hash, in compact.rs. @param {string} text */
+export function keyOf(text) {
+  let sum = 0x811c9dc5;
+  for (const one of JSON.stringify(text)) sum = Math.imul(sum ^ one.codePointAt(0), 0x01000193);
+  return (sum >>> 0).toString(36).padStart(6, "0").slice(-6);
+}
+
+/** Translates a text without values, such as a label of the schema. @returns {string} */
+export const translated = (text = "") => words[keyOf(text)] ?? text;
+
 /** @param {string} text @param {unknown[]} values */
 const filled = (text, values) => text.replace(/\{(\d+)\}/g, (_, place) => `${values[place]}`);
 
 /** @param {TemplateStringsArray} parts @param {unknown[]} values @returns {string} */
 export function t(parts, ...values) {
   const key = parts.reduce((text, part, place) => `${text}{${place - 1}}${part}`);
-  const entry = words[key.replace(/\s+/g, " ")] ?? key.replace(/\s+/g, " ");
+  const entry = words[keyOf(key.replace(/\s+/g, " "))] ?? key.replace(/\s+/g, " ");
   if (typeof entry === "string") return filled(entry, values);
   const count = values.find((value) => typeof value === "number") ?? 0;
   return filled(entry[plural.select(count)] ?? entry.other, values);
@@ -47,7 +57,7 @@ export function learn(all = {}) {
 export function told(text) {
   if (text.includes("\n")) return text.split("\n").map(told).join("\n");
   const message = sentences.get(text);
-  const own = message && messages[message.code];
+  const own = message && messages[keyOf(message.code)];
   if (!own) return text;
   const { arguments: values, literals = [] } = message;
   const shown = values.map((value, place) => (literals.includes(place) ? value : told(value)));
@@ -60,7 +70,7 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** Whether its translation begins with a literal. @param {string} text @returns {boolean} */
 function beginsWithValue(text) {
   const message = sentences.get(text);
-  const hole = message && /^\{(\d+)\}/.exec(messages[message.code] ?? "");
+  const hole = message && /^\{(\d+)\}/.exec(messages[keyOf(message.code)] ?? "");
   if (!hole) return false;
   const place = Number(hole[1]);
   return message.literals?.includes(place) || beginsWithValue(message.arguments[place]);

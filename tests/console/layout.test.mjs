@@ -54,7 +54,8 @@ browserTest("the layout", async ({ lab, open, step }) => {
     for (const [term, name] of Object.entries(TERMS)) {
       await page.getByRole("dialog").getByRole("textbox").fill(term);
       await page
-        .locator("dialog li:nth-child(-n+2)", { hasText: new RegExp(`^${name}`) })
+        .locator("dialog li:nth-child(-n+2)", { hasText: new RegExp(`^${name}[A-Z]`) })
+        .first()
         .waitFor();
     }
     await page.getByRole("dialog").getByRole("textbox").fill("mueller 20");

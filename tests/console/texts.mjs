@@ -1,6 +1,8 @@
 // Finds the texts that need a translation: those of the pages, and those that the node sends them.
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { collectionAt, homeOf } from "../../node/console/homes.js";
+import { MODULE, allSettings, helpOf } from "../../node/console/schema/read.js";
 
 const NODE = fileURLToPath(new URL("../../node/", import.meta.url));
 
@@ -24,6 +26,18 @@ export function ofPages() {
       .replaceAll("\\`", "`")
       .replace(/\s+/g, " ");
   return new Set([...found].map(([, text]) => keyOf(text)));
+}
+
+/** What the console shows of /v2/schemas/all. */
+export function ofSchemas({ $defs }) {
+  const shown = Object.entries($defs).filter(([, schema]) => schema["x-writer"] !== "node");
+  const titles = (all = []) => all.map(({ title }) => title);
+  const texts = shown.flatMap(([name, schema]) => [
+    name.startsWith(MODULE) && [schema.title, schema["x-category"], titles(schema["x-branches"])],
+    !collectionAt(homeOf(name)) && schema.description,
+    allSettings(schema).map(({ setting: it }) => [it.title, helpOf(it), titles(it["x-choices"])]),
+  ]);
+  return new Set(texts.flat(Infinity).filter(Boolean));
 }
 
 /**

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { ofNode, ofPages } from "./texts.mjs";
+import { Lab } from "./lab.mjs";
+import { ofNode, ofPages, ofSchemas } from "./texts.mjs";
 
 const FOLDER = new URL("../../node/console/words/", import.meta.url);
 const read = (file) => JSON.parse(readFileSync(new URL(file, FOLDER), "utf8"));
@@ -119,9 +120,35 @@ test("the holes that can hold sentences exist, and so do their codes", () => {
 for (const file of readdirSync(FOLDER).filter((name) => name !== "en.json")) {
   const { words, messages } = read(file);
 
-  test(`${file} translates every text of the pages, and no other`, () => {
+  test(`${file} translates every text of the pages`, () => {
     assert.ok(ofPages().has("Call {0} from it"));
-    assert.deepEqual(Object.keys(words).sort(), [...ofPages()].sort());
+    assert.deepEqual(
+      [...ofPages()].filter((text) => !(text in words)),
+      [],
+    );
+  });
+
+  test(`${file} translates every label of the schema, and no other text`, async (context) => {
+    if (!process.env.CONSOLE_FIPPLE) return context.skip("needs a node: use tests/console/run");
+    const lab = new Lab();
+    context.after(() => lab.stop(true));
+    await lab.start(["alpha"]);
+    const [node] = lab.nodes;
+    const labels = ofSchemas(await node.ask("GET", "/v2/schemas/all"));
+    assert.ok(labels.has("Dial by name"));
+    const all = new Set([...ofPages(), ...labels]);
+    assert.deepEqual(
+      [...all].filter((text) => !(text in words)),
+      [],
+    );
+    // If two keys had the same hash, one entry would be lost.
+    const served = await (await fetch(`${node.url}/console/words/${file}`)).json();
+    for (const [part, own] of Object.entries({ words, messages }))
+      assert.equal(Object.keys(served[part]).length, Object.keys(own).length);
+    assert.deepEqual(
+      Object.keys(words).filter((text) => !all.has(text)),
+      [],
+    );
   });
 
   test(`${file} translates every code of the node, and no other`, () => {

@@ -27,6 +27,11 @@ def test_an_office_built_in_the_console_takes_calls(capfd):
     run_in_browser(capfd, "office")
 
 
+@pytest.mark.group("console")
+def test_less_common_features_built_in_the_console_take_calls(capfd):
+    run_in_browser(capfd, "features")
+
+
 @pytest.mark.group("browsers")
 def test_the_web_phone_and_a_call_button(capfd):
     run_in_browser(capfd, "browser-phone", "--tls")

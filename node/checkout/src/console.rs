@@ -2,7 +2,7 @@
 
 use std::{fs, io};
 
-use crate::{names, path};
+use crate::{compact, names, path};
 
 /// Other files, such as those of an editor, are left out.
 const TYPES: [(&str, &str); 5] = [
@@ -36,7 +36,7 @@ pub fn files() -> io::Result<Vec<(String, &'static str)>> {
     Ok(files)
 }
 
-/// The content type and text of one of the [`files`].
+/// The content type and text of one of the [`files`], as browsers get it.
 ///
 /// # Errors
 /// For any other path.
@@ -48,7 +48,13 @@ pub fn read(url: &str) -> io::Result<(&'static str, String)> {
     let links: Vec<_> =
         modules.map(|(url, _)| format!("<link rel=\"modulepreload\" href=\"{url}\">")).collect();
     let text = fs::read_to_string(path(&format!("node{url}")))?;
-    Ok((content_type, text.replace(MODULES, &links.join("\n"))))
+    let text = match url.rsplit('.').next() {
+        Some("js") => compact::script(&text),
+        Some("css") => compact::styles(&text),
+        Some("json") => compact::words(&text),
+        _ => text.replace(MODULES, &links.join("\n")),
+    };
+    Ok((content_type, text))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@
 
 #![expect(clippy::disallowed_methods, reason = "it reads sources, never a node's data")]
 
+mod compact;
 pub mod console;
 
 use std::path::{Path, PathBuf};

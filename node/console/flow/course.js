@@ -4,18 +4,23 @@ import { key } from "./edit.js";
 import { armsOf, kindOf } from "./steps.js";
 
 /**
- * `applying` has the time rules that apply, and `keys` what the caller presses in each menu.
- * `menus` tells which keys those menus have.
+ * `applying` has the time rules that apply, and `keys` the branch that the call takes at each
+ * fork, such as a menu. `forks` has their labels and options.
  * @param {Step | undefined} flow @param {Things} things
  * @param {{ applying: string[], keys?: string[], isAnswered?: boolean }} call
  */
 export function courseOf(flow, things, { applying, keys = [], isAnswered = true }) {
-  const [places, menus, parts] = [new Set([""]), [], []];
+  const [places, forks, parts] = [new Set([""]), [], []];
   // The caller is named when the part before was about something else.
   let isCaller = false;
   const say = (/** @type {string} */ text, isOfCaller = false) => {
     parts.push(isOfCaller && !isCaller ? t`the caller ${text}` : text);
     isCaller = isOfCaller;
+  };
+  const fork = (/** @type {string} */ label, /** @type {string[][]} */ options) => {
+    const chosen = options.find(([own]) => own === keys[forks.length]) ?? options[0];
+    forks.push({ label, options, chosen: chosen[0] });
+    return chosen;
   };
   for (let [step, place] = [flow, []]; step;) {
     const [kind, { children = {} }] = [kindOf(step), step];
@@ -26,13 +31,32 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     } else if (kind.id === "hours") {
       branch = arms.find(({ rule }) => applying.includes(rule))?.branch ?? "_";
     } else if (kind.id === "menu") {
-      const pressed = children[keys[menus.length]] && keys[menus.length];
-      menus.push(arms.map((arm) => arm.branch).filter((one) => /^[\d*#]/.test(one)));
+      const digits = arms.map((arm) => arm.branch).filter((one) => /^[\d*#]/.test(one));
+      const options = digits.map((one) => [one, t`and presses ${one}`]);
+      const [pressed] = fork(t`Key`, [["", t`and presses nothing`], ...options]);
       branch = pressed || (["timeout", "max_retries"].find((one) => children[one]) ?? "_");
       say(pressed ? t`presses ${pressed}` : t`hears the menu and presses nothing`, true);
     } else {
       say((kind.does ?? kind.says)(step, things), Boolean(kind.does));
-      if (kind.isLast || (kind.after && isAnswered)) break;
+      if (step.data.endless_playback) parts.push(t`it repeats`);
+      if (kind.isLast || step.data.endless_playback || (kind.after && isAnswered)) break;
+      if (kind.forks || kind.failure) {
+        // The last branch is that of an ordinary call.
+        const options = kind.forks
+          ? arms.toReversed().map((arm) => [arm.branch, arm.label])
+          : [
+              ["", t`It succeeds`],
+              ["_", kind.failure],
+            ];
+        const isCovered = options.some(([own]) => own === "nomatch");
+        const [chosen, label] = fork(
+          kind.name,
+          options.filter(([own]) => !isCovered || own !== "_"),
+        );
+        if (!chosen) break;
+        branch = chosen;
+        parts.push(`${parts.pop()} (${label})`);
+      }
     }
     places.add(key([...place, branch]));
     place = [...place, children[branch] ? branch : "_"];
@@ -40,5 +64,5 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     step = children[place.at(-1)];
     if (!step) say(t`the call ends`);
   }
-  return { places, menus, sentence: `${capital(parts.join(" → ") || t`the call ends`)}.` };
+  return { places, forks, sentence: `${capital(parts.join(" → ") || t`the call ends`)}.` };
 }

@@ -1,18 +1,25 @@
 // What happens to the calls of a number, as a tree that people edit.
 import { go } from "../address.js";
-import { entriesIn } from "../documents.js";
+import { entriesIn, pathOf } from "../documents.js";
 import { Deletion } from "../parts/collection.js";
-import { Refused, useAction } from "../parts/form.js";
+import { Finder } from "../parts/finder.js";
+import { Problems, Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
-import { Finder } from "../parts/search.js";
+import { UsedBy } from "../parts/used-by.js";
+import { Warnings, useWarnings } from "../parts/warnings.js";
+import { writable } from "../schema/all.js";
+import { Fields, Group } from "../schema/fields.js";
+import { only } from "../schema/read.js";
 import { account } from "../session.js";
 import { html, useEffect, useMemo, useRef, useState } from "../ui.js";
-import { t } from "../words.js";
+import { stated, t } from "../words.js";
 import * as edit from "./edit.js";
+import { isBlock, isStarCode, numbersOf, patternOf } from "./numbers.js";
+import { located } from "./problems.js";
 import { useQuestion } from "./question.js";
 import { CONFLICT, differs, draftOf, saveCallflow } from "./saving.js";
 import { Settings } from "./settings.js";
-import { kindOf, kinds } from "./steps.js";
+import { kindOf, palette } from "./steps.js";
 import { Tree } from "./tree.js";
 
 /** How many changes can be undone. */
@@ -54,12 +61,31 @@ export function Editor({ callflow, things }) {
   const { id } = callflow;
   const stored = useMemo(() => draftOf(callflow), [JSON.stringify(callflow)]);
   const { base, draft, isChanged, change, keep, reset, undo, redo } = useDraft(
-    `${account.id}/${id}`,
+    `${account.id}/${id ?? location.search}`,
     stored,
   );
-  const [[chosen, choose], [adding, add], saving] = [useState(), useState(), useAction()];
+  const [[chosen, choose], [adding, add], saving] = [
+    useState(!id && stored.flow ? [] : undefined),
+    useState(),
+    useAction(),
+  ];
   const { flow } = draft;
   const { places, line } = useQuestion(flow, things);
+  const warnings = useWarnings(id && pathOf("callflows", id), callflow);
+  const warned = located(
+    base.flow,
+    warnings.map(({ path, message }) => [path, stated(message)]),
+  );
+  const refused = useMemo(
+    () => located(flow, Object.entries(saving.refusal?.fields ?? {})),
+    [saving.refusal],
+  );
+  const problemsOf = (/** @type {Step} */ { data }) =>
+    refused.steps.get(data) ?? warned.steps.get(data) ?? {};
+  const refusal =
+    refused.steps.size && !Object.keys(refused.others).length
+      ? new Error(t`A step would not work. It is marked below.`)
+      : saving.refusal;
   const save = (overwrites = false) =>
     saving.run(async () => {
       const saved = await saveCallflow({ id, base, draft, things, overwrites, keep });
@@ -69,7 +95,7 @@ export function Editor({ callflow, things }) {
     });
   useEffect(() => {
     const pressed = (/** @type {KeyboardEvent & { target: Element }} */ event) => {
-      const history = !event.target.closest("input") && (event.shiftKey ? redo : undo);
+      const history = !event.target.closest("input, textarea") && (event.shiftKey ? redo : undo);
       const action = { s: () => isChanged && save(), z: history }[event.key.toLowerCase()];
       if (!action || !(event.ctrlKey || event.metaKey) || event.target.closest("dialog")) return;
       event.preventDefault();
@@ -91,22 +117,24 @@ export function Editor({ callflow, things }) {
     change({ flow: edit.move(flow, from, to) });
     choose(undefined);
   };
-  const insert = (/** @type {Kind} */ { modules: [module], data = {} }) => {
-    change({ flow: edit.insert(flow, adding, { module, data, children: {} }) });
+  const insert = (/** @type {Kind} */ { modules: [module], data }) => {
+    change({ flow: edit.insert(flow, adding, { module, data: { ...data }, children: {} }) });
     choose(adding);
   };
+  const rare = only(writable("callflows"), (name) => !["name", "numbers"].includes(name));
+  const cleared = Object.fromEntries(rare["x-order"].map((name) => [name, undefined]));
+  const back = isStarCode(base) ? "/star-codes" : "/numbers";
   const step = chosen && edit.at(flow, chosen);
-  const choices = Object.values(kinds()).map((kind) => ({ ...kind, hint: kind.about }));
   return html`
     <div class=${step ? "editor open" : "editor"}>
       <header>
         <h1 class="unseen">${draft.name || t`Add a number`}</h1>
-        <a class="button quiet" href="/numbers" aria-label=${t`All numbers`}>
+        <a class="button quiet" href=${back} aria-label=${t`All numbers`}>
           <${Icon} name="left" />
         </a>
         <label class="field">${t`Name`}<input value=${draft.name}
           onInput=${(event) => change({ name: event.target.value })} /></label>
-        <${Numbers} numbers=${draft.numbers} change=${(numbers) => change({ numbers })} />
+        <${Numbers} draft=${draft} change=${change} />
         <div class="buttons">
           <button class="quiet" onClick=${undo} disabled=${!undo} aria-label=${t`Undo`}>
             <${Icon} name="undo" />
@@ -114,14 +142,16 @@ export function Editor({ callflow, things }) {
           <button class="quiet" onClick=${redo} disabled=${!redo} aria-label=${t`Redo`}>
             <${Icon} name="redo" />
           </button>
-          <${Deletion} collection="callflows" document=${id && callflow} back="/numbers"
+          <${Deletion} collection="callflows" document=${id && callflow} back=${back}
             about=${t`Callers will hear that the number does not exist.`} afterwards=${reset} />
           <button class=${isChanged ? "main" : ""} onClick=${() => save()} disabled=${!isChanged}
             aria-disabled=${Boolean(saving.isBusy)}>
             ${isChanged || !id ? t`Save` : t`Saved`}
           </button>
         </div>
-        ${isChanged && html`<${Refused} refusal=${saving.refusal} />`}
+        ${isChanged && html`<${Refused} refusal=${refusal} />`}
+        <${Warnings} collection="callflows"
+          warnings=${warnings.filter(({ path }) => path in warned.others)} />
         ${
           isChanged &&
           saving.refusal?.status === CONFLICT &&
@@ -129,38 +159,53 @@ export function Editor({ callflow, things }) {
           <button onClick=${() => save(true)}>${t`Save my version`}</button>
           <button onClick=${reset}>${t`Show the other version`}</button>`
         }
+        <${Group} kind="advanced" label=${t`Advanced`} path=${["callflows"]}
+          isSet=${draft.patterns?.some((one) => !isBlock(one))}
+          opens=${Object.keys(cleared).some((name) => name in refused.others)}>
+          <${Problems.Provider} value=${refused.others}>
+            <${Fields} schema=${rare} value=${draft} path=${["callflows"]}
+              change=${(next) => change({ ...cleared, ...next })} />
+          </${Problems.Provider}>
+        </${Group}>
+        <${UsedBy} collection="callflows" id=${id} />
       </header>
       ${line}
-      <${Tree} ...${{ flow, things, places, chosen, choose, add, remove, move }} />
+      <${Tree} ...${{ flow, things, places, problemsOf, chosen, choose, add, remove, move }} />
       ${
         step &&
         html`
         <${StepPanel} key=${edit.key(chosen)} step=${step} close=${() => close(chosen)}
           remove=${() => remove(chosen)}>
-          <${Settings} step=${step} things=${things}
+          <${Settings} step=${step} things=${things} problems=${problemsOf(step)}
             change=${(next) => change({ flow: edit.put(flow, chosen, next) })} />
         </${StepPanel}>`
       }
       ${
         adding &&
-        html`<${Finder} label=${t`What should happen here?`} all=${choices} pick=${insert}
+        html`<${Finder} label=${t`What should happen here?`} all=${palette()} pick=${insert}
           close=${() => add(undefined)} />`
       }
     </div>`;
 }
 
-/** @param {{ numbers: string[], change: (numbers: string[]) => void }} properties */
-function Numbers({ numbers, change }) {
+/** @param {{ draft: Draft, change: (fields: Partial<Draft>) => void }} properties */
+function Numbers({ draft, change }) {
   // What people type stays as it is, such as a comma at the end.
-  const [typed, setTyped] = useState("");
-  const type = (/** @type {{ target: HTMLInputElement }} */ { target: { value } }) => {
+  const [[typed, setTyped], { numbers, patterns = [] }] = [useState(""), draft];
+  const read = (/** @type {string} */ text) => ({
+    numbers: entriesIn(text).filter((one) => !patternOf(one)),
+    patterns: entriesIn(text).flatMap((one) => patternOf(one) ?? []),
+  });
+  const type = (/** @type {Changed} */ { target: { value } }) => {
+    const all = [...patterns.filter((one) => !isBlock(one)), ...read(value).patterns];
     setTyped(value);
-    change(entriesIn(value));
+    change({ ...read(value), patterns: all.length ? all : draft.patterns && [] });
   };
-  const text = `${entriesIn(typed)}` === `${numbers}` ? typed : numbers.join(", ");
+  const shown = numbersOf({ numbers, patterns: patterns.filter(isBlock) });
+  const text = `${numbersOf(read(typed))}` === `${shown}` ? typed : shown.join(", ");
   return html`
     <label class="field numbers">${t`Extension and outside numbers`}<input value=${text}
-      placeholder="100, +44 20 7946 0100" onInput=${type} /></label>`;
+      placeholder="100, +44 20 7946 0100, +44 20 7946 02XX" onInput=${type} /></label>`;
 }
 
 /** @param {{ step: Step, close: () => void, remove: () => void, children: View }} properties */

@@ -39,15 +39,10 @@ export function useQuestion(flow, things) {
       onInput=${({ target }) => target.value && set({ [type]: target.value })} />`;
   const weekdays = WEEKDAYS.map((_, one) => [`${one}`, t`on ${dayName(one, "long")}`]);
   const days = [["now", t`now`], ...weekdays, ["date", t`on a date`]];
-  const menu = (/** @type {string[]} */ own, /** @type {number} */ place) => {
-    const options = [
-      ["", t`and presses nothing`],
-      ...own.map((key) => [key, t`and presses ${key}`]),
-    ];
-    return choice(t`Key`, own.includes(keys[place]) ? keys[place] : "", options, (key) =>
+  const fork = ({ label, options, chosen }, /** @type {number} */ place) =>
+    choice(label, chosen, options, (key) =>
       set({ keys: Object.assign(keys.slice(0, place), { [place]: key }) }),
     );
-  };
   const answers = [
     ["true", t`and somebody answers`],
     ["false", t`and nobody answers`],
@@ -57,7 +52,7 @@ export function useQuestion(flow, things) {
       ${t`If somebody calls`} ${choice(t`Day`, day, days, (chosen) => set({ day: chosen }))}
       ${day === "date" && field("date", t`Date`, date)}
       ${day !== "now" && field("time", t`Time`, time)}
-      ${course.menus.map(menu)}
+      ${course.forks.map(fork)}
       ${choice(t`Answer`, `${isAnswered}`, answers, (is) => set({ isAnswered: is === "true" }))}
       <strong role="status">${answer ? course.sentence : "…"}</strong>
     </div>`;

@@ -10,7 +10,8 @@ import { completed, faultOf } from "./steps.js";
 export const CONFLICT = 409;
 
 /** What the editor changes. @param {Doc} callflow @returns {Draft} */
-export const draftOf = ({ name = "", numbers = [], flow }) => ({
+export const draftOf = ({ name = "", numbers = [], flow, ...rest }) => ({
+  ...rest,
   name,
   numbers,
   flow: flow?.module ? completed(flow) : undefined,

@@ -6,24 +6,74 @@ import { GroupForm } from "../forms/group.js";
 import { MailboxForm } from "../forms/mailbox.js";
 import { QueueForm } from "../forms/queue.js";
 import { TIME_FORMS, timeKinds } from "../forms/times.js";
+import { homeOf } from "../homes.js";
 import { aboutTimes } from "../hours.js";
+import { Problems } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Dialog } from "../parts/layers.js";
+import { labelAt } from "../parts/warnings.js";
+import { collectionOf } from "../schema/all.js";
+import { Fields, Group } from "../schema/fields.js";
+import { MODULE, settingsOf } from "../schema/read.js";
 import { html, useState } from "../ui.js";
-import { t } from "../words.js";
+import { t, translated } from "../words.js";
+import { Branches, NOBODY } from "./branches.js";
 import { put } from "./edit.js";
-import { KEYS, greetingOf, handOversOf, kindOf, membersOf, ringTime, rulesIn } from "./steps.js";
+import { schemaOf } from "./modules.js";
+import { KEYS, greetingOf, kindOf, membersOf, ringTime, rulesIn } from "./steps.js";
 
 /** @typedef {{ step: Step, things: Things, change: (step: Step) => void }} Setting */
-
-/** What a new branch begins with. */
-const NOBODY = { module: "ring_group", data: { endpoints: [] }, children: {} };
 
 /** @param {Step} step @param {object} data */
 const withData = (step, data) => ({ ...step, data: { ...step.data, ...data } });
 
-/** @param {Setting} setting */
-export function Settings(setting) {
+/** @param {Setting & { problems: Record<string, string> }} setting */
+export function Settings({ problems, ...setting }) {
+  const { step, change } = setting;
+  const [{ id, about }, schema] = [kindOf(step), schemaOf(step.module)];
+  if (!schema) return html`<p class="warnings">${t`Calls skip this step.`} ${problems[""]}</p>`;
+  const [path, known] = [[MODULE + step.module], Object.fromEntries(settingsOf(schema))];
+  const problem = (/** @type {string[]} */ [field, why]) => {
+    const [name] = field.split(".");
+    const { [name]: value, ...data } = step.data;
+    if (known[name] && !id) return undefined;
+    // What has no effect has no field, so it can only be removed.
+    return html`
+      <p class="warnings">
+        <strong>${labelAt(schema, field)}</strong> ${why}${" "}
+        <button hidden=${name in known || value === undefined}
+          onClick=${() => change({ ...step, data })}>${t`Remove`}</button>
+      </p>`;
+  };
+  const [type, ...others] = ((!id || id === "menu") && known.id?.["x-refers-to"]?.types) || [];
+  const page = type && !others.length && type !== "media" && homeOf(collectionOf(type));
+  const title = translated(known.id?.title);
+  const generated = html`
+    <div class="fields">
+      <${Problems.Provider} value=${problems}>
+        <${Fields} schema=${schema} value=${step.data} path=${path}
+          change=${(data = {}) => change({ ...step, data })} />
+      </${Problems.Provider}>
+      ${
+        page &&
+        html`<a class="link" href="${page}/${step.data.id ?? "new"}">
+          ${step.data.id ? t`${title}: all settings` : t`${title}: add a new one`}</a>`
+      }
+      ${id !== "stream" && html`<${Branches} ...${setting} />`}
+    </div>`;
+  return html`
+    ${Object.entries(problems).map(problem)}
+    ${
+      id
+        ? html`
+          <${Common} ...${setting} />
+          <${Group} kind="advanced" label=${t`Advanced`} path=${path}>${generated}</${Group}>`
+        : html`<p class="hint">${about}.</p>${generated}`
+    }`;
+}
+
+/** The hand-made form. @param {Setting} setting */
+function Common(setting) {
   const { step, things, change } = setting;
   const { id, refers, text } = kindOf(step);
   const set = (/** @type {object} */ data) => change(withData(step, data));
@@ -48,10 +98,7 @@ export function Settings(setting) {
         <input type="email" multiple value=${step.data.emails?.join(", ") ?? ""}
           onChange=${(event) => set({ emails: entriesIn(event.target.value) })} /></label>`;
   }
-  if (id) return undefined;
-  return html`
-    <p class="hint">${t`The console keeps this step as it is.`}</p>
-    <pre>${JSON.stringify(step.data, undefined, 1)}</pre>`;
+  return undefined;
 }
 
 /** @param {{ label: View, isOn: unknown, toggle: (isOn: boolean) => void }} properties */
@@ -124,9 +171,10 @@ function Choice({ collection, things, value, choose }) {
 function Ring({ step, things, change }) {
   const [members, seconds] = [membersOf(step), ringTime(step)];
   const ring = (/** @type {Doc[]} */ endpoints, data = {}) => {
-    // The step of a person stays what it is while only that person rings.
-    if (endpoints.length === 1 && step.module !== "ring_group" && endpoints[0].id === step.data.id)
-      return change(withData(step, data));
+    // The step of a person or phone keeps its module while only one rings. A phone has no strategy.
+    const isSame = endpoints.length === 1 && endpoints[0].endpoint_type === step.module;
+    if (isSame && !(data.strategy && step.module === "device"))
+      return change(withData(step, { ...data, id: endpoints[0].id }));
     const kept = step.module === "ring_group" ? step.data : { timeout: seconds };
     const all = endpoints.map((one) => ({
       ...one,
@@ -144,12 +192,13 @@ function Ring({ step, things, change }) {
       toggle=${(isOn) => (isOn ? add(id, type) : ring(members.filter((one) => one.id !== id)))} />`;
   const { groups, people, devices } = things.lists;
   const isMember = (/** @type {Doc} */ { id }) => members.some((one) => one.id === id);
+  const isOffered = (/** @type {Doc} */ phone) => !phone.owner_id || step.module === "device";
   const gone = members.filter(({ id }) => !things.get(id)).map(({ id }) => ({ id, name: "…" }));
   return html`
     <fieldset class="choices">
       <legend>${t`Who rings`}</legend>
       ${gone.map(row("user"))}${groups.map(row("group"))}${people.map(row("user"))}
-      ${devices.filter((one) => !one.owner_id || isMember(one)).map(row("device"))}
+      ${devices.filter((one) => isOffered(one) || isMember(one)).map(row("device"))}
     </fieldset>
     <div class="buttons">
       <${Opening} Form=${GroupForm} text=${t`Add a ring group`}
@@ -184,30 +233,11 @@ function Menu({ step, things, change }) {
 
 /** @param {Setting} setting */
 function Program({ step, change }) {
-  const add = (/** @type {SubmitEvent & { target: HTMLFormElement }} */ event) => {
-    event.preventDefault();
-    const branch = event.target.branch.value;
-    change(put(step, [branch], step.children[branch] ?? NOBODY));
-    event.target.reset();
-  };
-  const row = (/** @type {string} */ branch) => html`
-    <${Check} key=${branch} label=${branch} isOn
-      toggle=${() => change(put(step, [branch], undefined))} />`;
   return html`
     <label class="field">${t`Address of the application`}
       <input type="url" placeholder="wss://" value=${step.data.url ?? ""}
         onInput=${(event) => change(withData(step, { url: event.target.value.trim() }))} /></label>
-    ${
-      step.module === "stream" &&
-      html`
-      ${handOversOf(step).map(row)}
-      <form class="fields" onSubmit=${add}>
-        <label class="field">${t`Where it can hand callers over to`}
-          <input name="branch" required pattern=${"[A-Za-z][\\w\\-]{0,31}"} placeholder="sales" />
-        </label>
-        <div class="buttons"><button>${t`Add`}</button></div>
-      </form>`
-    }`;
+    ${step.module === "stream" && html`<${Branches} step=${step} change=${change} />`}`;
 }
 
 /** @param {Setting} setting */

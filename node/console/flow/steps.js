@@ -1,6 +1,8 @@
-// The kinds of steps, in plain words. docs/office/callflows.md describes their modules.
+// The kinds of steps that have a hand-made form. modules.js makes the others from the schema.
 import { aboutTimes } from "../hours.js";
-import { list, t } from "../words.js";
+import { SYNONYMS } from "../search/synonyms.js";
+import { list, t, translated } from "../words.js";
+import { LOOKS, branchesOf, generatedKind, modules, schemaOf } from "./modules.js";
 
 export const KEYS = [..."123456789*0#"];
 
@@ -18,7 +20,7 @@ export function membersOf({ module, data }) {
 
 /** @param {Step} step */
 export const ringTime = (step) =>
-  Number(membersOf(step)[0]?.timeout ?? step.data.timeout ?? RINGING_S);
+  Number((step.data.endpoints?.[0] ?? step.data).timeout ?? RINGING_S);
 
 /** @param {Step} step @param {Things} things */
 function ringing(step, things) {
@@ -56,14 +58,14 @@ function armsOfHours(step, things) {
 
 /** @param {Step} step @returns {Arm[]} */
 function armsOfMenu({ children = {} }) {
-  const others = { max_retries: t`Invalid input`, _: t`Anything else` };
+  const { timeout, ...others } = branchesOf("menu");
   const keys = Object.keys(children).filter((branch) => /^[\d*#]+$/.test(branch));
   const place = (/** @type {string} */ key) => KEYS.indexOf(key[0]);
   return [
     ...keys
       .toSorted((one, other) => place(one) - place(other))
       .map((branch) => ({ branch, label: t`Presses ${branch}` })),
-    { branch: "timeout", label: t`Presses nothing`, empty: t`The menu repeats` },
+    { branch: "timeout", label: timeout, empty: t`The menu repeats` },
     ...Object.keys(others)
       .filter((branch) => children[branch])
       .map((branch) => ({ branch, label: others[branch] })),
@@ -71,7 +73,7 @@ function armsOfMenu({ children = {} }) {
 }
 
 /** Where a program can hand the caller over to. @param {Step} step */
-export const handOversOf = ({ children = {} }) =>
+const handOversOf = ({ children = {} }) =>
   Object.keys(children).filter((branch) => !["_", "failed"].includes(branch));
 
 /** @param {Step} step @returns {Arm[]} */
@@ -85,18 +87,17 @@ const armsOfStream = (step) => [
 const wrongUrl = ({ data }) =>
   !/^wss?:\/\/\S+$/.test(data.url ?? "") && t`Enter an address that begins with wss://.`;
 
-/** @returns {Record<string, Kind>} */
-export const kinds = () => ({
+/** @type {Record<string, Omit<Kind, "name">>} */
+const KINDS = {
   ring: {
     modules: ["ring_group", "user", "device"],
     data: { endpoints: [], timeout: RINGING_S },
     icon: "call",
     tone: "people",
-    name: t`Ring people`,
     about: t`One or more phones, at once or in turn`,
     title: (step, things) => t`Ring ${ringing(step, things)}`,
     detail: (step) =>
-      step.data.strategy === "single"
+      ["single", "weighted_random"].includes(step.data.strategy)
         ? t`in turn, ${ringTime(step)} seconds each`
         : t`for ${ringTime(step)} seconds`,
     after: t`Nobody answers`,
@@ -111,7 +112,6 @@ export const kinds = () => ({
     refers: "queues",
     icon: "queue",
     tone: "people",
-    name: t`Wait in a queue`,
     about: t`Music until an agent is free`,
     title: (step, things) => t`Wait in the queue ${named(step, things)}`,
     after: t`Nobody is free`,
@@ -122,7 +122,6 @@ export const kinds = () => ({
     text: "to_did",
     icon: "outside",
     tone: "people",
-    name: t`Call an outside number`,
     about: t`Such as a mobile phone`,
     title: ({ data }) => (data.to_did ? t`Call ${data.to_did}` : t`Call the dialled number`),
     after: t`Nobody answers`,
@@ -130,12 +129,12 @@ export const kinds = () => ({
   },
   voicemail: {
     modules: ["voicemail"],
-    fits: ({ data }) => data.action !== "check",
+    fits: ({ data }) => data.action !== "check" && "id" in data,
+    data: { id: "" },
     refers: "vmboxes",
     icon: "voicemail",
     tone: "talk",
     isLast: true,
-    name: t`Send to voicemail`,
     about: t`Into a mailbox`,
     title: (step, things) => t`Voicemail for ${named(step, things)}`,
     does: (step, things) => t`leaves a message for ${named(step, things)}`,
@@ -146,7 +145,6 @@ export const kinds = () => ({
     icon: "fax",
     tone: "talk",
     isLast: true,
-    name: t`Receive a fax`,
     about: t`As a PDF, here and by email`,
     title: () => t`Receive a fax`,
     detail: ({ data }) => data.emails?.join(", "),
@@ -157,7 +155,6 @@ export const kinds = () => ({
     icon: "pulse",
     tone: "talk",
     isLast: true,
-    name: t`Echo`,
     about: t`For probes, and for testing a phone`,
     title: () => t`Send the audio back`,
     says: () => t`the caller hears an echo`,
@@ -168,7 +165,6 @@ export const kinds = () => ({
     refers: "media",
     icon: "sound",
     tone: "talk",
-    name: t`Play a greeting`,
     about: t`Such as “We are closed”`,
     title: (step, things) => t`Play “${named(step, things)}”`,
     does: (step, things) => t`hears “${named(step, things)}”`,
@@ -177,7 +173,6 @@ export const kinds = () => ({
     modules: ["menu"],
     icon: "menu",
     tone: "choose",
-    name: t`Menu (IVR)`,
     about: t`Press 1 for this, 2 for that`,
     title: () => t`Menu (IVR)`,
     detail: (step, things) => t`“${things.name(greetingOf(step, things))}”`,
@@ -195,18 +190,18 @@ export const kinds = () => ({
     data: { rules: [] },
     icon: "clock",
     tone: "choose",
-    name: t`Time condition`,
     about: t`Opening hours, holidays, night service`,
     title: () => t`Time condition`,
     arms: armsOfHours,
   },
   conference: {
     modules: ["conference"],
+    fits: ({ data }) => "id" in data,
+    data: { id: "" },
     refers: "conferences",
     icon: "room",
     tone: "talk",
     isLast: true,
-    name: t`Join a conference`,
     about: t`A room where callers meet`,
     title: (step, things) => t`Join the conference ${named(step, things)}`,
     does: (step, things) => t`joins the conference ${named(step, things)}`,
@@ -217,7 +212,6 @@ export const kinds = () => ({
     data: { action: "start", announce: true },
     icon: "record",
     tone: "talk",
-    name: t`Record the call`,
     about: t`From here on`,
     title: () => t`Record the call`,
     detail: ({ data }) => (data.announce ? t`and tell the caller` : ""),
@@ -228,20 +222,19 @@ export const kinds = () => ({
     data: { url: "" },
     icon: "hook",
     tone: "talk",
-    name: t`Connect to an application`,
     about: t`Such as an AI agent`,
     title: () => t`Connect to an application`,
     detail: ({ data }) => data.url,
     arms: armsOfStream,
+    forks: true,
     wrong: wrongUrl,
-    does: () => t`talks to an application`,
+    says: () => t`the call goes to an application`,
   },
   listen: {
     modules: ["listen"],
     data: { url: "" },
     icon: "hook",
     tone: "talk",
-    name: t`Stream audio to an application`,
     about: t`Such as for a transcript`,
     title: () => t`Stream audio to an application`,
     detail: ({ data }) => data.url,
@@ -254,7 +247,6 @@ export const kinds = () => ({
     icon: "route",
     tone: "choose",
     isLast: true,
-    name: t`Go to another call flow`,
     about: t`Use its steps`,
     title: (step, things) => t`Go to ${named(step, things)}`,
     says: (step, things) => t`the call continues with ${named(step, things)}`,
@@ -267,31 +259,50 @@ export const kinds = () => ({
     icon: "route",
     tone: "choose",
     isLast: true,
-    name: t`Dial another number`,
     about: t`As if the caller had dialled it`,
     title: ({ data }) => t`Dial ${data.target || "…"}`,
     wrong: ({ data }) => !data.target && t`Enter a number.`,
-    says: ({ data }) => t`the call continues with ${data.target}`,
+    says: ({ data }, things) =>
+      things.isVacant(data.target)
+        ? t`the call fails, because nobody has the extension ${data.target}`
+        : t`the call continues with ${data.target || "…"}`,
   },
   hangup: {
     modules: ["hangup"],
     icon: "hangup",
     tone: "end",
     isLast: true,
-    name: t`Hang up`,
     about: t`The call ends`,
     title: () => t`Hang up`,
     says: () => t`the call ends`,
   },
-});
+};
 
-/** Other modules stay as they are, and show their settings. @param {Step} step @returns {Kind} */
+/** @param {Step} step @returns {Kind} */
 export function kindOf(step) {
   const fits = ([, kind]) => kind.modules.includes(step.module) && (kind.fits?.(step) ?? true);
-  const [id, kind] = Object.entries(kinds()).find(fits) ?? [];
-  const name = step.module.replaceAll("_", " ");
-  const other = { modules: [], icon: "more", tone: "end", name, about: "", title: () => name };
-  return id ? { ...kind, id } : { ...other, says: () => t`the special step “${name}” runs` };
+  const [id, kind] = Object.entries(KINDS).find(fits) ?? [];
+  return id ? { ...kind, id, name: translated(schemaOf(step.module)?.title) } : generatedKind(step);
+}
+
+/** Every module by category, the common ones first. @returns {(Kind & Findable)[]} */
+export function palette() {
+  const common = new Map(Object.values(KINDS).map((kind) => [kind.modules[0], kind]));
+  const entry = (/** @type {string} */ module, own = {}) => {
+    const { title, "x-category": category } = schemaOf(module);
+    const kind = { ...generatedKind({ module, data: {} }), ...own };
+    const terms =
+      kind.name === translated(title) ? [title, ...(SYNONYMS[title]?.split(", ") ?? [])] : [];
+    return { ...kind, terms, category, heading: translated(category), hint: kind.about };
+  };
+  const all = [
+    ...[...new Set([...common.keys(), ...modules()])].map((one) => entry(one, common.get(one))),
+    entry("transfer", {
+      name: t`Dial the extension at the end of the number`,
+      about: t`For a block of DIDs`,
+    }),
+  ];
+  return Object.keys(LOOKS).flatMap((own) => all.filter(({ category }) => category === own));
 }
 
 /** What a step lacks. @param {Step} step @param {Things} things */
@@ -303,12 +314,17 @@ export function faultOf(step, things) {
 
 /** The branches of a step side by side, if it has several. @returns {Arm[] | undefined} */
 export function armsOf(/** @type {Step} */ step, /** @type {Things} */ things) {
-  const { arms, after } = kindOf(step);
+  const [{ arms, after, forks }, { children = {} }] = [kindOf(step), step];
   if (arms) return arms(step, things);
-  const labels = { USER_BUSY: t`Busy`, NO_ANSWER: t`Nobody answers` };
-  const others = Object.keys(step.children ?? {}).filter((branch) => branch !== "_");
-  const own = others.map((branch) => ({ branch, label: labels[branch] ?? branch }));
-  return own.length ? [...own, { branch: "_", label: after ? t`Otherwise` : t`Then` }] : undefined;
+  const { _: rest = t`Then`, ...fixed } = branchesOf(step.module);
+  const labels = { NO_ANSWER: t`Nobody answers`, ...fixed };
+  const others = Object.keys({ ...(forks && fixed), ...children }).filter((one) => one !== "_");
+  const empty = children._ && t`As for “${rest}”`;
+  const own = others.map((branch) => ({ branch, label: labels[branch] ?? branch, empty }));
+  // Fixed branches, such as match and nomatch, cover every call.
+  if (forks && Object.keys(fixed).length && !children._) return own;
+  const last = { branch: "_", label: after ? t`Otherwise` : rest };
+  return own.length || forks ? [...own, last] : undefined;
 }
 
 /** Programs leave out empty parts of a step. @param {Step} step @returns {Step} */

@@ -2,12 +2,16 @@
 import { useDocuments } from "../documents.js";
 import { useTimes } from "../hours.js";
 import { nameOf, usePeople } from "../lists.js";
+import { useDangling } from "../parts/used-by.js";
+import { useSchemas } from "../schema/all.js";
 
 const COLLECTIONS = [
   "callflows",
   "conferences",
   "devices",
+  "directories",
   "groups",
+  "lists",
   "media",
   "menus",
   "queues",
@@ -19,8 +23,11 @@ export function useThings() {
   const lists = Object.fromEntries(COLLECTIONS.map((name) => [name, useDocuments(name)]));
   lists.people = usePeople()?.map((person) => ({ ...person, name: nameOf(person) }));
   lists.times = useTimes();
-  if (Object.values(lists).includes(undefined)) return undefined;
+  const dangling = useDangling();
+  if (!useSchemas() || Object.values(lists).includes(undefined)) return undefined;
   const all = new Map(Object.values(lists).flatMap((list) => list.map((one) => [one.id, one])));
   const get = (/** @type {string} */ id) => all.get(id);
-  return { lists, get, name: (id) => get(id)?.name || get(id)?.numbers?.[0] || "…" };
+  const isVacant = (/** @type {string} */ number) =>
+    dangling.some((one) => one.number === number && one.path.startsWith("flow"));
+  return { lists, get, isVacant, name: (id) => get(id)?.name || get(id)?.numbers?.[0] || "…" };
 }

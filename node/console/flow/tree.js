@@ -16,6 +16,7 @@ const ARROWS = { ArrowUp: [0, -1], ArrowDown: [0, 1], ArrowLeft: [-1, 0], ArrowR
  * @typedef {object} Editing
  * @property {Step | undefined} flow
  * @property {Things} things
+ * @property {(step: Step) => Record<string, string>} problemsOf
  * @property {Set<string>} places
  * @property {string[] | undefined} chosen
  * @property {(place: string[]) => void} choose
@@ -112,7 +113,9 @@ function Branch({ tree, place, label, empty }) {
 /** @param {Part} properties */
 function Step({ tree, place }) {
   const [step, name, { things }] = [at(tree.flow, place), key(place), tree];
-  const [kind, arms, fault] = [kindOf(step), armsOf(step, things), faultOf(step, things)];
+  const [kind, arms] = [kindOf(step), armsOf(step, things)];
+  const fault = faultOf(step, things) || Object.values(tree.problemsOf(step))[0];
+  const detail = step.data.skip_module ? t`Calls skip this step.` : kind.detail?.(step, things);
   const arm = (/** @type {Arm} */ { branch, label, detail, empty }) => html`
     <div class="arm" key=${branch} role="group" aria-label=${label}
       data-on=${tree.places.has(key([...place, branch]))}>
@@ -126,13 +129,14 @@ function Step({ tree, place }) {
       <span class="badge ${kind.tone}"><${Icon} name=${kind.icon} size="16" /></span>
       <span>
         <strong>${kind.title(step, things)}</strong>
-        <small class=${fault ? "fault" : ""}>${fault || kind.detail?.(step, things)}</small>
+        <small class=${fault ? "fault" : ""}>${fault || detail}</small>
       </span>
     </button>
     ${
       arms
         ? html`<div class="stem" /><div class="arms">${arms.map(arm)}</div>`
         : (!kind.isLast || step.children._) &&
-          html`<${Branch} tree=${tree} place=${[...place, "_"]} label=${kind.after} />`
+          html`<${Branch} tree=${tree} place=${[...place, "_"]}
+            label=${kind.after ?? kind.failure} />`
     }`;
 }

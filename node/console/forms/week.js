@@ -27,7 +27,8 @@ async function saveWeek(times, name, week) {
   const set = await save("temporal_rules_sets", times?.id, { name, temporal_rules: ids });
   // Another program may use a rule that has a name of its own.
   const old = (times?.members ?? []).filter((rule) => rule.name === times.name);
-  await Promise.all(old.map(({ id }) => ask("DELETE", pathOf("temporal_rules", id))));
+  // The node refuses to delete a rule that something else uses.
+  await Promise.allSettled(old.map(({ id }) => ask("DELETE", pathOf("temporal_rules", id))));
   await reread("temporal_rules");
   return set;
 }

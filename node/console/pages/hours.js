@@ -3,8 +3,9 @@ import { remove, save, useDocuments } from "../documents.js";
 import { nightState, switchesOf } from "../forms/night.js";
 import { TIME_FORMS, timeKinds } from "../forms/times.js";
 import { aboutTimes, useApplying, useTimes } from "../hours.js";
-import { Collection, Deletion, useUsers } from "../parts/collection.js";
+import { Collection, Deletion } from "../parts/collection.js";
 import { Refused, useAction } from "../parts/form.js";
+import { UsedBy } from "../parts/used-by.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
@@ -36,29 +37,21 @@ export function Hours({ id }) {
 function Details({ document: times, kind, saved }) {
   const [Form, callflows] = [TIME_FORMS[kind], useDocuments("callflows") ?? []];
   const switches = times ? switchesOf(callflows, times.id) : [];
-  const users = useUsers(times?.id).filter((one) => switches.every(({ id }) => id !== one.id));
   const afterwards = async () => {
     const own = times.members.filter(({ id, name }) => id !== times.id && name === times.name);
     for (const { id } of own) await remove("temporal_rules", id);
     for (const { id } of switches.filter((one) => one.featurecode)) await remove("callflows", id);
   };
   const unused = t`No number uses it. Add the step “Time condition” to one.`;
-  const link = (/** @type {Doc} */ { id, name }) =>
-    html`${" "}<a class="link" href="/numbers/${id}">${name}</a>`;
   const deletion = html`<${Deletion} collection=${times?.collection} document=${times} back="/hours"
     afterwards=${afterwards} />`;
   return html`
-    ${
-      times &&
-      html`
-      <p>
-        ${users.length ? t`Used by:` : unused}${users.map(link)}
-      </p>`
-    }
+    <${UsedBy} collection=${times?.collection} id=${times?.id} unused=${unused}
+      except=${switches.map(({ id }) => id)} />
     ${
       Form
         ? html`<${Form} document=${times} saved=${saved} beside=${deletion} />`
-        : html`<p>${t`Another application created this rule. Change it there.`}</p>
+        : html`<p>${t`Change this rule under “Advanced”.`}</p>
           <div class="buttons">${deletion}</div>`
     }`;
 }

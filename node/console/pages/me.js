@@ -10,6 +10,7 @@ import { Waiting } from "../parts/layers.js";
 import { CallBack, MessageList } from "../parts/messages.js";
 import { OwnLogin } from "../parts/own-login.js";
 import { SoftphoneSwitch } from "../parts/softphone.js";
+import { WithAdvanced } from "../schema/form.js";
 import { session } from "../session.js";
 import { isSoftphone } from "../softphone.js";
 import { useAnswer } from "../store.js";
@@ -22,6 +23,11 @@ const MISSED_MAX = 8;
 
 /** @param {Doc[] | undefined} documents */
 const own = (documents) => documents?.filter(({ owner_id }) => owner_id === session.owner_id);
+
+/** @param {string} collection @param {Doc} document @param {string} label */
+const advanced = (collection, document, label) => html`
+  <${WithAdvanced} key=${document.id} ...${{ collection, document, label }}
+    path=${pathOf(collection, document.id)} />`;
 
 export function Me() {
   const { data: user, refusal } = useAnswer(pathOf("users", session.owner_id), 15);
@@ -44,7 +50,11 @@ export function Me() {
       <${EmailProblem} mailbox=${boxes[0]} />
       <${MessageList} mailboxes=${boxes.map(({ id }) => id)} />
       <h2>${t`Settings`}</h2>
-      <div class="card"><${Settings} user=${user} box=${boxes[0]} /></div>
+      <${WithAdvanced} collection="users" path=${pathOf("users", user.id)} document=${user}>
+        <div class="card"><${Settings} user=${user} box=${boxes[0]} /></div>
+      </${WithAdvanced}>
+      ${boxes.map((one) => advanced("vmboxes", one, t`Mailbox ${one.mailbox}`))}
+      ${deskPhones.map((it) => advanced("devices", it, t`Phone ${it.sip?.username ?? it.name}`))}
       <${OwnLogin} />
     </div>`;
 }

@@ -5,14 +5,16 @@ import { useDocuments } from "../documents.js";
 import { courseOf } from "../flow/course.js";
 import { all } from "../flow/edit.js";
 import { Editor } from "../flow/editor.js";
+import { numbersOf } from "../flow/numbers.js";
 import { draftOf } from "../flow/saving.js";
-import { faultOf } from "../flow/steps.js";
+import { faultOf, palette } from "../flow/steps.js";
 import { useThings } from "../flow/things.js";
 import { useApplying } from "../hours.js";
 import { Field, Form } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Dialog, Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
+import { Dangling } from "../parts/used-by.js";
 import { account, below } from "../session.js";
 import { refresh, useData } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -24,6 +26,16 @@ export function Numbers({ id }) {
   return callflows ? html`<${Loaded} id=${id} callflows=${callflows} />` : html`<${Waiting} />`;
 }
 
+/** The address can name its number, and the search its first step. */
+function newCallflow() {
+  const { number, step } = Object.fromEntries(new URLSearchParams(location.search));
+  const kind = step && palette()[+step];
+  return {
+    numbers: number ? [number] : [],
+    flow: kind && { module: kind.modules[0], data: kind.data },
+  };
+}
+
 /**
  * The list does not wait for what the steps name, which takes longer in a large office.
  * @param {{ id?: string, callflows: Doc[] }} properties
@@ -32,9 +44,9 @@ function Loaded({ id, callflows }) {
   const things = useThings();
   if (!id) return html`<${List} callflows=${callflows} things=${things} />`;
   if (!things) return html`<${Waiting} />`;
-  const number = new URLSearchParams(location.search).get("number");
-  const callflow = id === "new" ? { numbers: number ? [number] : [] } : things.get(id);
-  if (callflow) return html`<${Editor} key=${id} callflow=${callflow} things=${things} />`;
+  const callflow = id === "new" ? newCallflow() : things.get(id);
+  if (callflow)
+    return html`<${Editor} key=${id + location.search} callflow=${callflow} things=${things} />`;
   return html`
     <div class="page">
       <header class="head"><div><h1>${t`Numbers`}</h1><p>${t`This was deleted.`}</p></div></header>
@@ -52,7 +64,7 @@ function List({ callflows, things }) {
     one.owner_id ? "personal" : "shared",
   );
   const draw = (/** @type {Doc} */ callflow) => {
-    const { name, numbers, flow } = draftOf(callflow);
+    const [{ name, flow }, numbers] = [draftOf(callflow), numbersOf(callflow)];
     const isBroken = things && all(flow).some(([step]) => faultOf(step, things));
     return html`
       <a href="/numbers/${callflow.id}">
@@ -63,9 +75,9 @@ function List({ callflows, things }) {
         </span>
       </a>`;
   };
-  const rowOf = (/** @type {Doc} */ { name = "", numbers = [] }) => ({
+  const rowOf = (/** @type {Doc} */ { name = "", ...callflow }) => ({
     name,
-    about: numbers.join(" "),
+    about: numbersOf(callflow).join(" "),
   });
   const listing = (/** @type {Doc[]} */ items) =>
     items.length > 0 &&
@@ -86,6 +98,7 @@ function List({ callflows, things }) {
           <${Icon} name="plus" size="16" />${t`Add a number`}
         </a>
       </header>
+      <${Dangling} />
       ${idle.length > 0 && html`<ul class="rows numbers">${idle.map(idleRow)}</ul>`}
       ${listing(shared)}
       ${

@@ -4,6 +4,7 @@ import { MediaField } from "../parts/choices.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { dialled } from "../parts/sender.js";
+import { WithAdvanced } from "../schema/form.js";
 import { account, below, isOperator, openAccount } from "../session.js";
 import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
@@ -49,40 +50,44 @@ export function Office() {
     LANGUAGES.includes(code) ? names.of(code.slice(0, 2)) : code,
   ]);
   const most = limits?.resource_consuming_calls;
+  const form = html`
+    <div class="card">
+      <${Form} submit=${save} button=${t`Save`}>
+        <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
+        <${ZoneField} initial=${account.timezone ?? "UTC"} />
+        <${Field} name="language" label=${t`Language of prompts and desk phones`}
+          options=${[["", t`Default`], ...languages]} initial=${account.language} />
+        <${MediaField} name="music" label=${t`Music on hold`} none=${t`The switch's own music`}
+          initial=${account.music_on_hold?.media_id} />
+        <${Field} name="number" type="tel" label=${t`Main number`}
+          pattern=${"\\+[\\d \\(\\)\\/\\-]{6,}"}
+          initial=${account.caller_id?.external?.number}
+          hint=${t`The caller ID of outside calls.
+            Write it like +44 20 7946 0100.`} />
+        <${Field} name="max_connect_failures" type="number" min="0" max="1000"
+          label=${t`Missed callers before an agent is logged out`}
+          initial=${account.max_connect_failures} hint=${t`Empty means never.`} />
+        <${Field} name="registrar" label=${t`Address of the switch`}
+          initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
+          hint=${t`New phones connect to it.
+            Only needed if the switch is behind a NAT or a proxy.`} />
+        <${Field} name="backup" label=${t`Backup proxy`}
+          initial=${account.provision?.backup_registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
+          hint=${t`Phones get this address instead of the backup switch’s.`} />
+        ${
+          limits &&
+          html`
+          <${Field} name="resource_consuming_calls" type="number" min="0"
+            label=${t`Concurrent outside calls`} initial=${most >= 0 ? most : ""}
+            hint=${t`This limits what a stolen password can cost. Empty means no limit.`} />`
+        }
+      </${Form}>
+    </div>`;
   return html`
     <div class="page narrow">
       <header class="head"><div><h1>${t`Settings`}</h1></div></header>
-      <div class="card">
-        <${Form} submit=${save} button=${t`Save`}>
-          <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
-          <${ZoneField} initial=${account.timezone ?? "UTC"} />
-          <${Field} name="language" label=${t`Language of prompts and desk phones`}
-            options=${[["", t`Default`], ...languages]} initial=${account.language} />
-          <${MediaField} name="music" label=${t`Music on hold`} none=${t`The switch's own music`}
-            initial=${account.music_on_hold?.media_id} />
-          <${Field} name="number" type="tel" label=${t`Main number`}
-            pattern=${"\\+[\\d \\(\\)\\/\\-]{6,}"}
-            initial=${account.caller_id?.external?.number}
-            hint=${t`The caller ID of outside calls.
-              Write it like +44 20 7946 0100.`} />
-          <${Field} name="max_connect_failures" type="number" min="0" max="1000"
-            label=${t`Missed callers before an agent is logged out`}
-            initial=${account.max_connect_failures} hint=${t`Empty means never.`} />
-          <${Field} name="registrar" label=${t`Address of the switch`}
-            initial=${account.provision?.registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
-            hint=${t`New phones connect to it.
-              Only needed if the switch is behind a NAT or a proxy.`} />
-          <${Field} name="backup" label=${t`Backup proxy`}
-            initial=${account.provision?.backup_registrar} pattern=${"[\\w.:\\[\\]\\-]+"}
-            hint=${t`Phones get this address instead of the backup switch’s.`} />
-          ${
-            limits &&
-            html`
-            <${Field} name="resource_consuming_calls" type="number" min="0"
-              label=${t`Concurrent outside calls`} initial=${most >= 0 ? most : ""}
-              hint=${t`This limits what a stolen password can cost. Empty means no limit.`} />`
-          }
-        </${Form}>
-      </div>
+      <${WithAdvanced} collection="accounts" path="/v2/accounts/${account.id}" document=${account}>
+        ${form}
+      </${WithAdvanced}>
     </div>`;
 }

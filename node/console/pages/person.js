@@ -1,7 +1,7 @@
 // One form for a person: name, numbers, mailbox and rights. Below it, the phones.
 import { go } from "../address.js";
 import { ask } from "../api.js";
-import { entriesIn } from "../documents.js";
+import { entriesIn, forceDeletion, pathOf } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePhoneStates } from "../lists.js";
 import { Copy } from "../parts/copy.js";
@@ -9,6 +9,8 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Confirm, Panel, Waiting } from "../parts/layers.js";
 import { PhoneZoneField } from "../parts/phone-servers.js";
 import { PhoneSetup, Ring } from "../parts/phone-setup.js";
+import { UsedBy } from "../parts/used-by.js";
+import { WithAdvanced } from "../schema/form.js";
 import { below, changeLogin, session } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
@@ -60,11 +62,14 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       ${unassigned && html`<p role="alert">${warning}</p>`}
       ${phone && html`<${PhoneSetup} key=${phone.password} phone=${phone} pin=${pin} />`}
       ${!phone && pin && html`<p role="status">${t`Mailbox PIN`} <${Copy} text=${pin} /></p>`}
+      <${UsedBy} collection="users" id=${id} />
       <${Phones} person=${person} path=${path} shown=${phone?.id} show=${setPhone} />
       <${PersonLogin} person=${person} path=${path} />
       <h3>${t`Settings`}</h3>
-      <${PersonForm} person=${person} save=${change}
-        beside=${html`<${Removal} person=${person} path=${path} done=${onRemoved} />`} />
+      <${WithAdvanced} collection="users" path=${pathOf("users", id)} document=${person}>
+        <${PersonForm} person=${person} save=${change}
+          beside=${html`<${Removal} person=${person} path=${path} done=${onRemoved} />`} />
+      </${WithAdvanced}>
     </${Panel}>`;
 }
 
@@ -156,7 +161,7 @@ function Phones({ person, path, shown, show }) {
     await refresh(/people|devices/);
   };
   const remove = async (/** @type {string} */ id) => {
-    await ask("DELETE", below(`devices/${id}`));
+    await forceDeletion("devices", id);
     if (id === shown) show(undefined);
     await refresh(/people|devices/);
   };

@@ -1,22 +1,25 @@
 // A page with a list of documents, and the chosen one beside it.
 import { go } from "../address.js";
-import { ask } from "../api.js";
-import { pathOf, remove, useDocuments } from "../documents.js";
+import { forceDeletion, pathOf, remove } from "../documents.js";
+import { collectionAt } from "../homes.js";
+import { WithAdvanced } from "../schema/form.js";
+import { isAdmin } from "../session.js";
 import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Confirm, Panel, Waiting } from "./layers.js";
 import { Listing } from "./listing.js";
+import { UsedBy, useUsedBy } from "./used-by.js";
 
 /** @typedef {Omit<import("./listing.js").Row, "name">} Row */
 
 /**
  * `adding` has a button for each kind of new document, by the last part of its address. `Details`
- * gets the chosen document, or none and that kind.
+ * gets the chosen document, or none and that kind, and `details`.
  * @param {{ path: string, id?: string, title: string, about?: string, empty: string,
  *   documents?: Doc[], adding?: Record<string, string>, rowOf: (document: any) => Row,
  *   actions?: import("./bulk.js").Action[], Details: (properties: any) => View,
- *   children?: View, below?: View }} properties
+ *   details?: object, children?: View, below?: View }} properties
  */
 export function Collection(properties) {
   const { path, id, title, about, empty, documents, adding = {}, rowOf, Details } = properties;
@@ -30,6 +33,16 @@ export function Collection(properties) {
   // Somebody may have gone to another page before the node answers.
   const saved = (/** @type {Doc} */ one) =>
     location.pathname === `${path}/${id}` && go(`${path}/${one.id}`, { replace: true });
+  const collection = chosen && isAdmin() && (chosen.collection ?? collectionAt(path));
+  const form = html`
+    <${Details} document=${chosen} kind=${chosen?.kind ?? id} saved=${saved}
+      ...${properties.details} />`;
+  const details = collection
+    ? html`
+      ${collectionAt(path) && html`<${UsedBy} collection=${collection} id=${id} />`}
+      <${WithAdvanced} collection=${collection} path=${pathOf(collection, id ?? "")}
+        document=${chosen}>${form}</${WithAdvanced}>`
+    : form;
   return html`
     <div class=${id ? "split open" : "split"}>
       <div class="page">
@@ -56,11 +69,7 @@ export function Collection(properties) {
         id &&
         html`
         <${Panel} key=${id} title=${chosen?.name ?? adding[id] ?? title} back=${path}>
-          ${
-            chosen || adding[id]
-              ? html`<${Details} document=${chosen} kind=${chosen?.kind ?? id} saved=${saved} />`
-              : html`<p class="refused">${t`This was deleted.`}</p>`
-          }
+          ${chosen || adding[id] ? details : html`<p class="refused">${t`This was deleted.`}</p>`}
         </${Panel}>`
       }
     </div>`;
@@ -70,31 +79,26 @@ export function Collection(properties) {
 export const bulkDeletion = (collection) => ({
   name: t`Delete`,
   warning: t`Call flows that use them will skip them. You cannot undo this.`,
-  run: (id) => ask("DELETE", pathOf(collection, id)),
+  run: (id) => forceDeletion(collection, id),
 });
 
-/** The callflows that name a document, also through a menu. @param {string} id */
-export function useUsers(id) {
-  const [callflows = [], menus = []] = [useDocuments("callflows"), useDocuments("menus")];
-  const ids = [id, ...menus.filter((menu) => menu.media?.greeting === id).map((menu) => menu.id)];
-  return callflows.filter(({ flow }) => ids.some((one) => JSON.stringify(flow).includes(one)));
-}
-
 /**
- * Asks, names the numbers that would lose a step, and deletes.
+ * Asks, names what uses the document, and deletes.
  * @param {{ collection: string, document?: Doc, back: string, about?: string,
  *   afterwards?: () => Promise<unknown> }} properties
  */
 export function Deletion({ collection, document, back, about, afterwards }) {
-  const [[isAsking, setAsking], users] = [useState(false), useUsers(document?.id)];
+  const [[isAsking, setAsking], users] = [useState(false), useUsedBy(collection, document?.id)];
   if (!document) return undefined;
   const action = async () => {
     await remove(collection, document.id);
     await afterwards?.();
     go(back, { replace: true });
   };
-  const names = list([...new Set(users.map((one) => one.name || one.numbers?.[0] || one.id))]);
-  const warning = t`It is in use. Calls to ${names} will skip it.`;
+  const names = list([...new Set(users.map((one) => one.name || one.id))]);
+  const warning = users.every((one) => one.collection === "callflows")
+    ? t`It is in use. Calls to ${names} will skip it.`
+    : t`It is in use by ${names}.`;
   return html`
     <button type="button" class="danger" onClick=${() => setAsking(true)}>${t`Delete`}</button>
     ${

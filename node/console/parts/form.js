@@ -4,7 +4,13 @@ import { createContext, html, useContext, useEffect, useRef, useState } from "..
 import { t } from "../words.js";
 
 /** What is wrong with each field of the form around. */
-const Problems = createContext({});
+export const Problems = createContext({});
+
+/** Opens the sections that an element is folded away in. @param {Element | null} element */
+export function unfold(element) {
+  for (; element; element = element.parentElement)
+    if (element instanceof HTMLDetailsElement) element.open = true;
+}
 
 /**
  * Runs one action at a time, and remembers why it has failed.
@@ -40,7 +46,11 @@ export const Refused = ({ refusal }) =>
  */
 export function Form({ submit, button, done = t`Saved`, beside, children }) {
   const [form, { run, reset, isBusy, isDone, refusal }] = [useRef(), useAction()];
-  useEffect(() => form.current.querySelector("[aria-invalid=true]")?.focus(), [refusal]);
+  useEffect(() => {
+    form.current.querySelectorAll(".wrong").forEach(unfold);
+    form.current.querySelector("[aria-invalid=true]")?.focus();
+  }, [refusal]);
+  useEffect(() => form.current.addEventListener("invalid", (it) => unfold(it.target), true), []);
   const submitted = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
     const fields = [...form.current.elements].filter(({ name }) => name);
@@ -48,11 +58,18 @@ export function Form({ submit, button, done = t`Saved`, beside, children }) {
       ({ checkbox: field.checked, file: field.files?.[0] })[field.type] ?? field.value;
     run(() => submit(Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))));
   };
-  const wrong = Object.keys(refusal?.fields ?? {});
-  const isShown = wrong.length && wrong.every((name) => form.current.elements.namedItem(name));
+  const has = (/** @type {string} */ name) => form.current.elements.namedItem(name);
+  // A hand-made form names a field by the last part of its path.
+  const nameOf = (/** @type {string} */ path) =>
+    has(path) || form.current.querySelector(".settings") ? path : path.split(".").at(-1);
+  const wrong = Object.entries(refusal?.fields ?? {}).map(([path, why]) => [nameOf(path), why]);
+  const [problems, isShown] = [
+    Object.fromEntries(wrong),
+    wrong.length && wrong.every(([name]) => has(name)),
+  ];
   return html`
     <form class="fields" ref=${form} onSubmit=${submitted} onInput=${() => isDone && reset()}>
-      <${Problems.Provider} value=${refusal?.fields ?? {}}>${children}</${Problems.Provider}>
+      <${Problems.Provider} value=${problems}>${children}</${Problems.Provider}>
       <${Refused} refusal=${isShown ? undefined : refusal} />
       <div class="buttons">
         <button class="main" aria-disabled=${Boolean(isBusy)}>${button}</button>

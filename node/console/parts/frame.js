@@ -2,6 +2,7 @@
 import { go } from "../address.js";
 import { silentSince } from "../api.js";
 import { useLiveCalls, useMachines } from "../lists.js";
+import { Guide, Search } from "../search/search.js";
 import {
   account,
   accounts,
@@ -17,7 +18,9 @@ import { LANGUAGES, language, list, t } from "../words.js";
 import { EmergencyBanner } from "./emergency-banner.js";
 import { Refused, useAction } from "./form.js";
 import { Icon } from "./icon.js";
-import { Search } from "./search.js";
+import { LastWarnings } from "./warnings.js";
+
+const FIELDS = "input, select, textarea, dialog";
 
 /** @typedef {import("../navigation.js").Page} Page */
 
@@ -26,6 +29,7 @@ export function Frame({ pages }) {
   const [, first, id] = location.pathname.split("/");
   const page = pages.find(({ path }) => path === `/${first}`) ?? pages[0];
   const [[isSearching, setSearching], [isOpen, setOpen]] = [useState(false), useState(false)];
+  const [sought, seek] = useState();
   const [main, firstPath] = [useRef(), useRef(location.pathname).current];
   useEffect(() => setOpen(false), [location.pathname]);
   useEffect(() => {
@@ -34,7 +38,7 @@ export function Frame({ pages }) {
   }, [page.path, account.name]);
   useEffect(() => {
     const pressed = (/** @type {KeyboardEvent} */ event) => {
-      const isTyping = /** @type {Element} */ (event.target).closest("input, select, dialog");
+      const isTyping = /** @type {Element} */ (event.target).closest(FIELDS);
       const isShortcut = event.key === "k" && (event.ctrlKey || event.metaKey);
       if (!isAdmin() || !(isShortcut || (event.key === "/" && !isTyping))) return;
       event.preventDefault();
@@ -55,7 +59,10 @@ export function Frame({ pages }) {
           html`<p class="silence"
           role="alert">${t`Your role has changed. What you had not saved is lost.`}</p>`
         }
-        <${page.Content} key=${account.id + page.path} id=${id && decodeURIComponent(id)} />
+        <${LastWarnings} />
+        ${sought && html`<${Guide} result=${sought} done=${() => seek(undefined)} />`}
+        <${page.Content} key=${account.id + page.path} page=${page} pages=${pages}
+          id=${id && decodeURIComponent(id)} />
       </main>
       <nav class="tabs" aria-label=${t`Main pages`}>
         ${pages.slice(0, 3).map((one) => html`<${Link} ...${one} isAt=${one === page} />`)}
@@ -63,7 +70,11 @@ export function Frame({ pages }) {
           <${Icon} name=${isOpen ? "close" : "more"} />${t`More`}
         </button>
       </nav>
-      ${isSearching && html`<${Search} pages=${pages} close=${() => setSearching(false)} />`}
+      ${
+        isSearching &&
+        html`<${Search} pages=${pages} seek=${seek}
+          close=${() => setSearching(false)} />`
+      }
     </div>`;
 }
 
@@ -82,6 +93,7 @@ function Side({ pages, page, search }) {
     </${Link}>`;
   const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) =>
     run(() => openAccount(target.value).then(() => go(page.path)));
+  const listed = pages.filter(({ isListed }) => isListed);
   const sorted = accounts.toSorted((one, other) => one.name?.localeCompare(other.name));
   return html`
     <nav class="side" aria-label=${t`Pages`}>
@@ -104,7 +116,7 @@ function Side({ pages, page, search }) {
           <${Icon} name="search" size="16" />${t`Search`}<kbd>/</kbd>
         </button>`
       }
-      ${[...Map.groupBy(pages, ({ group }) => group)].map(([name, own]) =>
+      ${[...Map.groupBy(listed, ({ group }) => group)].map(([name, own]) =>
         name
           ? html`
             <details key=${name} name="pages" open=${name === page.group}>

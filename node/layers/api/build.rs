@@ -25,7 +25,6 @@ fn embed_console() -> io::Result<()> {
     let mut table = String::from("&[\n");
     for (number, (path, _)) in checkout::console::files()?.iter().enumerate() {
         let (content_type, text) = checkout::console::read(path)?;
-        let text = if content_type.contains("javascript") { without_comments(&text) } else { text };
         let (mut encoder, mut sum) = (GzEncoder::new(Vec::new(), Compression::best()), Crc::new());
         encoder.write_all(text.as_bytes())?;
         sum.update(text.as_bytes());
@@ -39,14 +38,4 @@ fn embed_console() -> io::Result<()> {
         );
     }
     fs::write(out.join("console.rs"), table + "]\n")
-}
-
-/// Empties the unindented comment lines, a twentieth of the download. Line numbers stay the same.
-#[cfg(feature = "server")]
-fn without_comments(script: &str) -> String {
-    let is_comment = |line: &str| {
-        line.starts_with("// ")
-            || (line.starts_with("/** ") && line.find("*/") == Some(line.len() - 2))
-    };
-    script.lines().flat_map(|line| [if is_comment(line) { "" } else { line }, "\n"]).collect()
 }
