@@ -30,6 +30,7 @@ mod text;
 mod time;
 mod trail;
 mod users;
+mod vacant;
 
 #[cfg(test)]
 #[path = "../../../tests/fixtures/rules/mod.rs"]
@@ -60,3 +61,4 @@ pub use speech::SPEECH_MAX;
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
 pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};
+pub use vacant::{FORMER_EXTENSION, Numbering, former_extension_id, is_extension};

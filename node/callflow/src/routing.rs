@@ -10,7 +10,7 @@ use crate::engine::Fields;
 use crate::number::{Country, country, country_of, is_routable_in, normalized_in, without_end_key};
 
 /// The number of the callflow that takes what no other one does.
-const NO_MATCH: &str = "no_match";
+pub(crate) const NO_MATCH: &str = "no_match";
 
 /// The most memory for one compiled pattern, in bytes. Patterns for phone numbers need a tenth.
 const PATTERN_MAX_BYTES: usize = 64 * 1024;
@@ -93,6 +93,11 @@ impl Routing {
         self.select(dialed, false).is_some_and(|found| self.numbers.contains_key(&found.number))
     }
 
+    /// The ID of the callflow for `no_match`.
+    pub fn default_route(&self) -> Option<&String> {
+        self.numbers.get(NO_MATCH)
+    }
+
     fn select_exactly(&self, dialled: &str, is_trusted: bool) -> Option<Selected> {
         let number = normalized_in(dialled, self.home);
         // Carriers often leave out the +.
@@ -123,7 +128,7 @@ impl Routing {
     }
 
     fn no_match(&self, number: &str, is_trusted: bool) -> Option<&String> {
-        self.numbers.get(NO_MATCH).filter(|_| is_trusted && is_routable_in(number, self.home))
+        self.default_route().filter(|_| is_trusted && is_routable_in(number, self.home))
     }
 }
 

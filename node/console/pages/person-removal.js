@@ -1,7 +1,8 @@
 // Removing a person: what will happen, and afterwards what has happened.
 import { go } from "../address.js";
 import { ask } from "../api.js";
-import { nameOf } from "../lists.js";
+import { nameOf, usePeople } from "../lists.js";
+import { Field } from "../parts/form.js";
 import { Confirm } from "../parts/layers.js";
 import { session } from "../session.js";
 import { refresh } from "../store.js";
@@ -10,37 +11,54 @@ import { t } from "../words.js";
 
 /** @param {Mention} mention */
 function titleOf({ collection, name }) {
+  /** @type {Record<string, string>} */
   const titles = {
+    callflows: t`the callflow ${name}`,
+    users: t`the calls that ${name} forwards`,
     groups: t`the group ${name}`,
     queues: t`the queue ${name}`,
     directories: t`the directory ${name}`,
     devices: t`the phone ${name}`,
   };
-  return titles[collection] ?? t`the callflow ${name}`;
+  return titles[collection] ?? name;
 }
 
-/** @param {{ person: Person }} properties */
-const Consequences = ({ person: { numbers, named_by = [] } }) => html`
-  <ul class="bullets">
-    ${numbers.map((number) => html`<li>${t`Nobody answers ${number} any more.`}</li>`)}
-    ${named_by.map(
-      (mention) => html`
-      <li>${
-        mention.needs_attention
-          ? html`<strong>${t`Somebody else has to take over ${titleOf(mention)}.`}</strong>`
-          : t`The person leaves ${titleOf(mention)}.`
-      }</li>`,
-    )}
-  </ul>`;
+/** `successor` is a name. @typedef {Person & { successor?: string }} Leaving */
+
+/** @param {{ person: Leaving }} properties */
+function Consequences({ person: { numbers, named_by = [], successor } }) {
+  const ofNumber = (/** @type {string} */ number) =>
+    successor ? t`${successor} takes over ${number}.` : t`Nobody answers ${number} any more.`;
+  const ofMention = (/** @type {Mention} */ mention) => {
+    const title = titleOf(mention);
+    if (mention.needs_attention) {
+      return html`<strong>${t`Somebody else has to take over ${title}.`}</strong>`;
+    }
+    const isPersonal = ["devices", "directories"].includes(mention.collection);
+    return successor && !isPersonal ? ofNumber(title) : t`The person leaves ${title}.`;
+  };
+  const lines = [...numbers.map(ofNumber), ...named_by.map(ofMention)];
+  return html`<ul class="bullets">${lines.map((line) => html`<li>${line}</li>`)}</ul>`;
+}
 
 /** @param {{ person: Person, path: string, done: (removed: Person) => void }} properties */
 export function Removal({ person, path, done }) {
   const [isAsking, setAsking] = useState(false);
+  const [chosen, setChosen] = useState("");
+  const others = usePeople()?.filter(({ id, extension }) => extension && id !== person.id) ?? [];
+  const options = others.map((one) => [one.id, `${nameOf(one)} (${one.extension})`]);
+  const successor = options.find(([id]) => id === chosen)?.[1];
+  const { numbers, named_by = [] } = person;
+  const covered = named_by.map((one) => ({ ...one, needs_attention: false }));
   const remove = async () => {
-    done(await ask("DELETE", path, undefined, 60));
+    // The dialog has shown what a strict request would be refused for.
+    const query = `strict=false${chosen && `&successor=${chosen}`}`;
+    done({ ...(await ask("DELETE", `${path}?${query}`, undefined, 60)), successor });
     go("/people", { replace: true });
     await refresh(/people/);
   };
+  const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) =>
+    setChosen(target.value);
   // What names them may have changed since the panel opened.
   const askFirst = () => refresh(/people\//).then(() => setAsking(true));
   return html`
@@ -54,7 +72,13 @@ export function Removal({ person, path, done }) {
         close=${() => setAsking(false)}>
         <p>${t`The phones stop working at once. The extension, the mailbox and its messages are
           deleted. You cannot undo this.`}</p>
-        <${Consequences} person=${person} />
+        ${
+          numbers.length + named_by.length > 0 &&
+          html`
+          <${Field} name="successor" label=${t`Successor`} options=${[["", t`Nobody`], ...options]}
+            initial=${chosen} onChange=${choose} />`
+        }
+        <${Consequences} person=${successor ? { numbers, named_by: covered, successor } : person} />
         ${
           person.is_admin &&
           person.id === session.owner_id &&

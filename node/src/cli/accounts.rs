@@ -110,7 +110,8 @@ pub(super) async fn import(client: &Client, import: Import, json: bool) -> Resul
         if next == 0 || size_bytes + next > RESTORED_BYTES || part.len() == RESTORED_DOCUMENTS {
             let before = sent;
             (sent, size_bytes) = (sent + part.len() as u64, 0);
-            let answer = client.post(&path, json!({ "documents": take(&mut part) })).await?;
+            let data = json!({ "documents": take(&mut part), "is_part": before > 0 || next > 0 });
+            let answer = client.post(&path, data).await?;
             read::<Vec<Value>>(&answer)?.iter().try_for_each(|outcome| report.add(outcome))?;
             if before / PROGRESS_DOCUMENTS != sent / PROGRESS_DOCUMENTS {
                 eprintln!("{sent} of {total} documents");

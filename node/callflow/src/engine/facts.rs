@@ -33,6 +33,8 @@ pub enum Wanted {
     Prompt(String),
     /// The callflow that this number selects, but not the one for `no_match`.
     Callflow(String),
+    /// The callflow for `no_match`.
+    DefaultRoute,
     /// The carriers that the account may use. `pvt_account_id` is the account that each one belongs
     /// to.
     Carriers,

@@ -59,13 +59,7 @@ impl Program {
     /// What happens to a call whose number selects no callflow: the caller hears the three tones
     /// for a number that does not exist.
     pub fn unallocated(account: Account) -> Self {
-        let tones = "tone_stream://%(274,0,913.8);%(274,0,1370.6);%(380,0,1776.7)";
-        let data = Map::from_iter([
-            ("code".to_owned(), Value::from(404)),
-            ("media".to_owned(), Value::from(tones)),
-        ]);
-        let node = Node { module: "response".to_owned(), data, children: BTreeMap::new() };
-        Self { account, nodes: vec![node], ..Self::default() }
+        Self { account, nodes: vec![Node::unallocated()], ..Self::default() }
     }
 }
 
@@ -77,6 +71,16 @@ impl Account {
 }
 
 impl Node {
+    /// The only step of [`Program::unallocated`].
+    pub(crate) fn unallocated() -> Self {
+        let tones = "tone_stream://%(274,0,913.8);%(274,0,1370.6);%(380,0,1776.7)";
+        let data = Map::from_iter([
+            ("code".to_owned(), Value::from(404)),
+            ("media".to_owned(), Value::from(tones)),
+        ]);
+        Self { module: "response".to_owned(), data, children: BTreeMap::new() }
+    }
+
     /// The settings that many modules have.
     pub fn settings(&self) -> StepData<'_> {
         StepData(&self.data)

@@ -1,13 +1,12 @@
 //! `transfer`: sends the call to another extension or phone number.
 
-use fipple_model::view;
-
 use super::{Module, Nature};
 use crate::carriers::meant;
 use crate::dialplan::{self, outside_number};
 use crate::engine::{Move, Node, Turn};
-use crate::policy::{Actor, Call, Purpose, ask};
+use crate::policy::{Actor, Call, Purpose, ask, refuse_vacant};
 use crate::schema::{Branch, Category, StepType, Target, ignored, text};
+use crate::vacant::is_vacant;
 
 static TRANSFER_STEP: StepType = StepType {
     name: "transfer",
@@ -24,14 +23,6 @@ static TRANSFER_STEP: StepType = StepType {
     keys: None,
 };
 
-view! {
-    /// Kazoo's settings that fipple does not support.
-    pub(super) struct Settings {
-        leg: &'a str = "leg";
-        transfer_type: &'a str = "transfer_type";
-    }
-}
-
 pub(super) struct Transfer;
 
 impl Module for Transfer {
@@ -41,24 +32,24 @@ impl Module for Transfer {
 
     fn next(&self, turn: &Turn<'_>) -> Move {
         if let Some(target) = turn.node.settings().target() {
-            return Move::Route(meant(turn, target), true);
+            return dial_stored(turn, meant(turn, target));
         }
         dial_captured(turn)
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        if Settings(&node.data).leg() == "bleg" {
-            Some("it can only transfer the caller: remove `leg`".to_owned())
-        } else if Settings(&node.data).transfer_type() == "attended" {
-            Some("callflows transfer calls blind: remove `transfer_type`".to_owned())
-        } else {
-            None
-        }
     }
 
     fn nature(&self, node: &Node) -> Nature {
         if node.settings().target().is_some() { Nature::Ends } else { Nature::Acts }
     }
+}
+
+fn dial_stored(turn: &Turn<'_>, number: String) -> Move {
+    if !is_vacant(turn, &number) {
+        return Move::Route(number, true);
+    }
+    refuse_vacant(turn, number);
+    let Node { module, data, .. } = Node::unallocated();
+    let step = [("module".to_owned(), module.into()), ("data".to_owned(), data.into())];
+    Move::Follow(step.into_iter().collect())
 }
 
 /// Dials the number that the caller has dialled after a star code. Continues if there is none.

@@ -3,12 +3,17 @@
 use fipple_model::{Callflow, Trunk};
 
 use super::destination::{Destination, singles_out};
-use super::{Actor, Call, Chain, Identity, Rates, Reason, Request, Verdict, authorize};
+use super::trunks::is_private_line;
+use super::{
+    Actor, Call, Chain, Denial, Identity, Purpose, Rates, Reason, Request, Verdict, authorize,
+};
 use crate::carriers::meant;
 use crate::dialplan::{dials_outside, is_emergency_call};
 use crate::engine::{Turn, Wanted};
-use crate::number::{country, is_emergency, with_area_code, withheld, without_end_key};
+use crate::number::{Class, country, is_emergency, with_area_code, withheld, without_end_key};
 use crate::privacy::Privacy;
+use crate::routing::pattern;
+use crate::vacant::{is_former, is_unexplained};
 
 /// Asks the policy, and notes the verdict for [`explain`](crate::engine::explain).
 pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
@@ -32,6 +37,16 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     let trunks: Vec<_> = trunks.map(|(id, fields)| Trunk::new(id, fields)).collect();
     let digits = meant(turn, number);
     let may_be_private = !is_emergency && !digits.starts_with('+');
+    let may_be_vacant = may_be_private
+        && match call.purpose {
+            Purpose::Forwarded(_) => true,
+            // A phone's key or directory may still have it.
+            Purpose::Dialed => is_unexplained(turn, &digits),
+            Purpose::Fixed | Purpose::Unattended(_) => false,
+        };
+    if may_be_vacant && is_former(turn, &digits) {
+        return Err(refuse_vacant(turn, digits));
+    }
     let has_own_route = may_be_private && has_own_route(turn, &digits);
     let has_rule = |trunk: &Trunk<'_>| trunk.rules().any(|rule| singles_out(rule, &digits));
     let is_private = has_own_route || may_be_private && trunks.iter().any(has_rule);
@@ -78,6 +93,24 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     }
     turn.note(&verdict);
     verdict
+}
+
+/// Notes the denial for timelines and dry runs.
+pub(crate) fn refuse_vacant(turn: &Turn<'_>, number: String) -> Denial {
+    let denial = Denial { number, class: Class::Internal, reason: Reason::VacantExtension };
+    turn.note(&Err(denial.clone()));
+    denial
+}
+
+/// Whether a callflow or a trunk is meant for this number, unlike a default route.
+pub(crate) fn has_explicit_route(turn: &Turn<'_>, number: &str) -> bool {
+    let is_meant = |trunk: Trunk<'_>| {
+        let takes = |rule| pattern(rule).is_some_and(|rule| rule.is_match(number));
+        let is_taken = trunk.rules().next().is_none() || trunk.rules().any(takes);
+        is_taken && is_private_line(trunk) || trunk.rules().any(|rule| singles_out(rule, number))
+    };
+    has_own_route(turn, number)
+        || turn.look(Wanted::Carriers).iter().any(|(id, trunk)| is_meant(Trunk::new(id, trunk)))
 }
 
 /// A callflow or trunk rule may send an emergency alias, such as 9999, to another PBX.

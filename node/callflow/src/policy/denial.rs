@@ -52,6 +52,8 @@ pub enum Reason {
     FraudAlarm(Holder),
     /// Nobody can tell where the call would end up.
     UnknownNumber,
+    /// The number is an extension that nobody has.
+    VacantExtension,
     /// A local number has no rate, and the caller's own number does not tell the area.
     NoAreaCode,
     /// The call could not be charged.
@@ -90,6 +92,7 @@ impl Reason {
             Self::UnknownNumber => {
                 "the number is not valid, and no route is configured for it".into()
             }
+            Self::VacantExtension => "nobody has this extension".into(),
             Self::NoAreaCode => "the number must be dialed with its area code".into(),
             Self::NoPrice => "the account's rate deck has no rate for this number".into(),
             Self::NoCost(_) => "no trunk has a rate for this number".into(),
@@ -126,6 +129,7 @@ impl Reason {
             Self::NotAllowed(..) => "not_allowed",
             Self::FraudAlarm(_) => "fraud_alarm",
             Self::UnknownNumber => "unknown_number",
+            Self::VacantExtension => "vacant_extension",
             Self::NoAreaCode => "no_area_code",
             Self::NoPrice => "no_price",
             Self::NoCost(_) => "no_cost",
@@ -138,6 +142,7 @@ impl Reason {
     pub fn cause(&self) -> &'static str {
         match self {
             Self::NoActor => "CALL_REJECTED",
+            Self::VacantExtension => "UNALLOCATED_NUMBER",
             Self::UnknownNumber
             | Self::NoAreaCode
             | Self::NoPrice

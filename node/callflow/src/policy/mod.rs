@@ -29,7 +29,7 @@ use destination::Destination;
 use identity::Identity;
 use rating::Rates;
 
-pub(crate) use asking::ask;
+pub(crate) use asking::{ask, has_explicit_route, refuse_vacant};
 pub use denial::{Denial, Holder, Reason};
 pub use originating::{Originated, Origination, originate};
 pub(crate) use permit::Outside;

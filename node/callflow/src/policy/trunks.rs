@@ -172,9 +172,7 @@ impl<'a> Offer<'a> {
     fn is_explicit(&self, request: &Request<'a>) -> bool {
         let to = &request.destination;
         let is_private = self.rule.is_some_and(|rule| singles_out(rule, &to.number))
-            || [Class::National, Class::Mobile, Class::International].into_iter().all(|class| {
-                classifier(self.trunk(), class).is_some_and(|class| !class.is_enabled())
-            });
+            || is_private_line(self.trunk());
         let is_own = self.owner(request) == request.party.account.id;
         if to.is_short_code() {
             return is_own && (is_private || request.has_own_route);
@@ -219,6 +217,13 @@ impl<'a> Offer<'a> {
             codes: Codes::of(trunk),
         })
     }
+}
+
+/// Whether a trunk takes no ordinary PSTN calls, and so leads to another PBX.
+pub(super) fn is_private_line(trunk: Trunk<'_>) -> bool {
+    [Class::National, Class::Mobile, Class::International]
+        .into_iter()
+        .all(|class| classifier(trunk, class).is_some_and(|class| !class.is_enabled()))
 }
 
 fn classifier(trunk: Trunk<'_>, class: Class) -> Option<Classifier<'_>> {

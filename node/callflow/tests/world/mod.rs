@@ -130,6 +130,9 @@ impl World {
                 });
                 all.collect()
             }
+            Wanted::DefaultRoute => {
+                self.all("callflow", |one| fipple_model::Callflow(one).has_number("no_match"))
+            }
             Wanted::Speaker => Vec::new(),
             // A document simulates a web server: it returns its `answer` if the request matches
             // `asked`.
@@ -233,7 +236,11 @@ impl World {
             let (decision, looked_up) = self.decide_with_facts(&program, &cursor, &last, &facts);
             if let Some((application, position)) = planned.pop_front() {
                 let then = Then::Run(application, position);
-                assert_eq!(decision, Decision { writes: Vec::new(), then }, "as planned");
+                assert_eq!(
+                    decision,
+                    Decision { writes: Vec::new(), then, passed: Vec::new() },
+                    "as planned"
+                );
             } else if let Then::Run(application, position) = decision.then.clone() {
                 planned = planned_after(&program, &(application, position), &looked_up).into();
             }

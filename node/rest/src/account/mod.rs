@@ -13,6 +13,7 @@ mod records;
 mod retention;
 mod route;
 mod settings;
+mod usage;
 
 pub use carriers::{GatewayState, RefusedCall, TrunkPreset, TrunkTestStep};
 pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
@@ -33,6 +34,7 @@ pub use records::{AudioQuality, Moment, RecordNews, StoredTotal, Story};
 pub use retention::{Erasure, ErasurePreview, ErasureProgress, KeptSetting, RetentionPeriod};
 pub use route::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
 pub use settings::{AllowedAddresses, StarCode};
+pub use usage::Usage;
 
 /// Adds the schemas that routes refer to. Those of their fields follow.
 #[cfg(test)]
@@ -70,6 +72,7 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<Tariff>();
     schemas.subschema_for::<TrunkPreset>();
     schemas.subschema_for::<TrunkTestStep>();
+    schemas.subschema_for::<Usage>();
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ Examples:
   fipple person add Office 'Ben Okafor' --extension 120 --number '+44 20 7946 0120' --login ben
   fipple person import Office extensions.csv
   fipple person change Office 120 --may-call national
-  fipple person remove Office 'Ben Okafor'
+  fipple person remove Office 'Ben Okafor' --successor 101
   fipple people Office";
 
 /// The length of a password for the console: 69 random bits.
@@ -56,7 +56,13 @@ pub(crate) enum Person {
     /// Give a person another phone, and print what to enter on it
     Phone(Who),
     /// Remove a person with their phones, mailbox and messages, and take them out of groups
-    Remove(Who),
+    Remove {
+        #[command(flatten)]
+        who: Who,
+        /// Who takes their place in callflows, groups and queues, and gets their DIDs
+        #[arg(long, value_name = "PERSON")]
+        successor: Option<String>,
+    },
 }
 
 #[derive(Args)]
@@ -185,8 +191,15 @@ pub(super) async fn person(
             let phone = client.post(&path, json!({})).await?;
             return if json { print_json(&phone) } else { print(&phone_lines(read(&phone)?)) };
         }
-        Person::Remove(who) => {
-            let removed = client.send_for_data(Method::DELETE, &who.path(client).await?).await?;
+        Person::Remove { who, successor } => {
+            let mut path = who.path(client).await?;
+            if let Some(successor) = successor.clone() {
+                // A node without this route would ignore the successor.
+                client.get(&format!("{}/used_by", path.replace("/people/", "/users/"))).await?;
+                path =
+                    format!("{path}?successor={}", id_of(client, &who.account, successor).await?);
+            }
+            let removed = client.send_for_data(Method::DELETE, &path).await?;
             if json {
                 return print_json(&removed);
             }
@@ -194,7 +207,7 @@ pub(super) async fn person(
             if !removed.numbers.is_empty() {
                 super::emergency::warn_of_callbacks(client, &who.account).await;
             }
-            return print(&removal_lines(&removed));
+            return print(&removal_lines(&removed, successor.as_deref()));
         }
     };
     if !json {
@@ -243,19 +256,23 @@ fn phone_lines(phone: PhoneSettings) -> String {
     format!("Enter this on the phone:{}", rows.chain(link).collect::<String>())
 }
 
-fn removal_lines(removed: &rest::Person) -> String {
+fn removal_lines(removed: &rest::Person, successor: Option<&str>) -> String {
     let phones = counted(removed.phones.len() as u64, "phone");
     let messages = counted(removed.deleted_messages.unwrap_or(0), "message");
     let mut lines = vec![format!("removed {}, with {phones} and {messages}", removed.name())];
-    lines.extend(removed.numbers.iter().map(|number| format!("{number} rings nobody")));
+    let rings = successor.unwrap_or("nobody");
+    lines.extend(removed.numbers.iter().map(|number| format!("{number} rings {rings}")));
     for Mention { collection, name, needs_attention, .. } in removed.named_by.iter().flatten() {
         let kind = match collection.as_str() {
             "directories" => "directory",
             "devices" => "phone",
+            "resources" => "trunk",
+            "connectivity" => "PBX",
             other => other.trim_end_matches('s'),
         };
         lines.push(match needs_attention {
             true => format!("choose somebody else in the {kind} {name}"),
+            false if successor.is_some() => format!("updated the {kind} {name}"),
             false => format!("taken out of the {kind} {name}"),
         });
     }

@@ -203,15 +203,17 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     #[derive(Deserialize)]
     struct Documents {
         documents: Vec<Value>,
+        #[serde(default)]
+        is_part: bool,
     }
     #[cfg(feature = "server")]
     if request.state.retention.rules().erases_account(request.account()) {
         let message = "This account was erased, so its ID cannot be used again.";
         return Err(crate::http::refusal::conflict("erased", message.to_owned()));
     }
-    let Documents { documents } = request.data()?;
+    let Documents { documents, is_part } = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let outcomes = accounts.import(&requester, request.account(), documents).await?;
+    let outcomes = accounts.import_batch(&requester, request.account(), documents, is_part).await?;
     let shown =
         |Imported { id, outcome, note }| ImportedDocument { id, outcome: outcome.into(), note };
     Ok(Success::ok(&outcomes.into_iter().map(shown).collect::<Vec<_>>())?.into_response())

@@ -39,6 +39,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns(Data("Person")),
         account_route(Method::DELETE, ONE, AccountAdmin, remove, "Remove a person")
             .describe("Takes them out of groups too. `named_by` lists them.")
+            .parameters(&["Successor"])
             .returns(Data("Person")),
         phones("phones", "Give a person another phone"),
         phones("phones/{device}", "Give a person's phone a new password"),
@@ -115,7 +116,8 @@ pub(super) async fn shown(
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     to_the_end(async move {
         let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
-        let removed = accounts.remove_person(&request.requester()?, request.account(), id).await?;
+        let (requester, successor) = (request.requester()?, request.parameter("successor"));
+        let removed = accounts.remove_person(&requester, request.account(), id, successor).await?;
         Ok(Success::ok(&removed)?.into_response())
     })
     .await

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use fipple_model::{Document, Fields, Folder, Message, User};
+use fipple_callflow::schema::references_in_flow;
+use fipple_model::{Callflow, Document, Fields, Folder, Message, Step, User};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_store::documents::{TYPE_INDEX, database_of};
@@ -13,9 +14,6 @@ use super::kind;
 use super::secrets::reveal;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
-
-/// The length of the IDs that fipple and Kazoo make.
-const ID_BYTES: usize = 32;
 
 /// How many documents of a callflow are named. Each is a read, and no chart has more steps.
 const NAMED_MAX: usize = 1_000;
@@ -32,7 +30,8 @@ pub(crate) async fn add(
     let has = |name: &str| fields.get(name).is_some_and(|own| *own != json!([]));
     match of.name {
         "callflow" if !has("metadata") && *request.rights()? == Rights::All => {
-            let names = names_in(request, fields.get("flow").unwrap_or(&Value::Null)).await?;
+            let names =
+                names_in(request, Callflow(fields).first_step().unwrap_or_default()).await?;
             fields.insert("metadata".to_owned(), names.into());
         }
         "directory" if !has("users") => {
@@ -79,27 +78,12 @@ fn remove_nameless(fields: &mut Fields) {
     fields.values_mut().filter_map(Value::as_object_mut).for_each(remove_nameless);
 }
 
-/// Everything in a flow that may be an ID. Time rules have theirs as the names of children.
-fn gather<'a>(flow: &'a Value, ids: &mut BTreeSet<&'a str>) {
-    match flow {
-        Value::String(word) if word.len() == ID_BYTES => _ = ids.insert(word),
-        Value::Array(all) => all.iter().for_each(|one| gather(one, ids)),
-        Value::Object(all) => {
-            ids.extend(all.get("id").and_then(Value::as_str));
-            ids.extend(all.keys().map(String::as_str).filter(|name| name.len() == ID_BYTES));
-            all.values().for_each(|one| gather(one, ids));
-        }
-        _ => {}
-    }
-}
-
 /// What a chart shows for each document in a flow.
-async fn names_in(request: &AccountRequest, flow: &Value) -> Result<Fields, Failure> {
-    let (mut ids, mut names) = (BTreeSet::new(), Fields::new());
-    gather(flow, &mut ids);
+async fn names_in(request: &AccountRequest, flow: Step<'_>) -> Result<Fields, Failure> {
+    let by_id = references_in_flow(flow).into_iter().filter(|it| !it.target.kinds().is_empty());
+    let (ids, mut names) = (BTreeSet::from_iter(by_id.map(|it| it.value)), Fields::new());
     let database = database_of(request.account());
-    for id in ids.into_iter().take(NAMED_MAX) {
-        // A tone or a URL is no ID.
+    for id in ids.iter().take(NAMED_MAX) {
         let Ok(Some(entry)) = request.state.documents.get(&database, id).await else { continue };
         let fields = entry.fields();
         let document = Document(&fields);

@@ -25,6 +25,9 @@ use crate::location::is_callable;
 /// How many accounts, phones or extensions a finding names. The rest is counted.
 pub const NAMED: usize = 3;
 
+/// How many dangling references a notice names. Each one loses calls, and has its own fix.
+const DANGLING_NAMED: usize = 10;
+
 /// How many emergency gateways of phones are looked at. A company has one for each site.
 pub(crate) const SITE_GATEWAYS_MAX: usize = 50;
 
@@ -91,6 +94,8 @@ pub struct Review {
     pub unread: usize,
     /// Only for a single account.
     pub outbound: OutboundReview,
+    /// The documents with a dangling reference. Only for a single account.
+    pub dangling: Named,
 }
 
 /// What is known about all accounts.
@@ -168,6 +173,25 @@ impl Accounts {
         known.map(|(id, (name, all))| (id.clone(), (name.clone(), all.outbound.clone()))).collect()
     }
 
+    /// The ID and name of each account with dangling references, and where these are.
+    pub fn with_dangling_references(&self) -> Vec<(String, String, Named)> {
+        let reviews = self.reviews();
+        let found = reviews.known.iter().filter(|(_, (_, review))| review.dangling.count > 0);
+        found.map(|(id, (name, it))| (id.clone(), name.clone(), it.dangling.clone())).collect()
+    }
+
+    async fn review_references(&self, account: &str) -> Result<Named, Error> {
+        if !self.documents().keeps_whole(&database_of(account)) {
+            return Ok(Named::default());
+        }
+        let all = self.dangling_in(account).await?.into_iter().map(|it| match it.number {
+            Some(number) => format!("“{}” → {number}", it.name),
+            None => format!("“{}”", it.name),
+        });
+        let all = BTreeSet::from_iter(all);
+        Ok(Named { count: all.len(), first: all.into_iter().take(DANGLING_NAMED).collect() })
+    }
+
     /// Reads the accounts that have changed since the last time; all the first time. If it is
     /// canceled, the next time goes on.
     ///
@@ -188,7 +212,12 @@ impl Accounts {
         };
         {
             let mut reviews = self.reviews();
-            reviews.unread.extend(changed);
+            // A rule on a parent's trunk can give a number a route.
+            let below = reviews.known.iter().filter(|(_, (_, it))| {
+                it.dangling.count > 0 && it.outbound.ancestors.iter().any(|id| changed.contains(id))
+            });
+            let below = Vec::from_iter(below.map(|(id, _)| id.clone()));
+            reviews.unread.extend(changed.into_iter().chain(below));
             reviews.count = Some(count);
         }
         loop {
@@ -237,6 +266,7 @@ impl Accounts {
         let limits = self.documents().get(&database_of(id), LIMITS).await?;
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
         review.outbound = self.review_outbound(id, &fields, &limits).await?;
+        review.dangling = Box::pin(self.review_references(id)).await?;
         if review.outbound.concurrent_calls.is_none() {
             review.unlimited.add(String::new);
         }

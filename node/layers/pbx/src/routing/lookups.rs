@@ -9,7 +9,7 @@ use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Feature;
 use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
-use fipple_store::documents::{TYPE_INDEX, database_of};
+use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -108,11 +108,6 @@ impl Router {
                 };
                 speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
             }
-            #[cfg(feature = "server")]
-            Wanted::Pivot(request) => {
-                let first = self.pivot(&account.id, request, call).await;
-                first.map(|first| (String::new(), first)).into_iter().collect()
-            }
             #[cfg(not(feature = "server"))]
             Wanted::Pivot(_) => {
                 tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
@@ -132,10 +127,7 @@ impl Router {
         let switch = call.map_or("", |call| call.channel.switch.as_str());
         let database = database_of(&account.id);
         let mut found = match wanted {
-            Wanted::Document(id) => {
-                let entry = self.documents.get(&database, id).await?;
-                entry.map(|entry| (id.clone(), entry.fields())).into_iter().collect()
-            }
+            Wanted::Document(id) => self.one(&database, Some(id)).await?,
             Wanted::DevicesOf(user) => {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
             }
@@ -175,7 +167,7 @@ impl Router {
                 return self.look_at_call(account, wanted, call).await;
             }
             Wanted::Accounts => return self.chains.of(&account.id).await,
-            Wanted::Carriers => self.carriers(account).await?,
+            Wanted::Carriers => trunks_of(&self.documents, account.view()).await?,
             Wanted::Tariffs(number) => self.tariffs(account, number, call).await?,
             Wanted::Secret(sealed) => {
                 let sealed = serde_json::from_str(sealed).unwrap_or_default();
@@ -183,14 +175,14 @@ impl Router {
                 let text = |it: Value| it.as_str().map_or_else(|| it.to_string(), str::to_owned);
                 secret.map(|secret| (text(secret), Fields::new())).into_iter().collect()
             }
-            Wanted::Callflow(number) => match self.select(account, number, false).await? {
-                Some(selected) => {
-                    let entry = self.documents.get(&database, &selected.callflow).await?;
-                    let fields = entry.map(|entry| entry.fields());
-                    fields.map(|fields| (selected.callflow, fields)).into_iter().collect()
-                }
-                None => Vec::new(),
-            },
+            Wanted::Callflow(number) => {
+                let selected = self.select(account, number, false).await?;
+                self.one(&database, selected.as_ref().map(|it| &it.callflow)).await?
+            }
+            Wanted::DefaultRoute => {
+                let routing = self.routing_of(&account.id, &account.country).await?;
+                self.one(&database, routing.default_route()).await?
+            }
         };
         for (_, fields) in &mut found {
             self.open_pin(&database, fields).await?;
@@ -200,6 +192,16 @@ impl Router {
             }
         }
         Ok(found)
+    }
+
+    async fn one(
+        &self,
+        database: &str,
+        id: Option<&String>,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        let Some(id) = id else { return Ok(Vec::new()) };
+        let entry = self.documents.get(database, id).await?;
+        Ok(Vec::from_iter(entry.map(|entry| (id.clone(), entry.fields()))))
     }
 
     /// The documents of a kind that fit.
@@ -215,32 +217,6 @@ impl Router {
         Ok(found.filter(|(_, fields)| fits(fields)).collect())
     }
 
-    /// The carriers of an account, or else of the nearest account above it that has any.
-    async fn carriers(&self, account: &Account) -> Result<Vec<(String, Fields)>, Error> {
-        for id in line_of(account).into_iter().rev() {
-            let database = database_of(id);
-            let found = self.documents.find_all(&database, TYPE_INDEX, "resource");
-            let found = match found.await {
-                // A branch has no such trunks, and an error would hold up an emergency call.
-                Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => break,
-                found => found?,
-            };
-            let found: Vec<_> = found
-                .iter()
-                .map(|entry| {
-                    let mut fields = entry.fields();
-                    fields.insert("pvt_account_id".to_owned(), id.into());
-                    (entry.document.clone(), fields)
-                })
-                .filter(|(id, fields)| Trunk::new(id, fields).takes_calls())
-                .collect();
-            if !found.is_empty() {
-                return Ok(found);
-            }
-        }
-        Ok(Vec::new())
-    }
-
     /// What the account pays for a call to a number, and what each carrier charges.
     pub(super) async fn tariffs(
         &self,
@@ -248,10 +224,11 @@ impl Router {
         number: &str,
         call: Option<&AccountCall<'_>>,
     ) -> Result<Vec<(String, Fields)>, Error> {
-        let carriers = self.carriers(account).await?;
+        let carriers = trunks_of(&self.documents, account.view()).await?;
         let seller = carriers.first().and_then(|(id, first)| Trunk::new(id, first).owner_id());
         let seller = seller.unwrap_or_default();
-        let line: Vec<_> = line_of(account).into_iter().skip_while(|id| *id != seller).collect();
+        let line: Vec<_> =
+            line_of(account.view()).into_iter().skip_while(|id| *id != seller).collect();
         let payers = self.payers(&line, number, call).await?;
         let resale = self.rates.resale(&line, number).await?;
         let mut price = match (&payers, &resale) {
@@ -333,7 +310,36 @@ impl Router {
     }
 }
 
+/// The carriers of an account, or else of the nearest account above it that has any.
+pub(crate) async fn trunks_of(
+    documents: &Documents,
+    account: fipple_model::Account<'_>,
+) -> Result<Vec<(String, Fields)>, Error> {
+    for id in line_of(account).into_iter().rev() {
+        let database = database_of(id);
+        let found = documents.find_all(&database, TYPE_INDEX, "resource");
+        let found = match found.await {
+            // A branch has no such trunks, and an error would hold up an emergency call.
+            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => break,
+            found => found?,
+        };
+        let found: Vec<_> = found
+            .iter()
+            .map(|entry| {
+                let mut fields = entry.fields();
+                fields.insert("pvt_account_id".to_owned(), id.into());
+                (entry.document.clone(), fields)
+            })
+            .filter(|(id, fields)| Trunk::new(id, fields).takes_calls())
+            .collect();
+        if !found.is_empty() {
+            return Ok(found);
+        }
+    }
+    Ok(Vec::new())
+}
+
 /// The IDs of the accounts above an account, from the top, and its own.
-fn line_of(account: &Account) -> Vec<&str> {
-    account.view().ancestors().chain([account.id.as_str()]).collect()
+fn line_of(account: fipple_model::Account<'_>) -> Vec<&str> {
+    account.ancestors().chain([account.id]).collect()
 }

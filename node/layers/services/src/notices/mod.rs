@@ -28,6 +28,7 @@ mod namesakes;
 mod outages;
 mod outbound;
 mod phones;
+mod references;
 mod returning;
 mod scripts;
 mod silence;
@@ -270,6 +271,7 @@ impl Notices {
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);
         findings.extend(self.about_outbound_calls());
+        findings.extend(self.about_references());
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);

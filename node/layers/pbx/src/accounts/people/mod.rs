@@ -2,9 +2,11 @@
 //!
 //! A person is no document of its own. `office` finds the documents that belong together,
 //! `saving` and `phones` write them, all or nothing by way of `draft`, and `removal` deletes them.
+//! `handover` deals with what refers to them.
 
 pub(crate) mod colleagues;
 pub(super) mod draft;
+mod handover;
 pub mod list;
 mod office;
 mod phones;
@@ -74,8 +76,7 @@ impl Accounts {
         let person = office.person(id)?;
         let mut shown = person.shown();
         if *rights == Rights::All {
-            let mentions = self.mentions(account, &office, &person).await?;
-            shown.named_by = Some(mentions.into_iter().map(removal::Mention::shown).collect());
+            shown.named_by = Some(self.handover(account, &office, &person, None).await?.mentions);
         }
         Ok(shown)
     }

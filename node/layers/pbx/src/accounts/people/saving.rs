@@ -15,7 +15,7 @@ use super::phones::NewPhone;
 use super::restriction::MayCall;
 use crate::accounts::numbers::is_number;
 use crate::accounts::passwords::check_password;
-use crate::accounts::{Accounts, Place, Problems, Rejection, Requester, Rights};
+use crate::accounts::{Accounts, Place, Problems, Rejection, Requester, Rights, usage};
 use crate::emergency_numbers;
 
 /// The extensions from which a new person gets the first free one.
@@ -134,11 +134,22 @@ impl Accounts {
         self.save_in(&mut roster, requester, (account, id), wanted).await
     }
 
-    /// Reads an account's people. Nobody gets a `reserved` extension without asking for it.
+    /// Reads an account's people. Nobody gets a `reserved` extension without asking for it, nor
+    /// one that something still dials.
     ///
     /// # Errors
     /// If the disk cannot be read.
-    pub async fn roster(&self, account: &str, reserved: BTreeSet<String>) -> Result<Roster, Error> {
+    pub async fn roster(
+        &self,
+        account: &str,
+        mut reserved: BTreeSet<String>,
+    ) -> Result<Roster, Error> {
+        let dialing = self.referrers(account, |_, it| usage::is_number(it)).await?;
+        if !dialing.is_empty() {
+            let numbering = self.numbering(account).await?;
+            let references = dialing.iter().flat_map(|one| &one.references);
+            reserved.extend(references.map(|it| numbering.split(&it.value).1));
+        }
         Ok(Roster { office: Office::read(self, account).await?, reserved })
     }
 
@@ -157,6 +168,11 @@ impl Accounts {
         let numbers = self.numbers_for(account, roster, person.as_ref(), &wanted).await?;
         let saving = Saving { office: &roster.office, person, wanted, numbers };
         saving.check()?;
+        for typed in saving.wanted.numbers.iter().flatten() {
+            if !saving.person.iter().flat_map(Person::numbers).any(|own| own == typed) {
+                requester.scrutiny.judge_number("numbers", typed)?;
+            }
+        }
         let mut draft = Draft::new(self, requester, account);
         let saved = saving.write(&mut draft).await;
         let written = draft.written();
@@ -311,7 +327,6 @@ impl Saving<'_> {
         let name = self.name();
         let mut saved = Saved { id, ..Saved::default() };
         let mailbox = self.write_mailbox(draft, &mut saved).await?;
-        self.write_callflow(draft, &saved.id, mailbox).await?;
         for phone in self.person.iter().flat_map(|person| &person.phones) {
             if let Some(name) = self.renamed(phone.1) {
                 draft.write("devices", Some(*phone), json!({ "name": name })).await?;
@@ -324,6 +339,8 @@ impl Saving<'_> {
             let (owner, given) = ((&*saved.id, &*name), NewPhone { mac, username, password });
             saved.phone = Some(draft.add_phone(self.office, owner, extension, given).await?);
         }
+        // Last, because what follows a new extension is not taken back.
+        self.write_callflow(draft, &saved.id, mailbox).await?;
         Ok(saved)
     }
 

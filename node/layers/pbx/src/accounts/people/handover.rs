@@ -1,0 +1,184 @@
+//! What becomes of the references to a person who is removed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fipple_base::Error;
+use fipple_callflow::Numbering;
+use fipple_callflow::schema::{Reference, Rewrite, references, rewrite};
+use fipple_model::{Callflow, Fields, User};
+use fipple_rest::account::Mention;
+
+use super::kind;
+use super::office::{Document, Office, Person, is_outside, owned};
+use crate::accounts::types::Type;
+use crate::accounts::usage::{Referrer, is_number, is_ownership, name_of};
+use crate::accounts::{Accounts, Place, Requester, Rights};
+
+pub(super) struct Handover {
+    numbering: Numbering,
+    /// The IDs and numbers that go, each with what the successor has in its place.
+    leaving: BTreeMap<String, Option<String>>,
+    /// The successor's documents. They get no replacement, which would make them call themselves.
+    of_successor: BTreeSet<String>,
+    referrers: Vec<Referrer>,
+    pub(super) mentions: Vec<Mention>,
+}
+
+/// The list or map in which a reference is one member among others.
+fn list_of(reference: &Reference) -> Option<&[String]> {
+    let is_index = |segment: &String| segment.parse::<usize>().is_ok();
+    match &reference.segments[..] {
+        _ if is_number(reference) => None,
+        [list @ .., last] if reference.is_key || is_index(last) => Some(list),
+        [list @ .., index, last] if is_index(index) && last == "id" => Some(list),
+        _ => None,
+    }
+}
+
+impl Handover {
+    /// None if the reference is to somebody else.
+    fn replacement(&self, reference: &Reference) -> Option<Option<String>> {
+        let (code, named) = match is_number(reference) {
+            true => self.numbering.split(&reference.value),
+            false => (String::new(), reference.value.clone()),
+        };
+        let new = self.leaving.get(&named).filter(|_| !is_ownership(reference))?;
+        Some(new.as_ref().map(|new| code + new))
+    }
+
+    /// Changes a document. Returns whether an admin still has to choose somebody for it.
+    fn apply(&self, kind: &Type, id: &str, fields: &mut Fields) -> bool {
+        let (all, mut needs_attention) = (references(kind.fields, fields), false);
+        let mut present: BTreeSet<_> =
+            all.iter().filter_map(|it| Some((list_of(it)?.to_vec(), it.value.clone()))).collect();
+        rewrite(kind.fields, fields, |reference| {
+            let new = self.replacement(reference)?.filter(|_| !self.of_successor.contains(id));
+            let Some(list) = list_of(reference) else {
+                needs_attention |= new.is_none() && reference.has_effect;
+                return new.map(Rewrite::To);
+            };
+            // A hotdesk login, a directory entry and the right to an app are personal.
+            let field = list.first().map_or("", String::as_str);
+            if ["apps", "hotdesk", "users"].contains(&field) {
+                return Some(Rewrite::Remove);
+            }
+            if let Some(new) = new {
+                let is_new = present.insert((list.to_vec(), new.clone()));
+                return Some(if is_new { Rewrite::To(new) } else { Rewrite::Remove });
+            }
+            let mut members = all.iter().filter(|it| list_of(it) == Some(list));
+            let is_last = members.all(|it| self.replacement(it).is_some());
+            needs_attention |= is_last && kind.name != "queue";
+            // A step without members would be invalid.
+            (!is_last || field != "flow").then_some(Rewrite::Remove)
+        });
+        needs_attention
+    }
+
+    fn mention(&mut self, kind: &Type, id: &str, name: String, needs_attention: bool) {
+        self.mentions.retain(|mention| mention.id != id);
+        let (collection, id) = (kind.collection.to_owned(), id.to_owned());
+        self.mentions.push(Mention { collection, id, name, needs_attention });
+    }
+}
+
+impl Accounts {
+    /// Finds what refers to a person, without changing it.
+    pub(super) async fn handover(
+        &self,
+        account: &str,
+        office: &Office,
+        person: &Person<'_>,
+        successor: Option<&Person<'_>>,
+    ) -> Result<Handover, Error> {
+        let all = async |collection| self.all_of(&Rights::All, account, kind(collection)?).await;
+        let (numbering, conferences) = (self.numbering(account).await?, all("conferences").await?);
+        let heir = successor.map(|it| it.id.to_owned());
+        let mut of_successor = BTreeSet::from_iter(heir.clone());
+        let mut leaving = BTreeMap::from([(person.id.to_owned(), heir)]);
+        let id_of = |(id, _): Document<'_>| id.clone();
+        for (documents, new) in [
+            (&office.devices, successor.and_then(|it| it.phones.first().copied())),
+            (&office.mailboxes, successor.and_then(|it| it.mailbox)),
+            (&office.callflows, successor.and_then(|it| it.callflow)),
+            (&conferences, None),
+        ] {
+            leaving.extend(owned(documents, person.id).map(|old| (id_of(old), new.map(id_of))));
+            let theirs = successor.into_iter().flat_map(|it| owned(documents, it.id));
+            of_successor.extend(theirs.chain(new).map(id_of));
+        }
+        for number in owned(&office.callflows, person.id).flat_map(|it| Callflow(it.1).numbers()) {
+            let (_, number) = numbering.split(number);
+            // A successor gets the DIDs themselves.
+            if successor.is_none() || !is_outside(&number) {
+                leaving.insert(number, successor.and_then(Person::extension).map(str::to_owned));
+            }
+        }
+        let (referrers, mentions) = Default::default();
+        let mut handover = Handover { numbering, leaving, of_successor, referrers, mentions };
+        let mut found = self.referrers(account, |_, it| handover.replacement(it).is_some()).await?;
+        found.retain(|one| !handover.leaving.contains_key(&one.id));
+        for one in &found {
+            if let Some(entry) = self.entry(one.place(account)).await?.filter(|_| !one.is_generated)
+            {
+                let needs_attention = handover.apply(one.kind, &one.id, &mut entry.fields());
+                handover.mention(one.kind, &one.id, one.name.clone(), needs_attention);
+            }
+        }
+        // Users list their own queues and directories.
+        for (id, queue) in all("queues").await? {
+            let is_agent = |user: &&Fields| User::new("", user).queue_ids().any(|own| own == id);
+            if is_agent(&person.user.fields) {
+                let is_last = office.users.values().filter(is_agent).count() == 1;
+                let name = name_of(&id, &queue);
+                handover.mention(kind("queues")?, &id, name, is_last && successor.is_none());
+            }
+        }
+        for (id, directory) in all("directories").await? {
+            if person.user.directories().keys().any(|own| own == id) {
+                handover.mention(kind("directories")?, &id, name_of(&id, &directory), false);
+            }
+        }
+        Ok(Handover { referrers: found, ..handover })
+    }
+
+    pub(super) async fn hand_over(
+        &self,
+        requester: &Requester,
+        account: &str,
+        handover: &Handover,
+    ) -> Result<(), Error> {
+        for one in &handover.referrers {
+            let change = |fields: &mut Fields| _ = handover.apply(one.kind, &one.id, fields);
+            self.amend(requester, one.place(account), &change).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives a successor the person's queues and DIDs, which must be free by now.
+    pub(super) async fn bequeath(
+        &self,
+        requester: &Requester,
+        (account, office): (&str, &Office),
+        handover: &Handover,
+        (person, successor): (&Person<'_>, &Person<'_>),
+    ) -> Result<(), Error> {
+        let numbers = owned(&office.callflows, person.id).flat_map(|it| Callflow(it.1).numbers());
+        let dids = Vec::from_iter(numbers.filter(|it| is_outside(&handover.numbering.split(it).1)));
+        let callflow = successor.callflow.map_or("", |(id, _)| id);
+        for (collection, id, field, items) in [
+            ("callflows", callflow, "numbers", dids),
+            ("users", successor.id, "queues", person.user.queue_ids().collect()),
+        ] {
+            let add = |fields: &mut Fields| {
+                for item in &items {
+                    let list = fields.entry(field).or_insert_with(|| serde_json::json!([]));
+                    let list = list.as_array_mut().filter(|all| !all.iter().any(|it| it == item));
+                    list.into_iter().for_each(|list| list.push((*item).into()));
+                }
+            };
+            self.amend(requester, Place { account, kind: kind(collection)?, id }, &add).await?;
+        }
+        Ok(())
+    }
+}
