@@ -191,8 +191,9 @@ def test_only_vacant_extensions_are_kept_from_the_trunk(office):
         office.ask("PATCH", f"callflows/{line}", {"flow": step("transfer", target=number)})
         return office.route("200"), len(office.get("dangling_references"))
 
-    for number in ["110", "115", "1-15#", "*67115", "450", "54321", "250"]:
+    for number in ["110", "115", "1-15#", "*67115", "450", "54321"]:
         assert transferred(number) == ("vacant_extension", 1), number
+    assert transferred("250") == ("outside", 1), "it may be on another PBX"
     for number in ["116117", "451", "54322", "030 4412345"]:
         assert transferred(number) == ("outside", 0), number
     assert office.route("115") == office.route("450") == "outside"

@@ -4,7 +4,7 @@
 //! The digits alone cannot tell, as 115 is both a colleague and a public service in Germany. So an
 //! account keeps a document for each former extension. That is missing if an older release has
 //! freed the number, so a short number that neither the numbering plan nor a route explains is
-//! vacant too.
+//! reported too. Its calls still leave: another PBX may be behind the default route.
 
 use std::collections::BTreeMap;
 
@@ -79,14 +79,22 @@ pub(crate) fn is_unexplained(turn: &Turn<'_>, number: &str) -> bool {
 
 /// Whether a call to a stored, normalized number has to fail.
 pub(crate) fn is_vacant(turn: &Turn<'_>, number: &str) -> bool {
+    would_leave(turn, number, is_former)
+}
+
+fn may_be_former(turn: &Turn<'_>, number: &str) -> bool {
+    is_former(turn, number) || number.len() <= PRESUMED_DIGITS_MAX && is_unexplained(turn, number)
+}
+
+type Test = fn(&Turn<'_>, &str) -> bool;
+
+/// Whether a stored number would reach a trunk as digits that pass the test.
+fn would_leave(turn: &Turn<'_>, number: &str, test: Test) -> bool {
     if number.starts_with('+') {
         return false;
     }
     let outside = outside_number(turn, number).filter(|_| !turn.lacks_facts());
-    outside.as_deref().map(without_end_key).is_some_and(|number| {
-        let is_presumed = number.len() <= PRESUMED_DIGITS_MAX && is_unexplained(turn, number);
-        (is_presumed || is_former(turn, number)) && !is_caught(turn, number)
-    })
+    outside.as_deref().map(without_end_key).is_some_and(|it| test(turn, it) && !is_caught(turn, it))
 }
 
 /// Whether `no_match` takes a number and keeps it inside, as by ringing the reception.
@@ -145,6 +153,15 @@ impl Numbering {
 
     /// Whether a stored number names an extension that nobody has.
     pub fn is_vacant(&self, written: &str) -> bool {
+        self.judge(written, is_former)
+    }
+
+    /// Whether it does, or looks as if it did.
+    pub fn seems_vacant(&self, written: &str) -> bool {
+        self.judge(written, may_be_former)
+    }
+
+    fn judge(&self, written: &str, test: Test) -> bool {
         let (code, number) = self.split(written);
         if number.starts_with('+') || self.has_number(&number) {
             return false;
@@ -155,7 +172,7 @@ impl Numbering {
         }
         let (whole, mut facts) = (code + &number, Facts::default());
         loop {
-            match without_call(&self.account, &facts, |turn| is_vacant(turn, &whole)) {
+            match without_call(&self.account, &facts, |turn| would_leave(turn, &whole, test)) {
                 Ok(is_vacant) => return is_vacant,
                 Err(all) => facts.live.extend(all.iter().map(|it| (it.clone(), self.look(it)))),
             }

@@ -14,7 +14,6 @@ fn world() -> World {
         "acme": { "realm": "acme.example", "timezone": "America/Chicago" },
         "a": jump("b"),
         "b": jump("a"),
-        "desk-flow": { "type": "callflow", "numbers": ["101"] },
     }))
 }
 

@@ -118,7 +118,7 @@ impl Accounts {
             };
             let is_lost = *target == Target::Extension && !numbering.takes(value);
             let why = || message!("{0} is not an extension of this account", value);
-            return Ok((is_lost || numbering.is_vacant(value)).then(why));
+            return Ok((is_lost || numbering.seems_vacant(value)).then(why));
         }
         let wanted @ [first, ..] = target.kinds() else { return Ok(None) };
         if is_id(value) && !known.kinds.contains_key(value) {
