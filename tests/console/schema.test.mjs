@@ -96,7 +96,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     async () => {
       await go("/numbers/new");
       for (const name of names.filter((one) => /^callflows\.(?!offnet)/.test(one))) {
-        await page.locator("button.end").click();
+        await page.locator("button.end[data-place='']").click();
         await page.locator("dialog input").fill($defs[name].title);
         await page.keyboard.press("Enter");
         await page.getByRole("heading", { name: $defs[name].title, exact: true }).waitFor();
