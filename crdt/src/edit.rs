@@ -27,7 +27,7 @@ pub enum Edit {
 
 impl Edit {
     /// The fields that the document is to have, where it has `present` now; none for a delete.
-    pub(crate) fn target(&self, present: &Map<String, Value>) -> Option<Map<String, Value>> {
+    pub fn target(&self, present: &Map<String, Value>) -> Option<Map<String, Value>> {
         match self {
             Self::Create(fields) | Self::Replace(fields) => Some(fields.clone()),
             Self::Patch(patch) => {
@@ -62,8 +62,11 @@ fn merge_patch(fields: &mut Map<String, Value>, patch: &Map<String, Value>) {
     }
 }
 
-/// Says why fields cannot be a document.
-pub(crate) fn check(fields: &Map<String, Value>) -> Result<(), &'static str> {
+/// Checks that fields can be a document.
+///
+/// # Errors
+/// Why they cannot.
+pub fn check(fields: &Map<String, Value>) -> Result<(), &'static str> {
     check_object(fields, 1)?;
     // The JSON of a map has no way to fail: its keys are strings and its numbers finite.
     match serde_json::to_vec(fields) {

@@ -52,7 +52,7 @@ mod tests;
 
 pub use change::{Authorship, ChangeId, SignedChange, Signer, Verifier};
 pub use disk::{Backend, Overlay};
-pub use edit::{Edit, TOO_DEEP};
+pub use edit::{Edit, TOO_DEEP, check as check_document};
 pub use entry::{Entry, Revision};
 pub use erasing::Erasure;
 pub use error::Error;

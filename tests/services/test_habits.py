@@ -74,7 +74,7 @@ def test_a_check_finds_a_document_of_the_wrong_kind(office, tmp_path):
     ]:
         (tmp_path / "flow.json").write_text(json.dumps({"module": module, "data": data}))
         done = office.node.cli("flow", "check", tmp_path / "flow.json", "--account", office.id)
-        assert ("is a user document" not in done.stdout) == is_right == (done.returncode == 0)
+        assert ("is not a document of" not in done.stdout) == is_right == (done.returncode == 0)
 
 
 def test_a_closure_repeats_and_has_hours(office):

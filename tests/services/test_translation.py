@@ -19,7 +19,8 @@ TRANSLATE = """
 import { readFileSync } from "node:fs";
 globalThis.localStorage = { getItem: () => "de" };
 Object.defineProperty(globalThis, "navigator", { value: { languages: ["de"] } });
-globalThis.fetch = async (path) => ({ json: () => JSON.parse(readFileSync(`.${path}`)) });
+const request = fetch;
+globalThis.fetch = (path) => request(`http://${process.argv[1]}${path}`);
 const code = readFileSync("console/words.js").toString("base64");
 const { learn, stated } = await import(`data:text/javascript;base64,${code}`);
 const [messages, text] = JSON.parse(readFileSync(0));
@@ -36,7 +37,7 @@ def ask(office, method, path, body=None):
 
     def german(text):
         shown = subprocess.check_output(
-            ["node", "--input-type=module", "--eval", TRANSLATE],
+            ["node", "--input-type=module", "--eval", TRANSLATE, office.node.api],
             input=json.dumps([answer["messages"], text]),
             cwd=Path(__file__).parents[2] / "node",
             encoding="utf-8",

@@ -133,11 +133,8 @@ const LIST: &str = "file_string://";
 /// Callflows name a media of the account, a tone (`tone_stream://…`) or silence. Files of the
 /// switch are only for its operator: a tenant could hear everybody's messages.
 pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
-    let made =
-        ["tone_stream://", "silence_stream://"].iter().find_map(|kind| id.strip_prefix(kind));
-    if let Some(made) = made {
-        // `path=` would read the tones from a file.
-        return Some(id.to_owned()).filter(|_| is_word(made) && !made.contains(['/', ' ']));
+    if is_tone(id) {
+        return Some(id.to_owned());
     }
     if !is_media_id(id) {
         return None;
@@ -146,6 +143,14 @@ pub(crate) fn sound(turn: &Turn<'_>, id: &str) -> Option<String> {
     // A media that replaces a prompt plays that prompt until somebody records it.
     let stock = || Some(stock_files(Media(media).prompt_id()?)).filter(|files| !files.is_empty());
     content(turn, media).or_else(|| Some(playlist(&stock()?)))
+}
+
+/// Whether the switch generates this audio.
+pub(crate) fn is_tone(id: &str) -> bool {
+    let made =
+        ["tone_stream://", "silence_stream://"].iter().find_map(|kind| id.strip_prefix(kind));
+    // `path=` would read the tones from a file.
+    made.is_some_and(|made| is_word(made) && !made.contains(['/', ' ']))
 }
 
 /// The recording of a media, or else its text as speech.

@@ -2,7 +2,6 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
-mod check;
 mod colleagues;
 mod dial_strings;
 mod engine;

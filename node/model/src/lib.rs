@@ -81,7 +81,7 @@ pub use recording::{MediaStore, Recording};
 pub use registration::Registration;
 pub use settings::{CallDirection, CallForward, CallerId, RecordingRule, Settings};
 pub use signaling::{IdentityHeader, Transport};
-pub use spelling::{NUMBER_CLASSES, new_typo};
+pub use spelling::{NUMBER_CLASSES, name_meant, new_typo};
 pub use summary::Summary;
 pub use task::{Task, TaskStatus};
 pub use time_rule::{Closure, Cycle, Ordinal, TimeRule};

@@ -1,5 +1,5 @@
-//! Misspelled restrictions and privacy modes. New ones are refused, and stored ones are read on the
-//! safe side.
+//! Misspellings. New ones in restrictions and privacy modes are refused, and stored ones are read
+//! on the safe side.
 
 use crate::fields::{Fields, nonempty, object};
 
@@ -21,6 +21,23 @@ pub(crate) fn class_meant(key: &str) -> Option<&'static str> {
             && key.len().abs_diff(class.len()) <= typos
             && strsim::osa_distance(&key, class) <= typos
     })
+}
+
+/// The name that `written` most likely misspells. Case and separators do not count as typos.
+pub fn name_meant<'a>(written: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let plain = |name: &str| name.to_ascii_lowercase().replace(['_', '-', ' '], "");
+    let written = plain(written);
+    let distance = |name: &str| {
+        let name = plain(name);
+        let typos = match name.len().min(written.len()) {
+            0..3 => 0,
+            3..8 => 1,
+            _ => 2,
+        };
+        let is_near = name.len().abs_diff(written.len()) <= typos;
+        is_near.then(|| strsim::osa_distance(&written, &name)).filter(|found| *found <= typos)
+    };
+    names.into_iter().filter_map(|name| Some((distance(name)?, name))).min().map(|(_, name)| name)
 }
 
 /// The keys of `call_restriction` that deny calls.

@@ -1,18 +1,18 @@
 //! `fipple flow check`: the faults in a callflow, before a caller finds them.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
-use fipple_callflow::engine::{
-    Account, Compiler, Fields, Problem, Program, check, check_with_kinds, references,
-};
+use fipple_callflow::engine::{Account, Compiler, Fields, program_finding};
 use fipple_model::{Callflow, Document, Step};
+use fipple_pbx::accounts::checked;
+use fipple_pbx::accounts::checker::findings;
+use fipple_pbx::accounts::types::type_of_collection;
 use fipple_rest::read_data;
-use fipple_store::documents::database_of;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::client::{Client, segment};
+use super::client::{Client, Warning, segment};
 use super::files;
 use super::lookup::find_account;
 use super::output::{print, print_json};
@@ -47,22 +47,22 @@ pub(super) struct Check {
 pub(super) async fn run(data_dir: &Path, command: Flow, json: bool) -> Result<(), Error> {
     let Flow::Check(Check { file, account }) = command;
     let callflow = read(&file)?;
-    let problems = match &account {
-        None => {
-            let program = Compiler::new(Account::default(), "", &callflow).finish();
-            let named = references(&program);
-            check(&program, &named)
-        }
+    let by_node = match &account {
+        None => None,
         Some(account) => {
-            let documents = Documents::of(Client::open(data_dir)?, account).await?;
-            let program = documents.compile(&callflow).await?;
-            let existing = documents.existing(&program).await?;
-            check_with_kinds(&program, &existing)
+            match check_in(&Client::open(data_dir)?, account, callflow.clone()).await {
+                Err(Error::Answer { code, .. }) if code == "faulty_request" => {
+                    eprintln!("warning: upgrade the node to check the documents that it names too");
+                    None
+                }
+                problems => Some(problems?),
+            }
         }
     };
+    let is_complete = by_node.is_some();
+    let problems = by_node.unwrap_or_else(|| check_alone(&callflow));
     if json {
-        let rows: Vec<Value> = problems.iter().map(as_json).collect();
-        print_json(&json!({ "problems": rows, "documents_checked": account.is_some() }))?;
+        print_json(&json!({ "problems": problems, "documents_checked": is_complete }))?;
     } else {
         for problem in &problems {
             print(&format!("{}: {}", problem.step, problem.text))?;
@@ -83,8 +83,68 @@ pub(super) async fn run(data_dir: &Path, command: Flow, json: bool) -> Result<()
     }
 }
 
-fn as_json(problem: &Problem) -> Value {
-    json!({ "step": problem.step, "problem": problem.text })
+#[derive(Serialize)]
+struct Problem {
+    /// The modules and branches that lead there: `menu > 1 > device`. In another callflow, its ID
+    /// comes first: `night: play`.
+    step: String,
+    #[serde(rename = "problem")]
+    text: String,
+    path: String,
+    rule: String,
+}
+
+impl Problem {
+    fn new(prefix: &str, callflow: &Fields, Warning { path, rule, message }: Warning) -> Self {
+        let (mut way, mut rest) = (Vec::new(), path.as_str());
+        let mut next = Callflow(callflow).first_step().zip(path.strip_prefix("flow."));
+        while let Some((step, below)) = next {
+            rest = below;
+            way.push(step.module());
+            next = step.children().find_map(|(key, child)| {
+                let below = below.strip_prefix(&format!("children.{key}."))?;
+                way.push(key);
+                Some((child, below))
+            });
+        }
+        let way = if way.is_empty() { "callflow".to_owned() } else { way.join(" > ") };
+        Self { step: format!("{prefix}{way}"), text: format!("{rest}: {message}"), path, rule }
+    }
+}
+
+fn check_alone(callflow: &Fields) -> Vec<Problem> {
+    let declared = type_of_collection("callflows").map_or(&[][..], |kind| kind.fields);
+    let corrected = checked(declared, callflow.clone());
+    let program = Compiler::new(Account::default(), Document(callflow).id(), callflow).finish();
+    let found = findings(declared, corrected.as_ref().unwrap_or(callflow));
+    let found = found.into_iter().chain(program_finding(&program));
+    found
+        .map(|it| Warning { path: it.path, rule: it.rule.to_owned(), message: it.message.value })
+        .map(|warning| Problem::new("", callflow, warning))
+        .collect()
+}
+
+/// Has the node check a callflow, and those that it leads to.
+async fn check_in(client: &Client, account: &str, first: Fields) -> Result<Vec<Problem>, Error> {
+    let account = format!("/v2/accounts/{}", segment(&find_account(client, account).await?.id));
+    let path = format!("{account}/schemas/callflows/validation");
+    let mut compiler = Compiler::new(Account::default(), Document(&first).id(), &first);
+    let (mut problems, mut rest) = (Vec::new(), vec![(String::new(), first)]);
+    while let Some((prefix, callflow)) = rest.pop() {
+        let warnings = client.check(&path, callflow.clone().into()).await?;
+        problems.extend(warnings.into_iter().map(|it| Problem::new(&prefix, &callflow, it)));
+        for id in compiler.wanted() {
+            match client.get(&format!("{account}/callflows/{}", segment(&id))).await {
+                Ok(Value::Object(next)) => {
+                    compiler.add(&id, &next);
+                    rest.push((format!("{id}: "), next));
+                }
+                Ok(_) | Err(Error::Answer { status: 400 | 404, .. }) => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+    Ok(problems)
 }
 
 /// Reads a callflow document. A flow alone becomes one.
@@ -110,58 +170,6 @@ fn read(path: &Path) -> Result<Fields, Error> {
     let detail = "it has no steps: a callflow looks like {\"numbers\": [\"100\"], \"flow\": \
                   {\"module\": \"device\", \"data\": {\"id\": \"...\"}}}";
     Err(damaged(detail.to_owned()))
-}
-
-/// The documents of an account, as a node has them.
-struct Documents {
-    client: Client,
-    account: Account,
-}
-
-impl Documents {
-    async fn of(client: Client, account: &str) -> Result<Self, Error> {
-        let id = find_account(&client, account).await?.id;
-        Ok(Self { client, account: Account { id, ..Account::default() } })
-    }
-
-    /// A document's fields; none if it does not exist.
-    async fn get(&self, id: &str) -> Result<Option<Fields>, Error> {
-        let database = segment(&database_of(&self.account.id));
-        let path = format!("/v2/databases/{database}/documents/{}", segment(id));
-        match self.client.get(&path).await {
-            Ok(Value::Object(fields)) => Ok(Some(fields)),
-            Ok(_) => Ok(None),
-            Err(Error::Answer { status: 404, .. }) => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Compiles a callflow with those that it leads to, as a call would run them.
-    async fn compile(&self, callflow: &Fields) -> Result<Program, Error> {
-        let mut compiler = Compiler::new(self.account.clone(), "", callflow);
-        loop {
-            let wanted = compiler.wanted();
-            if wanted.is_empty() {
-                return Ok(compiler.finish());
-            }
-            for id in wanted {
-                if let Some(fields) = self.get(&id).await? {
-                    compiler.add(&id, &fields);
-                }
-            }
-        }
-    }
-
-    /// Those of the documents that a callflow names which exist, with their kinds.
-    async fn existing(&self, program: &Program) -> Result<BTreeMap<String, String>, Error> {
-        let mut existing = BTreeMap::new();
-        for id in references(program) {
-            if let Some(fields) = self.get(&id).await? {
-                existing.insert(id, Document(&fields).kind().to_owned());
-            }
-        }
-        Ok(existing)
-    }
 }
 
 #[cfg(test)]

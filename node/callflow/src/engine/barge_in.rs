@@ -79,15 +79,25 @@ pub(super) fn join(program: &Program, decision: Decision, facts: &Facts) -> Deci
     if !(is_prompt && may_be_question(program, cursor)) {
         return decision;
     }
-    match ask(program, first, cursor, facts) {
-        Some(then @ Then::Look(_)) => Decision { writes: Vec::new(), then },
+    let mut passed = decision.passed.clone();
+    match ask(program, (first, cursor), facts, &mut passed) {
+        Some(then @ Then::Look(_)) => Decision { writes: Vec::new(), then, passed },
+        // Otherwise the call has yet to come to the later steps.
+        Some(Then::Run(step, at)) if at != *cursor => {
+            Decision { writes: decision.writes, then: Then::Run(step, at), passed }
+        }
         Some(then) => Decision { then, ..decision },
         None => decision,
     }
 }
 
 /// None if the steps after `first` lead to no collection.
-fn ask(program: &Program, first: &Application, start: &Cursor, facts: &Facts) -> Option<Then> {
+fn ask(
+    program: &Program,
+    (first, start): (&Application, &Cursor),
+    facts: &Facts,
+    passed: &mut Vec<u32>,
+) -> Option<Then> {
     let may_decide = |it: &dyn Module| is_passed(it.name()) || COLLECTORS.contains(&it.name());
     let (mut cursor, mut later, nothing) = (start.clone(), Vec::new(), Outcome::default());
     for _ in 0..PROMPTS_MAX {
@@ -98,6 +108,9 @@ fn ask(program: &Program, first: &Application, start: &Cursor, facts: &Facts) ->
             _ => return None,
         };
         let node = program.nodes.get(at.node as usize)?;
+        if !OPAQUE.contains(&node.module.as_str()) {
+            passed.extend(next.passed);
+        }
         match step.name.as_str() {
             _ if takes_message(node) => return None,
             _ if OPAQUE.contains(&node.module.as_str()) => {

@@ -16,15 +16,15 @@ mod program;
 mod recall;
 mod state;
 mod turn;
-mod values;
+mod useless;
 
 use serde_json::Value;
 
 use crate::dialplan::emergency_step;
-use crate::modules::{Module, module};
+use crate::modules::{Module, Nature, module};
 use crate::policy::Verdict;
 
-pub use check::{Problem, check, check_with_kinds, references};
+pub use check::{program_finding, step_findings};
 pub use compile::Compiler;
 pub(crate) use cursor::FORWARDINGS_MAX;
 use cursor::HOPS_OF_FORWARDING;
@@ -37,7 +37,7 @@ pub use recall::RECALL_STEP;
 pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
 pub(crate) use turn::{Turn, without_call};
-pub use values::{silent_member, useless_step};
+pub use useless::useless_step;
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads
 /// back to itself has more, and it would keep the node busy for ever.
@@ -167,6 +167,8 @@ pub struct Decision {
     pub writes: Vec<Write>,
     /// What follows.
     pub then: Then,
+    /// The steps that did nothing on the way there, although they are meant to.
+    pub passed: Vec<u32>,
 }
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
@@ -224,6 +226,13 @@ fn drops_caller(decided: &Move, at: &Node) -> bool {
     }
 }
 
+/// Whether a step's first move leaves it, although it is not there to choose a branch.
+fn is_passed(decided: &Move, at: &Node) -> bool {
+    let leaves = matches!(decided, Move::Child(key) if key == "_");
+    (leaves || matches!(decided, Move::Failed(_)))
+        && module(&at.module).is_none_or(|module| module.nature(at) != Nature::Decides)
+}
+
 /// Decides like [`explain`], but gives up at a module that may not decide.
 fn next_among(
     program: &Program,
@@ -237,17 +246,17 @@ fn next_among(
     let (mut node, mut memory) = (cursor.node, cursor.memory.as_str());
     // A callflow that begins has no part in the result of an earlier one.
     let mut outcome = if memory.is_empty() { &nothing } else { outcome };
-    let mut writes = Vec::new();
+    let (mut writes, mut passed) = (Vec::new(), Vec::new());
     let mut failure = String::new();
     let stay = |node, memory| Cursor { node, memory, ..cursor.clone() };
     let hang_up = |node, cause: String| {
         Then::Run(Application::new("hangup", cause), stay(node, END.to_owned()))
     };
     if memory == END {
-        return Decision { writes, then: hang_up(node, "NORMAL_CLEARING".to_owned()) };
+        return Decision { writes, then: hang_up(node, "NORMAL_CLEARING".to_owned()), passed };
     }
     if let Some(then) = divert_emergency(program, cursor, facts) {
-        return Decision { writes, then };
+        return Decision { writes, then, passed };
     }
     let route = |number, is_trusted, hops| {
         let has_variables = uses_variables(program, cursor);
@@ -261,9 +270,11 @@ fn next_among(
         let mut decided = match module(&at.module) {
             Some(module) if !is_skipped && !may_decide(module) => break,
             Some(module) if !is_skipped => module.next(&turn),
-            // `fipple flow check` reports modules that do not exist.
             _ => Move::next(),
         };
+        if is_skipped || turn.is_first() && is_passed(&decided, at) {
+            passed.push(node);
+        }
         if drops_caller(&decided, at)
             && let Some(steps) = recall::steps(&turn)
         {
@@ -273,7 +284,7 @@ fn next_among(
             Ok(found) => verdicts.extend(found),
             Err(missing) => {
                 verdicts.clear();
-                return Decision { writes: Vec::new(), then: Then::Look(missing) };
+                return Decision { writes: Vec::new(), then: Then::Look(missing), passed };
             }
         }
         while let Move::Write(write, then) = decided {
@@ -310,7 +321,7 @@ fn next_among(
             Move::Child(_) => hang_up(node, "NORMAL_CLEARING".to_owned()),
             Move::Route(..) | Move::Follow(_) | Move::Write(..) => break,
         };
-        return Decision { writes, then };
+        return Decision { writes, then, passed };
     }
-    Decision { writes, then: Then::GiveUp }
+    Decision { writes, then: Then::GiveUp, passed }
 }

@@ -47,7 +47,10 @@ pub fn planned_after(
             break;
         }
         match barge_in::join(program, next, &facts) {
-            Decision { writes, then: Then::Run(application, cursor) } if writes.is_empty() => {
+            // The timeline gets skipped steps only from a decision of their own.
+            Decision { writes, then: Then::Run(application, cursor), passed }
+                if writes.is_empty() && passed.is_empty() =>
+            {
                 planned.push((application, cursor));
             }
             _ => break,

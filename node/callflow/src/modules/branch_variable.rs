@@ -76,10 +76,6 @@ impl Module for BranchVariable {
         Move::Child(found.unwrap_or_else(|| "_".to_owned()))
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        path(&node.data).is_empty().then(|| "it looks at no variable: set `variable`".to_owned())
-    }
-
     fn nature(&self, _: &Node) -> Nature {
         Nature::Decides
     }

@@ -133,11 +133,6 @@ impl Module for DynamicCid {
         set(turn, [(CID_NAME, id.name().to_owned()), (CID_NUMBER, id.number().to_owned())])
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        let why = "callers cannot enter a caller ID: set `action` to `static`, and `caller_id`";
-        (node.action() != "static").then(|| why.to_owned())
-    }
-
     fn nature(&self, _: &Node) -> Nature {
         Nature::Prepares
     }

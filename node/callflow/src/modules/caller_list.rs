@@ -79,11 +79,6 @@ impl Module for CallerNameLookup {
         }
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_empty = Settings(&node.data).lists().next().is_none();
-        is_empty.then(|| "it names no lists: set `lists`".to_owned())
-    }
-
     fn nature(&self, _: &Node) -> Nature {
         Nature::Prepares
     }

@@ -4,7 +4,7 @@ use fipple_model::{List, view};
 
 use super::answer::answer;
 use super::play::{KEYS, is_key};
-use super::set_variables::{PREFIX, is_name};
+use super::set_variables::{PREFIX, is_name, wrong_name};
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Program, Turn};
 use crate::schema::{Category, Kind, Preset, StepType, THEN, Unit, integer, list, text, word};
@@ -27,6 +27,7 @@ static COLLECT_DTMF_STEP: StepType = StepType {
     category: Category::Talk,
     settings: &[
         text("collection_name", "Variable", "Its name: letters, digits and _")
+            .advised(wrong_name)
             .assumes(Preset::Word(DEFAULT_COLLECTION)),
         integer("max_digits", "Maximum digits", "How many digits end the input", 1, LENGTH_MAX)
             .assumes(Preset::Integer(1)),
@@ -81,11 +82,6 @@ impl Module for CollectDtmf {
             return Move::next();
         }
         collect(turn.data, "silence")
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = is_name(name(&node.data));
-        (!is_valid).then(|| "use only letters, digits and _ in `collection_name`".to_owned())
     }
 
     fn nature(&self, _: &Node) -> Nature {

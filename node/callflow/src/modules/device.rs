@@ -4,7 +4,7 @@ use fipple_model::{Endpoint, view, words};
 
 use super::Module;
 use crate::attempts::{Attempts, State};
-use crate::engine::{Fields, Move, Node, Turn};
+use crate::engine::{Fields, Move, Turn};
 use crate::phones::{Member, Ringing, phone};
 use crate::schema::{
     BranchKeys, Category, Field, Preset, StepType, UNANSWERED, Unit, Writer, flag, id_of, ignored,

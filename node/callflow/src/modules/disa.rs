@@ -1,5 +1,6 @@
 //! `disa`: gives a caller a dial tone. The account pays for the number that he dials.
 
+use fipple_message::message;
 use fipple_model::view;
 use serde_json::Value;
 
@@ -7,7 +8,7 @@ use super::answer::answer;
 use super::collect_dtmf::{LENGTH_MAX, Question};
 use super::do_not_disturb::say;
 use super::pins::{self, Entered, Verdict};
-use super::{Module, PREFIX};
+use super::{Module, PREFIX, Problem};
 use crate::caller::{CID_NAME, CID_NUMBER, Caller};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
@@ -118,9 +119,9 @@ impl Module for Disa {
         }
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_open = !has_pin(&node.data);
-        is_open.then(|| "anybody can call at the account's expense: set `pin`".to_owned())
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        let why = message!("without a PIN, anybody can call at the account's expense");
+        (!has_pin(&node.data)).then_some(("data.pin", why))
     }
 }
 

@@ -1,12 +1,13 @@
 //! `group_pickup` and `group_pickup_feature`: takes a call that rings at another phone. The switch
 //! finds the call.
 
+use fipple_message::message;
 use fipple_model::{Callflow, EndpointKind, view};
 
-use super::Module;
 use super::do_not_disturb::{remember, say};
 use super::ring_group::{devices_behind, members};
 use super::transfer::capture;
+use super::{Module, Problem};
 use crate::engine::{Application, Move, Node, Turn, states};
 use crate::phones::devices_called_by;
 use crate::schema::{Branch, Category, Preset, StepType, id_of, ignored, word};
@@ -120,10 +121,9 @@ impl Module for GroupPickup {
         }
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
+    fn problem(&self, node: &Node) -> Option<Problem> {
         let is_missing = Settings(&node.data).targets().iter().all(|(_, id)| id.is_empty());
-        is_missing
-            .then(|| "it takes nobody's calls: set `device_id`, `user_id` or `group_id`".into())
+        is_missing.then(|| ("data", message!("needs `device_id`, `user_id` or `group_id`")))
     }
 }
 

@@ -60,6 +60,9 @@ pub(crate) use ring_group::MEMBER_TYPE;
 pub use set_variables::PREFIX;
 pub use voicemail::MESSAGE;
 
+/// Where in a step a fault is, and what to do.
+type Problem = (&'static str, fipple_message::Message);
+
 /// One kind of step.
 pub(crate) trait Module: Sync {
     /// Its name, settings and branches.
@@ -79,8 +82,8 @@ pub(crate) trait Module: Sync {
         false
     }
 
-    /// A fault in a step's settings that does not follow from the declaration, and what to do.
-    fn problem(&self, _node: &Node) -> Option<String> {
+    /// A fault in a step that does not follow from the declaration.
+    fn problem(&self, _node: &Node) -> Option<Problem> {
         None
     }
 

@@ -5,9 +5,9 @@ use fipple_model::{view, words};
 
 use super::Module;
 use super::answer::answer;
-use super::ring_group::{MEMBER_ID, MEMBER_TYPE, members, needs_members};
+use super::ring_group::{MEMBER_ID, MEMBER_TYPE, members};
 use crate::caller::Caller;
-use crate::engine::{Application, Move, Node, Turn, states};
+use crate::engine::{Application, Move, Turn, states};
 use crate::phones::{Member, auto_answer, ringing};
 use crate::privacy::Privacy;
 use crate::schema::{Category, Kind, Preset, StepType, THEN, ignored, list, text, word};
@@ -83,10 +83,6 @@ impl Module for PageGroup {
             _ => None,
         }
         .unwrap_or_else(Move::next)
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_members(node)
     }
 }
 

@@ -1,6 +1,7 @@
 //! `park`: holds a caller in a numbered slot until somebody dials it. The switch manages the slots,
 //! and rings back the phone that parked the call (`fipple_park.lua`).
 
+use fipple_message::{Message, message};
 use fipple_model::{view, words};
 
 use super::Module;
@@ -38,7 +39,8 @@ static PARK_STEP: StepType = StepType {
         )
         .labeled(&["Automatic", "Park", "Retrieve"])
         .assumes(Preset::Word("auto")),
-        text("slot", "Parking slot", "By default the captured digits, or a free slot"),
+        text("slot", "Parking slot", "By default the captured digits, or a free slot")
+            .advised(wrong_slot),
         integer(
             "default_ringback_timeout",
             "Recall after",
@@ -110,7 +112,7 @@ impl Module for Park {
             "" => capture(turn).unwrap_or_default(),
             slot => slot.to_owned(),
         };
-        let is_slot = !slot.is_empty() && slot.bytes().all(|byte| byte.is_ascii_digit());
+        let is_slot = !slot.is_empty() && wrong_slot(&slot).is_none();
         let (first, last) = if is_slot { (slot.as_str(), slot.as_str()) } else { (FIRST, LAST) };
         let place = match Action::of(turn.node.action()) {
             Some(Action::Park) => format!("auto in {first} {last}"),
@@ -134,6 +136,10 @@ impl Module for Park {
         let argument = format!("fipple_park.lua keep {lot} {place}{reminder}");
         Move::run(Application::new("lua", argument).with_some(HOLD_MUSIC, music), State::Kept)
     }
+}
+
+fn wrong_slot(slot: &str) -> Option<Message> {
+    (!slot.bytes().all(|byte| byte.is_ascii_digit())).then(|| message!("must have only digits"))
 }
 
 /// When to ring whom. None if no phone has parked the caller.

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::Module;
 use super::collect_dtmf::{DEFAULT_COLLECTION, collections};
-use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, states};
+use crate::engine::{Application, Fields, Move, Turn, Wanted, states};
 use crate::schema::{
     Branch, Category, Form, Preset, StepType, Unit, formed, ignored, integer, word,
 };
@@ -106,14 +106,6 @@ impl Module for Pivot {
             Some((_, step)) => Move::Follow(step.clone()),
             None => Move::Failed("NORMAL_TEMPORARY_FAILURE".to_owned()),
         }
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let url = Settings(&node.data).url();
-        if !url.starts_with("https://") && !url.starts_with("http://") {
-            return Some("it asks no server: set `voice_url` to https://…".to_owned());
-        }
-        twiml_problem(&node.data)
     }
 }
 

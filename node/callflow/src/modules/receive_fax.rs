@@ -1,8 +1,9 @@
 //! `receive_fax`: receives a fax, for a user and for email addresses.
 
+use fipple_message::message;
 use fipple_model::{List, view};
 
-use super::{Module, Nature};
+use super::{Module, Nature, Problem};
 use crate::engine::{Application, Move, Node, Turn, states};
 use crate::schema::{Category, Form, Kind, Preset, StepType, flag, id_of, list, object};
 use crate::sound::folder;
@@ -103,10 +104,10 @@ impl Module for ReceiveFax {
         }
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
+    fn problem(&self, node: &Node) -> Option<Problem> {
         let mut all = Settings(&node.data).emails().enumerate();
         let wrong = all.any(|(count, one)| count == ADDRESSES_MAX || !is_address(one));
-        wrong.then(|| format!("set `emails` to a list of up to {ADDRESSES_MAX} email addresses"))
+        wrong.then(|| ("data.emails", message!("must be up to {0} email addresses", ADDRESSES_MAX)))
     }
 
     fn nature(&self, _: &Node) -> Nature {

@@ -1,8 +1,9 @@
 //! `response`: rejects the call with a SIP status, after an optional announcement.
 
+use fipple_message::message;
 use fipple_model::view;
 
-use super::{Module, Nature};
+use super::{Module, Nature, Problem};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::is_cause;
 use crate::schema::{Category, Preset, StepType, integer, text};
@@ -51,6 +52,19 @@ impl Module for Response {
             return Move::run(Application::new("playback", file), Last::Played);
         }
         Move::HangUp(cause(turn.data))
+    }
+
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        let settings = Settings(&node.data);
+        let (code, message) = (settings.code(), settings.message().to_ascii_uppercase());
+        if is_cause(&message) {
+            None
+        } else if code != 486 && cause(&node.data) == "USER_BUSY" {
+            Some(("data.code", message!("{0} cannot be sent, so callers get 486 Busy Here", code)))
+        } else {
+            let why = message!("has no effect unless it is a hangup cause, such as CALL_REJECTED");
+            (!message.is_empty()).then_some(("data.message", why))
+        }
     }
 
     fn nature(&self, _: &Node) -> Nature {

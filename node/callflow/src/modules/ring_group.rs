@@ -1,9 +1,10 @@
 //! `ring_group`: calls several devices, users and groups, together or one after the other.
 
-use fipple_model::{EndpointKind, Group, StepData};
+use fipple_message::message;
+use fipple_model::{Endpoint, EndpointKind, Group, StepData};
 
-use super::Module;
 use super::device::{DELAY, FAIL_ON_REJECT, RING_TIME, RINGBACK, Settings, Strategy, timeout};
+use super::{Module, Problem};
 use crate::attempts::Attempts;
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::phones::{Member, devices_of};
@@ -94,8 +95,13 @@ impl Module for RingGroup {
         .next(turn)
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        needs_members(node)
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        let wanted = timeout(Endpoint(&node.data));
+        let mut members = node.settings().endpoints();
+        let other = members.find(|it| it.ring_seconds().is_none() && timeout(*it) != wanted)?;
+        let why =
+            message!("has no effect: members without their own ring for {0} s", timeout(other));
+        Some(("data.timeout", why))
     }
 }
 
@@ -118,12 +124,6 @@ pub(super) fn devices_behind(turn: &Turn<'_>, kind: EndpointKind, id: &str) -> V
     let mut members = Vec::new();
     add(turn, &mut members, (kind, id), (0, 0), 0);
     members.into_iter().map(|member| member.device).collect()
-}
-
-/// Reports a step without members.
-pub(super) fn needs_members(node: &Node) -> Option<String> {
-    let is_empty = node.settings().endpoints().next().is_none();
-    is_empty.then(|| "it calls nobody: add members to `endpoints`".to_owned())
 }
 
 /// Adds the devices behind one member, each once.

@@ -1,6 +1,7 @@
 //! `set_variable` and `set_variables`: set channel variables that later steps, call records and the
 //! switch itself can use.
 
+use fipple_message::{Message, message};
 use fipple_model::view;
 use serde_json::Value;
 
@@ -23,6 +24,7 @@ static SET_VARIABLE_STEP: StepType = StepType {
     category: Category::CallerId,
     settings: &[
         text_of("variable", "Variable", "Its name: letters, digits and _", 1, NAME_MAX_BYTES)
+            .advised(wrong_name)
             .required(),
         text("value", "Value", "Its new value"),
         ignored("channel"),
@@ -37,7 +39,8 @@ static SET_VARIABLES_STEP: StepType = StepType {
     about: "Sets several channel variables, each as `account_NAME`",
     category: Category::CallerId,
     settings: &[
-        map("custom_application_vars", "Variables", "The values, by name", &Kind::Any),
+        map("custom_application_vars", "Variables", "The values, by name", &Kind::Any)
+            .advised(wrong_name),
         ignored("export"),
     ],
     branches: THEN,
@@ -65,11 +68,6 @@ impl Module for SetVariable {
         set(turn, [(name, value.to_owned())])
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        let is_valid = is_name(Settings(&node.data).variable());
-        (!is_valid).then(|| "use only letters, digits and _ in `variable`".to_owned())
-    }
-
     fn nature(&self, _: &Node) -> Nature {
         Nature::Prepares
     }
@@ -84,12 +82,6 @@ impl Module for SetVariables {
         let variables = Settings(turn.data).variables().into_iter().flatten();
         let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         set(turn, variables.map(|(name, value)| (name.as_str(), plain(value))))
-    }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        let mut names = Settings(&node.data).variables()?.keys();
-        let wrong = names.find(|name| !is_name(name))?;
-        Some(format!("use only letters, digits and _ in the name `{wrong}`"))
     }
 
     fn nature(&self, _: &Node) -> Nature {
@@ -111,6 +103,10 @@ pub(super) fn set<'a>(
         application = application.with(&format!("{PREFIX}{name}"), value(&text));
     }
     Move::run(application, Last::Set)
+}
+
+pub(super) fn wrong_name(text: &str) -> Option<Message> {
+    (!is_name(text)).then(|| message!("a variable's name has only letters, digits and _"))
 }
 
 /// Whether this can be the name of a channel variable.

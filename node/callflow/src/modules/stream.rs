@@ -1,10 +1,11 @@
 //! `stream` lets the caller talk to a program, and `listen` lets a program hear the call.
 
+use fipple_message::message;
 use fipple_model::view;
 use serde_json::Value;
 
 use super::answer::answer;
-use super::{Module, Nature};
+use super::{Module, Nature, Problem};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted, states};
 use crate::music::account_music;
 use crate::schema::{
@@ -111,8 +112,10 @@ fn ticket<'a>(turn: &Turn<'a>, wish: &Fields) -> Option<&'a str> {
     turn.look(wanted).first().map(|(ticket, _)| ticket.as_str())
 }
 
-fn wrong_setting(node: &Node) -> Option<String> {
-    stream_wish(&node.data, false, ("", "")).err().map(|wrong| wrong.to_string())
+fn wrong_parameters(node: &Node) -> Option<Problem> {
+    let wrong = stream_wish(&node.data, false, ("", "")).err()?;
+    let why = message!("must be an object with texts, of up to 1,000 bytes");
+    (wrong.field == PARAMETERS.name).then_some(("data.parameters", why))
 }
 
 pub(super) struct Stream;
@@ -148,10 +151,11 @@ impl Module for Stream {
         Move::run(Application::new("lua", argument), State::Talked)
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        let branches = node.children.keys().filter(|name| is_branch(name)).count();
-        let too_many = format!("a program can hand over to {BRANCHES_MAX} children: remove some");
-        wrong_setting(node).or((branches > BRANCHES_MAX).then_some(too_many))
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        if node.children.keys().filter(|name| is_branch(name)).count() > BRANCHES_MAX {
+            return Some(("children", message!("must have at most {0} branches", BRANCHES_MAX)));
+        }
+        wrong_parameters(node)
     }
 
     fn can_choose(&self, _: &Node, branch: &str) -> bool {
@@ -179,8 +183,8 @@ impl Module for Listen {
         argument.map_or_else(Move::next, |it| Move::run(Application::new("lua", it), Last::Listens))
     }
 
-    fn problem(&self, node: &Node) -> Option<String> {
-        wrong_setting(node)
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        wrong_parameters(node)
     }
 
     fn nature(&self, _: &Node) -> Nature {

@@ -67,14 +67,6 @@ impl Module for Tts {
             None => play(turn.data, speech),
         })
     }
-
-    fn problem(&self, node: &Node) -> Option<String> {
-        match Settings(&node.data).text().chars().count() {
-            0 => Some("it says nothing: set `text`".to_owned()),
-            1..=SPEECH_MAX => None,
-            _ => Some(format!("it stops after {SPEECH_MAX} characters: split `text` into steps")),
-        }
-    }
 }
 
 /// The `collect_dtmf` that follows. As in Kazoo, it gets the key that interrupts the text. The

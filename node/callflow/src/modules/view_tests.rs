@@ -35,7 +35,6 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (sleep::Settings::ACCESSORS, "sleep"),
     (stream::Settings::ACCESSORS, "stream listen"),
     (temporal_route::Settings::ACCESSORS, "temporal_route"),
-    (transfer::Settings::ACCESSORS, "transfer"),
     (tts::Settings::ACCESSORS, "tts"),
     (voicemail::compose::Settings::ACCESSORS, "voicemail"),
 ];

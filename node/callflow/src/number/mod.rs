@@ -88,6 +88,15 @@ pub fn is_possible(number: &str) -> bool {
     national.is_some_and(|it| it.is_allocated() || it.has_usual_length() && it.is_plausible())
 }
 
+/// Whether this is E.164, of a length that its country uses.
+pub(crate) fn has_possible_length(number: &str) -> bool {
+    number.strip_prefix('+').is_some_and(|digits| {
+        prefixes::is_e164(digits)
+            && allocation::National::split(digits)
+                .is_none_or(allocation::National::has_possible_length)
+    })
+}
+
 /// The country code of a number such as `+4930123456`.
 pub fn country_code(number: &str) -> Option<&'static str> {
     plan::of_number(number.strip_prefix('+')?).map(|plan| plan.code)

@@ -3,6 +3,7 @@
 use fipple_model::words;
 use serde_json::Value;
 
+use super::advice::Advice;
 use super::{Form, Link, Target};
 
 /// A field of a document, or a setting of a step.
@@ -41,6 +42,8 @@ pub struct Field {
     pub link: Option<Link>,
     /// What its keys name.
     pub key_link: Option<Link>,
+    /// Finds what is valid but cannot work in its text, its items or its keys. Only a warning.
+    pub advice: Option<Advice>,
 }
 
 /// Which values a field can have.
@@ -171,6 +174,7 @@ impl Field {
             strictness: Strictness::Strict,
             link: None,
             key_link: None,
+            advice: None,
         }
     }
 
@@ -232,6 +236,11 @@ impl Field {
     /// See [`Effect::Ignored`].
     pub const fn stored_only(self) -> Self {
         Self { effect: Effect::Ignored, ..self }
+    }
+
+    /// Sets [`Self::advice`].
+    pub const fn advised(self, advice: Advice) -> Self {
+        Self { advice: Some(advice), ..self }
     }
 
     /// Its faults are only warnings.

@@ -72,6 +72,7 @@ pub struct Moment {
     #[cfg_attr(test, schemars(extend("enum" = [
         "calls", "step", "keys", "rings", "answers", "no_answer", "unreached", "takeover",
         "fallback", "gap", "refused", "stream", "transfers", "hangs_up", "cut_off", "ends",
+        "skipped", "pivot_failed", "warning",
     ])))]
     pub kind: String,
     /// The same as a sentence.

@@ -20,6 +20,7 @@ use fipple_protocol::peer::IdempotencyKey;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
 use hyper::http::request;
 use hyper::{Method, Request};
+use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -202,6 +203,12 @@ impl Client {
         let body = Bytes::from(serde_json::json!({ "data": fields }).to_string());
         let header = revision.map(|revision| (IF_MATCH, revision.to_owned()));
         envelope(&self.send(method, path, body, header).await?)
+    }
+
+    /// Sends a PUT of `data`, and returns the warnings about it without printing them.
+    pub(crate) async fn check(&self, path: &str, data: Value) -> Result<Vec<Warning>, Error> {
+        let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
+        Ok(warnings(&parsed(&self.request(Method::PUT, path, body).await?)?))
     }
 
     /// Sends a POST of a file, and returns `data` of the answer.
@@ -388,8 +395,30 @@ fipple_model::view! {
     }
 }
 
-/// The JSON of an answer, or the error that it reports.
+/// A fault that a node has found in a document.
+#[derive(Deserialize)]
+pub(crate) struct Warning {
+    pub(crate) path: String,
+    pub(crate) rule: String,
+    pub(crate) message: String,
+}
+
+fn warnings(envelope: &Value) -> Vec<Warning> {
+    Vec::deserialize(&envelope["warnings"]).unwrap_or_default()
+}
+
+/// As [`parsed`], and prints the answer's warnings.
 fn envelope(reply: &Reply) -> Result<Value, Error> {
+    let envelope = parsed(reply)?;
+    for Warning { path, message, .. } in warnings(&envelope) {
+        // Both can quote what a tenant has stored.
+        eprintln!("{}", format!("warning: {path}: {message}").replace(char::is_control, " "));
+    }
+    Ok(envelope)
+}
+
+/// The JSON of an answer, or the error that it reports.
+fn parsed(reply: &Reply) -> Result<Value, Error> {
     let status = reply.status;
     let envelope: Value = serde_json::from_slice(&reply.body).map_err(|_| Error::Answer {
         status,

@@ -5,8 +5,8 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
-use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named, type_of_collection};
-use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Shown, checked};
+use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
+use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
 use serde_json::{Map, json};
 
 use super::own_login::LoginChange;
@@ -23,7 +23,7 @@ pub(crate) fn routes() -> Vec<Route> {
     const ACCOUNT: &str = "/v2/accounts/{account_id}";
     let above = |path: &str| {
         let (path, what) = (format!("{ACCOUNT}/{path}"), "List the accounts above");
-        account_route(Method::GET, &path, AccountAdmin, ancestors, what).returns(List("Summary"))
+        account_route(Method::GET, &path, AccountAdmin, ancestors, what).returns(List("accounts"))
     };
     vec![
         account_route(Method::GET, "/v2/schemas", Open, schemas, "List the kinds of documents")
@@ -36,15 +36,6 @@ pub(crate) fn routes() -> Vec<Route> {
             "Get the JSON Schema of a collection, of callflows.MODULE, or of all",
         )
         .returns(Data("JsonSchema")),
-        account_route(
-            Method::PUT,
-            "/v2/schemas/{name}/validation",
-            Open,
-            validate,
-            "Validate a document without saving it",
-        )
-        .takes("Fields")
-        .returns(Data("Fields")),
         account_route(Method::GET, "/v2/about", LoggedIn, about, "Get the version")
             .returns(Data("About")),
         account_route(
@@ -57,17 +48,20 @@ pub(crate) fn routes() -> Vec<Route> {
         .returns(Data("About")),
         account_route(Method::GET, "/v2/accounts", LoggedIn, list_accounts, "List the accounts")
             .parameters(LIST)
-            .returns(List("Summary")),
+            .returns(List("accounts")),
         account_route(Method::PUT, "/v2/accounts", LoggedIn, create_account, "Create an account")
+            .with_dry_run()
             .describe("With the token of an admin, the new account is below the admin's account.")
             .takes("accounts")
             .creates("accounts"),
         account_route(Method::GET, ACCOUNT, AccountUser, read_account, "Get an account")
             .returns(Data("accounts")),
         account_route(Method::PUT, ACCOUNT, AccountAdmin, create_child, "Create an account below")
+            .with_dry_run()
             .takes("accounts")
             .creates("accounts"),
         account_route(Method::POST, ACCOUNT, AccountUser, replace_account, "Replace an account")
+            .with_dry_run()
             .takes("accounts")
             .returns(Data("accounts")),
         account_route(
@@ -77,7 +71,8 @@ pub(crate) fn routes() -> Vec<Route> {
             patch_account,
             "Change some fields of an account",
         )
-        .takes("Patch")
+        .with_dry_run()
+        .takes("accounts")
         .returns(Data("accounts")),
         account_route(
             Method::DELETE,
@@ -86,6 +81,7 @@ pub(crate) fn routes() -> Vec<Route> {
             delete_account,
             "Delete an account and everything in it",
         )
+        .with_dry_run()
         .returns(Data("accounts")),
         account_route(
             Method::GET,
@@ -95,7 +91,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the accounts directly below",
         )
         .parameters(LIST)
-        .returns(List("Summary")),
+        .returns(List("accounts")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/descendants",
@@ -104,7 +100,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List all accounts below",
         )
         .parameters(LIST)
-        .returns(List("Summary")),
+        .returns(List("accounts")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/siblings",
@@ -113,7 +109,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the other accounts below the same one",
         )
         .parameters(LIST)
-        .returns(List("Summary")),
+        .returns(List("accounts")),
         above("parents"),
         above("tree"),
         // Old programs ask for this.
@@ -139,14 +135,6 @@ async fn schema(request: AccountRequest) -> Result<Response, Failure> {
     let schema =
         schema_named(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
     Ok(Success::ok(&schema)?.into_response())
-}
-
-/// `PUT /v2/schemas/{name}/validation`: checks a document without writing it.
-async fn validate(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(1).map_or("", String::as_str);
-    let unknown = || Rejection::Unknown(format!("schema {name:?}"));
-    let kind = type_of_collection(name).ok_or_else(unknown)?;
-    Ok(Success::ok(&checked(kind.fields, request.fields()?)?)?.into_response())
 }
 
 /// `GET /v2/about`, and the same below an account.
@@ -313,6 +301,9 @@ async fn create_with_id(
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (rights, account) = (request.rights()?, request.account());
     let mut shown = accounts.create(&requester, rights, account, kind, id, fields).await?;
+    if request.scrutiny.is_dry_run {
+        return created(shown);
+    }
     if let Some(welcome) = welcome {
         welcome.send(request, &shown.data).await?;
     }
@@ -372,6 +363,7 @@ async fn change(
     let work = Box::pin(async move {
         let place = request.place(kind);
         let login = LoginChange::of(&request, place, edit).await?;
+        let login = login.filter(|_| !request.scrutiny.is_dry_run);
         if let Some(login) = &login {
             request.state.accounts.count_login_change(login.session)?;
         }
@@ -400,7 +392,9 @@ async fn change_at(
     let fields = secrets::hide_unchanged(request, place, fields).await?;
     let changed = accounts.change(&requester, request.rights()?, place, edit, fields, expected);
     let mut changed = changed.await?;
-    derived::add(request, place.kind, &mut changed.data).await?;
+    if !request.scrutiny.is_dry_run {
+        derived::add(request, place.kind, &mut changed.data).await?;
+    }
     request.document(changed)
 }
 
@@ -411,6 +405,9 @@ pub(crate) async fn delete(
 ) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (rights, expected) = (request.rights()?, request.expected()?);
+    if *rights == Rights::All {
+        accounts.judge_deletion(&request.scrutiny, request.place(kind)).await?;
+    }
     let deleted = accounts.delete(&requester, rights, request.place(kind), expected).await?;
     request.document(deleted)
 }

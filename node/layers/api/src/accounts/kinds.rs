@@ -27,7 +27,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
         kind_route(kind, Method::GET, &collection, crossbar::phone_numbers::list, summary)
             .returns(Data("NumberList"))
     } else {
-        kind_route(kind, Method::GET, &collection, handlers::list, summary).returns(List("Summary"))
+        kind_route(kind, Method::GET, &collection, handlers::list, summary).returns(List(schema))
     };
     let mut list = list.parameters(LIST);
     if kind.name == RECORDING {
@@ -43,7 +43,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
             .returns(Data(schema));
     let summary = format!("Change some fields of {one}");
     let patch = kind_route(kind, Method::PATCH, place, handlers::patch, summary)
-        .takes("Patch")
+        .takes(schema)
         .returns(Data(schema));
     let delete =
         kind_route(kind, Method::DELETE, &document, handlers::delete, format!("Delete {one}"))
@@ -60,7 +60,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
         let of_user = format!("/v2/accounts/{{account_id}}/users/{{user_id}}/{}", kind.collection);
         let summary = format!("List {many} of a user");
         let list = kind_route(kind, Method::GET, &of_user, handlers::list_of_user, summary);
-        routes.push(list.parameters(LIST).returns(List("Summary")));
+        routes.push(list.parameters(LIST).returns(List(schema)));
     }
     routes.extend(match kind.naming {
         Naming::Single(_) => vec![read, replace, patch],
@@ -90,6 +90,8 @@ where
         "queue" if method == Method::GET => BOTH_ROLES,
         _ => &[],
     };
-    account_route(method, path, AccountUser, move |request| handler(request, kind), summary)
-        .also_for(roles)
+    let route =
+        account_route(method, path, AccountUser, move |request| handler(request, kind), summary)
+            .also_for(roles);
+    if route.method == Method::GET { route } else { route.with_dry_run() }
 }

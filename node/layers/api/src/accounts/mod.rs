@@ -13,3 +13,5 @@ pub(super) mod request;
 #[cfg(feature = "server")]
 pub(crate) mod spreadsheets;
 pub(super) mod star_codes;
+pub(super) mod usage;
+pub(super) mod validation;

@@ -16,9 +16,9 @@ use fipple_crdt::Revision;
 use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{
-    Caller, Page, Place, Query, Rejection, Requester, Rights, Shown, operator_in,
+    Caller, Page, Place, Query, Rejection, Requester, Rights, Scrutiny, Shown, operator_in,
 };
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -30,6 +30,7 @@ use crate::http::cookie::Browser;
 use crate::http::envelope::RequestId;
 use crate::http::headers::{credentials, expected, has_cached};
 use crate::http::outcome::{Failure, Success};
+use crate::http::scrutiny;
 use crate::http::server::Peer;
 use crate::http::slot::{Slot, wait};
 use crate::state::ApiState;
@@ -57,6 +58,7 @@ pub(crate) struct AccountRequest {
     pub(crate) path: Vec<String>,
     /// The query parameters.
     pairs: Vec<(String, String)>,
+    pub(crate) scrutiny: Scrutiny,
     pub(crate) headers: HeaderMap,
     /// `data` from the body, as JSON. Only a client with an account can make the node parse it all.
     data: Option<Bytes>,
@@ -83,6 +85,8 @@ struct Body<'a> {
     /// The method, for clients that can only send GET and POST.
     verb: Option<String>,
     auth_token: Option<String>,
+    strict: Option<IgnoredAny>,
+    dry_run: Option<IgnoredAny>,
 }
 
 impl AccountRequest {
@@ -124,6 +128,9 @@ impl AccountRequest {
         } else {
             serde_json::from_slice(&bytes).map_err(|error| malformed(&error.to_string()))?
         };
+        if body.strict.or(body.dry_run).is_some() {
+            return Err(malformed("strict and dry_run belong in the query"));
+        }
         if method == Method::POST {
             let in_query = pairs.iter().find(|(name, _)| name == "verb").map(|(_, verb)| verb);
             if let Some(verb) = in_query.or(body.verb.as_ref()) {
@@ -137,6 +144,7 @@ impl AccountRequest {
             state,
             method,
             path,
+            scrutiny: scrutiny::wanted(&pairs)?,
             pairs,
             headers,
             data: body.data.map(|data| bytes.slice_ref(data.get().as_bytes())),
@@ -187,6 +195,9 @@ impl AccountRequest {
         if let [_, account, collection, number, ..] = &mut self.path[..]
             && collection == "phone_numbers"
         {
+            if self.method == Method::PUT {
+                self.scrutiny.judge_number("id", number)?;
+            }
             *number = accounts.number_meant(account, number).await?;
         }
         Ok(())
@@ -227,6 +238,7 @@ impl AccountRequest {
             operator: self.credential().and_then(operator_in),
             request_id: self.request_id.clone(),
             address: self.address.clone(),
+            scrutiny: self.scrutiny.clone(),
         })
     }
 

@@ -26,10 +26,11 @@ pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
     vec![
         account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a rate deck")
+            .with_dry_run()
             .describe("The body is the file, as CSV or XLSX. A list with this name is replaced.")
             .parameters(&[
                 "RatedeckName",
-                "RatedeckDryRun",
+                "DryRun",
                 "RatedeckCurrency",
                 "RatedeckChanges",
                 "RatedeckFrom",
@@ -63,7 +64,7 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let named = checked(kind.fields, Map::from_iter([("name".to_owned(), name.into())]))?;
     let mut options = options(&request)?;
     let is_preview = request.is_on("preview")?;
-    let is_dry_run = request.is_on("dry_run")? || is_preview;
+    let is_dry_run = request.scrutiny.is_dry_run || is_preview;
     let file = request.upload(FILE_MAX_BYTES).await?;
 
     let mut lists = state.accounts.all_of(request.rights()?, account, kind).await?;

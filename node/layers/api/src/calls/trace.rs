@@ -84,7 +84,7 @@ async fn story(
     State(state): State<Arc<ApiState>>,
     Names(uuid): Names<String>,
 ) -> Result<Success, Failure> {
-    tell(&state, None, &uuid, |_| true).await
+    tell(&state, None, &uuid, &Rights::All, |_| true).await
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
@@ -95,7 +95,9 @@ async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> 
         Rights::All => true,
         Rights::Own(user) => call.involves(user, &owners),
     };
-    Ok(tell(&request.state, Some(request.account()), uuid, is_visible).await?.into_response())
+    Ok(tell(&request.state, Some(request.account()), uuid, rights, is_visible)
+        .await?
+        .into_response())
 }
 
 fn unknown(uuid: &str) -> Failure {
@@ -108,12 +110,17 @@ async fn tell(
     state: &ApiState,
     account: Option<&str>,
     uuid: &str,
+    rights: &Rights,
     is_visible: impl Fn(&Call) -> bool,
 ) -> Result<Success, Failure> {
     let ApiState { records, log, documents, cluster, .. } = state;
     let (call, unanswered) = History(records).call(account, uuid).await?;
     let call = call.filter(is_visible).ok_or_else(|| unknown(uuid))?;
-    let story = Stories { log, documents, cluster }.tell(&call).await?;
+    let mut story = Stories { log, documents, cluster }.tell(&call).await?;
+    if *rights != Rights::All {
+        // A pivot's path can be its only secret.
+        story.value.moments.retain(|it| !["pivot_failed", "warning"].contains(&it.kind.as_str()));
+    }
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
     Ok(Success::coded(story)?.gaps(gaps))
 }

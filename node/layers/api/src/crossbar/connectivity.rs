@@ -48,7 +48,7 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Data("Ids")),
         change_route(Method::PUT, &all, "Create trunks").takes(CONNECTIVITY),
         change_route(Method::POST, &one, "Replace trunks").takes(CONNECTIVITY),
-        change_route(Method::PATCH, &one, "Change some fields of trunks").takes("Patch"),
+        change_route(Method::PATCH, &one, "Change some fields of trunks").takes(CONNECTIVITY),
         change_route(Method::DELETE, &one, "Delete trunks"),
     ]
 }
@@ -97,7 +97,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let (fields, expected) = (request.fields()?, request.expected()?);
     let mut changed = all.change(&requester, &rights, place, edit, fields, expected).await?;
     if let Err(failure) = trunks.write(&id, Limits::Checked).await {
-        all.change(&requester, &rights, place, Edit::Replace, before, None).await?;
+        all.change(&requester.unchecked(), &rights, place, Edit::Replace, before, None).await?;
         trunks.write(&id, Limits::Ignored).await?;
         return Err(failure);
     }
@@ -125,7 +125,8 @@ impl Trunks<'_> {
     /// Writes the devices and call flows of all servers, and deletes those of servers that are
     /// gone.
     async fn write(&self, id: &str, limits: Limits) -> Result<(), Failure> {
-        let (all, requester) = (&self.request.state.accounts, self.request.requester()?);
+        let (all, requester) =
+            (&self.request.state.accounts, self.request.requester()?.unchecked());
         let wanted = self.documents(id).await?;
         for collection in ["callflows", "devices"] {
             let kind = kind(collection)?;

@@ -5,6 +5,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::LIST_ENTRIES;
 use fipple_model::ListedCaller;
+use fipple_pbx::accounts::checker::findings;
 use fipple_pbx::accounts::types::LIST_ENTRY_FIELDS;
 use fipple_pbx::accounts::{Place, Problems, Rejection, checked};
 use serde_json::{Map, Value, json};
@@ -93,17 +94,23 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&shown)?.with("page_size", shown.len()).into_response())
 }
 
-fn check(entry: Map<String, Value>) -> Result<Map<String, Value>, Rejection> {
+fn check(
+    request: &AccountRequest,
+    before: &Map<String, Value>,
+    entry: Map<String, Value>,
+) -> Result<Map<String, Value>, Rejection> {
     let entry = checked(&LIST_ENTRY_FIELDS, entry)?;
     if !entry.contains_key("number") && !entry.contains_key("pattern") {
         return Err(Rejection::Invalid(Problems::one("number", "required", "add a number")));
     }
+    let [had, found] = [before, &entry].map(|fields| findings(&LIST_ENTRY_FIELDS, fields));
+    request.scrutiny.judge(found, &had)?;
     Ok(entry)
 }
 
 /// `PUT` on the entries.
 async fn add(request: AccountRequest) -> Result<Response, Failure> {
-    let entry = check(request.fields()?)?;
+    let entry = check(&request, &Map::new(), request.fields()?)?;
     if entries(&request).await?.len() >= ENTRIES_MAX {
         let why = format!("the list is full: it has {ENTRIES_MAX} entries");
         return Err(Rejection::Invalid(Problems::one("number", "maxItems", why)).into());
@@ -135,7 +142,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     }
     let mut after = if request.method == PATCH { before.clone() } else { Map::new() };
     after.extend(request.fields()?);
-    let after = check(after)?;
+    let after = check(&request, &before, after)?;
     let removed = before.keys().filter(|name| !after.contains_key(*name));
     let mut change: Map<String, Value> = removed.map(|name| (name.clone(), Value::Null)).collect();
     change.extend(after.clone());

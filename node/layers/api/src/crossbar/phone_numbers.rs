@@ -265,9 +265,18 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
     }
     let (mut done, mut failed, mut codes) = (Map::new(), Map::new(), Codes::default());
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
+    let (account, kind, mut meant) = (request.account(), kind("phone_numbers")?, Vec::new());
     for written in numbers.iter().filter_map(Value::as_str) {
-        let number = accounts.number_meant(request.account(), written).await?;
-        let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: &number };
+        if request.method == PUT {
+            request.scrutiny.judge_number("numbers", written)?;
+        }
+        meant.push(accounts.number_meant(account, written).await?);
+    }
+    if request.method == Method::DELETE {
+        accounts.judge_deletions(&request.scrutiny, account, kind, &meant).await?;
+    }
+    for number in meant {
+        let place = Place { account, kind, id: &number };
         let changed = match request.method {
             Method::DELETE => accounts.delete(&requester, &Rights::All, place, None).await,
             Method::POST | Method::PATCH if !is_activation => {

@@ -10,6 +10,7 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use fipple_base::fair_share::Who;
 use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
+use fipple_pbx::accounts::Scrutiny;
 use fipple_pbx::accounts::filters::API_PAGE_ROWS_MAX;
 use fipple_rest::operator::{
     ChangedDocument, ContestedDocument, ContestedField, DatabaseCopy, Document, DocumentChange,
@@ -52,6 +53,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(Content::Data("Fields"))
             .errors(&[400, 404, 429, 503]),
         route(Method::PUT, DOCUMENT, create, "Create a document")
+            .parameters(&["Strict"])
             .takes("Fields")
             .creates("Fields")
             .errors(&[409, 429, 503]),
@@ -60,7 +62,7 @@ pub(crate) fn routes() -> Vec<Route> {
                 "Writes only the fields that differ. If another node changes other fields at the \
                  same time, those changes stay.",
             )
-            .parameters(&["IfMatch"])
+            .parameters(&["IfMatch", "Strict"])
             .takes("Fields")
             .returns(Content::Data("Fields"))
             .errors(&[404, 409, 429, 503]),
@@ -69,12 +71,12 @@ pub(crate) fn routes() -> Vec<Route> {
                 "Follows JSON merge patch (RFC 7396): null removes a field, objects are merged, \
                  and any other value replaces the old one.",
             )
-            .parameters(&["IfMatch"])
+            .parameters(&["IfMatch", "Strict"])
             .takes("Fields")
             .returns(Content::Data("Fields"))
             .errors(&[404, 409, 429, 503]),
         route(Method::DELETE, DOCUMENT, delete, "Delete a document")
-            .parameters(&["IfMatch"])
+            .parameters(&["IfMatch", "Strict"])
             .returns(Content::Data("Deleted"))
             .errors(&[400, 404, 409, 429, 503]),
         route(
@@ -104,6 +106,7 @@ pub(crate) fn routes() -> Vec<Route> {
             restore,
             "Restore an earlier version of a document",
         )
+        .parameters(&["Strict"])
         .returns(Content::Data("Fields"))
         .errors(&[400, 404, 409, 429, 503]),
         route(
@@ -267,44 +270,48 @@ impl RequestData for Fields {
 /// `PUT /v2/databases/{database}/documents/{document}`
 pub(crate) async fn create(
     state: State<Arc<ApiState>>,
+    scrutiny: Extension<Scrutiny>,
     names: DocumentNames,
     _: NoKey,
     Data(Fields(fields)): Data<Fields>,
 ) -> Result<Success, Failure> {
-    let success = write(state, names, Expected(None), Edit::Create(fields)).await?;
+    let success = write(state, scrutiny, names, Expected(None), Edit::Create(fields)).await?;
     Ok(success.status(StatusCode::CREATED))
 }
 
 /// `POST /v2/databases/{database}/documents/{document}`
 pub(crate) async fn replace(
     state: State<Arc<ApiState>>,
+    scrutiny: Extension<Scrutiny>,
     names: DocumentNames,
     expected: Expected,
     _: NoKey,
     Data(Fields(fields)): Data<Fields>,
 ) -> Result<Success, Failure> {
-    write(state, names, expected, Edit::Replace(fields)).await
+    write(state, scrutiny, names, expected, Edit::Replace(fields)).await
 }
 
 /// `PATCH /v2/databases/{database}/documents/{document}`
 pub(crate) async fn patch(
     state: State<Arc<ApiState>>,
+    scrutiny: Extension<Scrutiny>,
     names: DocumentNames,
     expected: Expected,
     _: NoKey,
     Data(Fields(fields)): Data<Fields>,
 ) -> Result<Success, Failure> {
-    write(state, names, expected, Edit::Patch(fields)).await
+    write(state, scrutiny, names, expected, Edit::Patch(fields)).await
 }
 
 /// `DELETE /v2/databases/{database}/documents/{document}`
 pub(crate) async fn delete(
     state: State<Arc<ApiState>>,
+    scrutiny: Extension<Scrutiny>,
     names: DocumentNames,
     expected: Expected,
     _: NoKey,
 ) -> Result<Success, Failure> {
-    write(state, names, expected, Edit::Delete).await
+    write(state, scrutiny, names, expected, Edit::Delete).await
 }
 
 /// Who writes documents here, for those who are told of the change.
@@ -314,6 +321,7 @@ fn operator() -> Map<String, Value> {
 
 async fn write(
     State(state): State<Arc<ApiState>>,
+    Extension(scrutiny): Extension<Scrutiny>,
     Names((database, document)): DocumentNames,
     Expected(expected): Expected,
     edit: Edit,
@@ -321,6 +329,7 @@ async fn write(
     if let Edit::Create(fields) | Edit::Replace(fields) | Edit::Patch(fields) = &edit {
         state.accounts.check_written_numbers(&database, &document, fields).await?;
     }
+    state.accounts.judge_edit(&scrutiny, (&database, &document), &edit).await?;
     let write = Write::new(database.clone(), document.clone(), edit);
     let write = Write { expected, requester: Some(operator()), ..write };
     let revision = state.documents.write(write).await?.revision;
@@ -387,12 +396,16 @@ async fn earlier(
 
 /// `POST /v2/databases/{database}/documents/{document}/history/{change}`
 async fn restore(
+    Extension(scrutiny): Extension<Scrutiny>,
     State(state): State<Arc<ApiState>>,
     Names((database, document, change)): ChangeNames,
     _: NoKey,
 ) -> Result<Success, Failure> {
     let unknown = || unknown_change(&document, &change);
     let id = change.parse().map_err(|_| unknown())?;
+    let fields = state.documents.fields_after(&database, &document, id).await?;
+    let edit = Edit::Replace(fields.ok_or_else(unknown)?);
+    state.accounts.judge_edit(&scrutiny, (&database, &document), &edit).await?;
     if !state.documents.restore_fields(&database, &document, id).await? {
         return Err(unknown());
     }

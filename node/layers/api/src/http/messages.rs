@@ -39,6 +39,7 @@ pub(super) fn of(outcome: &Outcome) -> Value {
             failure.data.iter().for_each(|data| found.search(data, false));
         }
         Outcome::Success(success) => {
+            success.extra.values().for_each(|beside| found.search(beside, false));
             // Long lists of documents have none, and are not parsed again.
             let (json, mut fields) = (success.data.get(), FIELDS.split(' ').chain([HOLIDAY]));
             if fields.any(|field| json.contains(&format!("\"{field}\":"))) {

@@ -27,6 +27,7 @@ pub(super) mod recheck;
 pub mod refusal;
 pub(super) mod route;
 pub(super) mod router;
+pub(super) mod scrutiny;
 pub mod server;
 pub(super) mod slot;
 pub(super) mod stalled;

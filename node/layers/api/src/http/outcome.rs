@@ -28,7 +28,6 @@ pub(crate) struct Success {
     pub(crate) next: Option<String>,
     /// Further fields next to `data`.
     pub(crate) extra: Map<String, Value>,
-    #[cfg_attr(not(feature = "server"), expect(dead_code, reason = "a router returns no codes"))]
     pub(crate) codes: Codes,
 }
 

@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::rejection::RawPathParamsRejection;
 use axum::extract::{RawPathParams, Request, State};
 use axum::http::{Method, StatusCode};
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::any;
 use fipple_model::Role;
@@ -17,7 +17,7 @@ use super::idempotency::NoKey;
 use super::outcome::Failure;
 use super::refusal::missing;
 use super::route::{Access, AccountHandler, Handler, Route};
-use super::{admission, authentication, cors, envelope, proxies};
+use super::{admission, authentication, cors, envelope, proxies, scrutiny};
 use crate::accounts::request::{AccountRequest, malformed};
 #[cfg(feature = "server")]
 use crate::calls::websocket;
@@ -26,17 +26,17 @@ use crate::state::ApiState;
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, roles, handler, .. } in routes {
+    for Route { method, path, access, roles, handler, has_dry_run, .. } in routes {
         match handler {
             Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
             Handler::Axum(handler) => locked = locked.route(&path, *handler),
             Handler::Account(handler) => {
-                accounts.push(AccountRoute { method, path, access, roles, handler });
+                accounts.push(AccountRoute { method, path, access, roles, handler, has_dry_run });
             }
         }
     }
     let require_admin_key = from_fn_with_state(state.clone(), authentication::require_admin_key);
-    open.merge(locked.route_layer(require_admin_key))
+    open.merge(locked.route_layer(from_fn(scrutiny::apply)).route_layer(require_admin_key))
         .merge(account_router(accounts))
         .fallback(without_route)
         .method_not_allowed_fallback(wrong_method)
@@ -110,6 +110,7 @@ struct AccountRoute {
     access: Access,
     roles: &'static [Role],
     handler: AccountHandler,
+    has_dry_run: bool,
 }
 
 /// Takes over everything under `/v2/accounts` and its siblings from axum, which cannot do what
@@ -167,7 +168,11 @@ async fn dispatch(
     if !is_allowed {
         return Err(Rejection::Forbidden.into());
     }
-    (route.handler)(request).await
+    let wanted = request.scrutiny.clone();
+    if wanted.is_dry_run && !route.has_dry_run {
+        return Err(scrutiny::unsupported("dry_run"));
+    }
+    Ok(scrutiny::report(&wanted, (route.handler)(request).await?))
 }
 
 fn find<'a>(

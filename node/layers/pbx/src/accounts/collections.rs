@@ -14,6 +14,7 @@ use fipple_store::documents::{
 use serde_json::{Map, Value, json};
 
 use super::caller_ids::OWN_CALLER_IDS;
+use super::checker::discarded;
 use super::lists::summary;
 use super::numbers::{MAY_ADD, PROVISIONAL, number_of};
 use super::quantities::LIMITS;
@@ -119,7 +120,7 @@ fn sent(kind: &Type, mut data: Map<String, Value>) -> Map<String, Value> {
 }
 
 /// Hides the secrets in a document that a client has sent, to send it back.
-fn without_secrets(value: Value) -> Value {
+pub(super) fn without_secrets(value: Value) -> Value {
     match value {
         Value::Object(fields) => {
             let hide = |(name, value): (String, Value)| {
@@ -314,6 +315,7 @@ impl Accounts {
         data: Map<String, Value>,
         private: Value,
     ) -> Result<Shown, Error> {
+        let (scrutiny, lost) = (&requester.scrutiny, discarded(&data, place.id));
         let mut fields = match without_nulls(Value::Object(sent(place.kind, data))) {
             Value::Object(fields) => fields,
             _ => Map::new(),
@@ -329,6 +331,7 @@ impl Accounts {
         self.check_phone_config(place.kind.name, &Map::new(), &fields)?;
         self.check_references(&Rights::All, place, &Map::new(), &fields).await?;
         self.check_new_numbers(place.account, place.kind.name, &Map::new(), &fields).await?;
+        self.judge_write(scrutiny, place, (None, &fields), lost).await?;
         self.tidy_new_numbers(place, &Map::new(), &mut fields).await?;
         check_from_above(&requester.caller, place, &Map::new(), &fields)?;
         self.check_may_permit(&requester.caller, &Map::new(), &fields).await?;
@@ -343,6 +346,9 @@ impl Accounts {
             fields.extend(private.as_object().cloned().unwrap_or_default());
         }
         self.complete(place.account, place.kind.name, None, &mut fields).await?;
+        if scrutiny.is_dry_run {
+            return self.rehearse(place, None, fields).await;
+        }
         // Clients see the key only in this response.
         let key = fields.get(API_KEY).filter(|_| place.kind.name == API_KEY).cloned();
         let names = public_names(&fields);
@@ -373,6 +379,7 @@ impl Accounts {
         if place.kind.naming == Naming::ReadOnly {
             return Err(Rejection::Forbidden.into());
         }
+        let (scrutiny, lost) = (&requester.scrutiny, discarded(&data, place.id));
         let data = sent(place.kind, data);
         self.count_large(&requester.caller, &data)?;
         for _ in 0..WRITE_ATTEMPTS {
@@ -380,6 +387,7 @@ impl Accounts {
                 if let Naming::Single(_) = place.kind.naming
                     && expected.is_none()
                 {
+                    scrutiny.judge(lost, &[])?;
                     return self
                         .create(requester, rights, place.account, place.kind, None, data)
                         .await;
@@ -434,14 +442,21 @@ impl Accounts {
             self.check_phone_config(place.kind.name, &before, &after)?;
             self.check_references(rights, place, &before, &after).await?;
             self.check_new_numbers(place.account, place.kind.name, &before, &after).await?;
+            self.judge_write(scrutiny, place, (Some(&before), &after), lost.clone()).await?;
             self.tidy_new_numbers(place, &before, &mut after).await?;
             self.complete(place.account, place.kind.name, Some(&before), &mut after).await?;
             let names = changed_names(&before, &after);
             if names.is_empty() {
                 return self.read(rights, place).await;
             }
+            let renumbering = self.renumbering(place.account, &before, &after).await;
+            Box::pin(self.warn_of_lost_numbers(requester, place, &renumbering)).await?;
+            if scrutiny.is_dry_run {
+                return self.rehearse(place, Some(&*entry), after).await;
+            }
             self.count_change(&requester.caller, entry.json.len(), &after)?;
             self.count_history(&requester.caller, place, &entry).await?;
+            self.retire_extensions(place.account, &renumbering).await?;
             after.insert("pvt_modified".into(), (self.now_ms()? / 1_000 + GREGORIAN_S).into());
             let replace =
                 Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Replace(after));
@@ -451,7 +466,11 @@ impl Accounts {
             match self.write_audited(requester, place, (action, names), replace).await {
                 Err(Error::Documents(fipple_crdt::Error::Changed { .. })) => {}
                 Err(error) => return Err(refusal(error, place)),
-                Ok(()) => return self.read(rights, place).await,
+                Ok(()) => {
+                    let (all, spared) = ([renumbering], Default::default());
+                    self.follow_renumbering(requester, place.account, &all, &spared).await;
+                    return self.read(rights, place).await;
+                }
             }
         }
         Err(Rejection::TooManyRequests.into())
@@ -480,9 +499,17 @@ impl Accounts {
         }
         check_from_above(&requester.caller, place, &Map::new(), &Map::new())?;
         match place.kind.name {
-            USER => self.disable_phones(requester, place).await?,
+            USER => self.disable_phones(&requester.unchecked(), place).await?,
             RATEDECK => self.check_unused(place).await?,
             _ => {}
+        }
+        if requester.scrutiny.is_dry_run {
+            return Ok(shown);
+        }
+        if place.kind.name == CALLFLOW {
+            let before = self.stored(rights, place).await?;
+            let renumbering = self.renumbering(place.account, &before, &Map::new()).await;
+            self.retire_extensions(place.account, &renumbering).await?;
         }
         let write = Write::new(database_of(place.account), place.id, fipple_crdt::Edit::Delete);
         let write = Write { expected, ..write };
@@ -589,7 +616,10 @@ fn public_names(fields: &Map<String, Value>) -> Vec<String> {
 }
 
 /// The names of the fields that differ, as clients know them.
-fn changed_names(before: &Map<String, Value>, after: &Map<String, Value>) -> Vec<String> {
+pub(super) fn changed_names(
+    before: &Map<String, Value>,
+    after: &Map<String, Value>,
+) -> Vec<String> {
     let all: std::collections::BTreeSet<_> = before.keys().chain(after.keys()).collect();
     let changed = all.into_iter().filter(|name| before.get(*name) != after.get(*name));
     let public = changed.filter_map(|name| match name.as_str() {

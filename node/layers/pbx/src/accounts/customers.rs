@@ -51,6 +51,7 @@ impl Accounts {
         let line: Vec<_> = above.ancestors().chain([reseller]).collect();
         let number = self.number_meant(reseller, wanted.number.trim()).await?;
         self.check_main_number(requester, &line, &number).await?;
+        requester.scrutiny.judge_number("number", &wanted.number)?;
         let account = json!({
             "name": wanted.name.trim(),
             "timezone": wanted.timezone.as_deref().unwrap_or(above.timezone()),

@@ -56,6 +56,7 @@ impl Accounts {
     ) -> Result<Value, Error> {
         let mut number = number.filter(|number| !number.trim().is_empty());
         if let Some(written) = &mut number {
+            requester.scrutiny.judge_number("number", written)?;
             *written = self.number_meant(account, written.trim()).await?;
             if !is_number(written) {
                 let why =

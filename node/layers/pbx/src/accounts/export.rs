@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::audit::AUDIT_DOCUMENT;
+use super::checker::{Batch, Scrutiny};
 use super::collections::{LIST_BATCH_ROWS, Place};
 use super::credentials::{KEY_PRINTS, LOGIN, PRINTS, set_plain_username};
 use super::numbers::{MAY_ADD, emergency_numbers, is_number};
@@ -91,6 +92,20 @@ impl Accounts {
         account: &str,
         documents: Vec<Value>,
     ) -> Result<Vec<Imported>, Error> {
+        self.import_batch(requester, account, documents, false).await
+    }
+
+    /// The same. If it `is_part` of a larger import, references do not follow renumbered callflows.
+    ///
+    /// # Errors
+    /// If this node cannot write at all.
+    pub async fn import_batch(
+        &self,
+        requester: &Requester,
+        account: &str,
+        documents: Vec<Value>,
+        is_part: bool,
+    ) -> Result<Vec<Imported>, Error> {
         if !is_id(account) {
             return Err(Rejection::Unknown("such account".into()).into());
         }
@@ -108,10 +123,14 @@ impl Accounts {
             Some(country) if !country.is_empty() => country,
             _ => self.country(account).await.unwrap_or_default(),
         };
-        let country = &country;
+        let batch = (!is_part).then(|| Batch::of(&documents));
+        let (country, batch) = (&country, batch.as_ref());
+        let renumbered = self.prepare_import(account, &documents).await?;
         let outcomes =
             self.documents().in_bulk(documents.into_iter().map(|(id, fields)| async move {
-                let outcome = self.import_one((account, country), &id, fields).await;
+                let outcome = self
+                    .import_one((&requester.scrutiny, batch), (account, country), &id, fields)
+                    .await;
                 outcome.unwrap_or_else(|error| Imported {
                     id,
                     outcome: "refused",
@@ -119,6 +138,7 @@ impl Accounts {
                 })
             }));
         let mut outcomes = outcomes.await;
+        self.finish_import(requester, account, renumbered, &outcomes, is_part).await;
         self.create_sessions(account).await?;
         let written = outcomes.iter().filter(|one| ["new", "changed"].contains(&one.outcome));
         let names = written.map(|one| one.id.clone()).collect();
@@ -129,6 +149,7 @@ impl Accounts {
 
     async fn import_one(
         &self,
+        (scrutiny, batch): (&Scrutiny, Option<&Batch>),
         (account, country): (&str, &str),
         id: &str,
         mut fields: Map<String, Value>,
@@ -151,6 +172,9 @@ impl Accounts {
         let kind = TYPES.iter().find(|kind| kind.name == Document(&fields).kind());
         if let Some(kind) = kind {
             correct(kind.fields, &mut fields);
+            let change = (present.as_ref(), &fields);
+            Box::pin(self.judge_import(scrutiny, Place { account, kind, id }, change, batch))
+                .await?;
         }
         let problems = match (kind, redacted(Value::Object(fields.clone()))) {
             (Some(kind), Value::Object(shown)) => {

@@ -87,6 +87,7 @@ impl Accounts {
         let (is_admin, role, expires_s, id) = Default::default();
         let session = Session { account, subject, is_admin, role, name, expires_s, id };
         let requester = Requester {
+            scrutiny: super::Scrutiny::default(),
             caller: Caller::Member(session.clone()),
             operator: None,
             request_id: fipple_cluster::request_id::current().unwrap_or_default(),

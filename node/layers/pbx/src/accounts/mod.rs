@@ -1,7 +1,7 @@
 //! Accounts: the tenants of a cluster, and their documents.
 //!
 //! Each account has a database of its own, with one document about the account itself. [`types`]
-//! declares the kinds of documents, and `validation` checks documents against these declarations.
+//! declares the kinds of documents, and `checker` checks documents against these declarations.
 //! `collections` reads and writes them. `sessions` finds out who sends a request, and `rights` what
 //! the sender may do. Names, JSON and error words are those of Kazoo's Crossbar.
 
@@ -12,6 +12,7 @@ pub mod audit;
 mod blocking;
 mod caller_ids;
 pub mod changes;
+pub mod checker;
 pub mod collections;
 pub mod credentials;
 #[cfg(feature = "server")]
@@ -56,6 +57,7 @@ mod star_codes;
 mod token;
 mod tree;
 pub mod types;
+mod usage;
 mod validation;
 #[cfg(feature = "server")]
 pub mod visitors;
@@ -77,6 +79,7 @@ use std::sync::atomic::AtomicU32;
 use std::sync::{Arc, Mutex};
 
 pub use changes::{Changes, Feed};
+pub use checker::Scrutiny;
 pub use collections::{Edit, Page, Place, Shown};
 pub use export::Imported;
 pub use filters::Query;
@@ -141,6 +144,8 @@ pub struct Requester {
     pub request_id: String,
     /// The client's IP address.
     pub address: String,
+    /// What becomes of warnings, and whether it is a dry run.
+    pub scrutiny: Scrutiny,
 }
 
 impl Accounts {

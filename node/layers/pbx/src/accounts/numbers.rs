@@ -156,10 +156,14 @@ impl Accounts {
             (self.stored(&Rights::All, from).await?, json!({ "pvt_number": to.id }));
         // A number is in one account at a time.
         self.delete(requester, &Rights::All, from, None).await?;
-        let data = data.unwrap_or_else(|| fields.clone());
-        let moved = self.create_at(requester, to, data, private.clone()).await;
+        let unchecked = requester.unchecked();
+        let (mover, data) = data.map_or_else(|| (&unchecked, fields.clone()), |it| (requester, it));
+        if requester.scrutiny.is_dry_run {
+            return self.create_at(mover, to, data, json!({})).await;
+        }
+        let moved = self.create_at(mover, to, data, private.clone()).await;
         if moved.is_err() {
-            self.create_at(requester, from, fields, private).await?;
+            self.create_at(&unchecked, from, fields, private).await?;
         }
         moved
     }

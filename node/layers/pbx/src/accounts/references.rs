@@ -10,7 +10,7 @@ use fipple_callflow::schema::{Field, Reference, Target, references};
 use fipple_model::{Document, Fields, is_media_id};
 use fipple_store::documents::database_of;
 
-use super::types::{MEDIA, USER};
+use super::types::{MEDIA, RECORDING, TYPES, USER};
 use super::{Accounts, Place, Problems, Rejection, Rights, is_id};
 
 /// The kind of document that is wanted, by the path of the field and the ID in it.
@@ -33,6 +33,12 @@ fn field_of(reference: &Reference) -> String {
     }
 }
 
+/// Whether a document has settings, rather than somebody's audio or fax.
+fn is_configuration(document: &Fields) -> bool {
+    let kind = Document(document).kind();
+    ![MEDIA, RECORDING].contains(&kind) && TYPES.iter().any(|it| it.name == kind)
+}
+
 impl Accounts {
     /// Refuses a new reference to another kind of document, or to another user's media. Admins may
     /// name a document that is still on its way to this node.
@@ -53,6 +59,8 @@ impl Accounts {
             let id = id.as_str();
             let target = if is_id(id) { self.documents().get(&database, id).await? } else { None };
             let fits = match target.map(|entry| entry.fields()) {
+                // This reveals nothing, so the checker only warns.
+                Some(target) if *rights == Rights::All && is_configuration(&target) => true,
                 Some(target) if kind == MEDIA => Document(&target).is_media_for(user),
                 Some(target) => Document(&target).is_a(kind),
                 None => *rights == Rights::All,

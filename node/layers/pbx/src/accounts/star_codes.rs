@@ -214,9 +214,8 @@ impl Feature {
 mod tests {
     use std::collections::BTreeSet;
 
-    use fipple_callflow::engine::{Account, Compiler, check};
-
     use super::*;
+    use crate::accounts::checker::findings;
 
     #[test]
     fn every_code_leads_to_a_valid_callflow_of_its_own() {
@@ -224,8 +223,7 @@ mod tests {
         for feature in &FEATURES {
             let callflow = feature.callflow();
             assert!(feature.selected_by(&callflow) && seen.insert(feature.selects));
-            let program = Compiler::new(Account::default(), "this", &callflow).finish();
-            let problems = check(&program, &BTreeSet::new());
+            let problems = findings(type_of_collection("callflows").unwrap().fields, &callflow);
             assert!(problems.is_empty(), "{}: {problems:?}", feature.code);
         }
     }

@@ -46,7 +46,13 @@ pub(super) fn fields(value: Value) -> Map<String, Value> {
 }
 
 pub(super) fn by(caller: Caller) -> Requester {
-    Requester { caller, operator: None, request_id: "r1".into(), address: "192.0.2.1".into() }
+    Requester {
+        caller,
+        operator: None,
+        request_id: "r1".into(),
+        address: "192.0.2.1".into(),
+        scrutiny: super::Scrutiny::default(),
+    }
 }
 
 pub(super) fn rejection<T: std::fmt::Debug>(outcome: Result<T, Error>) -> Rejection {

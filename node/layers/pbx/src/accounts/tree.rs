@@ -5,11 +5,12 @@ use fipple_crdt::{Edit, Entry, Revision, Write};
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 use serde_json::{Map, Value, json};
 
+use super::checker::findings;
 use super::collections::{LIST_BATCH_ROWS, Page, Place, Shown};
 use super::lists::summary;
 use super::quantities::{LIMITS, limits_of_new};
 use super::rights::Standing;
-use super::types::{TYPES, Type};
+use super::types::{TYPES, Type, type_of_collection};
 use super::{Accounts, Caller, Query, Rejection, Requester, Rights};
 
 /// Which accounts to list.
@@ -160,6 +161,8 @@ impl Accounts {
         let mut limits = limits_of_new(data.remove(LIMITS))?;
         self.restrict_like(&requester.caller, parent, &mut limits).await?;
         self.check_ratedeck_of_new(&requester.caller, parent, &limits).await?;
+        let found = findings(type_of_collection(LIMITS).map_or(&[], |kind| kind.fields), &limits);
+        requester.scrutiny.judge(found.into_iter().map(|it| it.below(LIMITS)).collect(), &[])?;
         let id = self.new_id()?;
         // Monster UI sends an empty one.
         data.retain(|name, value| name != "realm" || value != "");
@@ -168,8 +171,10 @@ impl Accounts {
         let shown = self
             .create_at(requester, Place::of_account(&id), data, json!({ "pvt_tree": tree }))
             .await?;
-        self.create_limits(requester, &id, limits).await?;
-        self.create_sessions(&id).await?;
+        if !requester.scrutiny.is_dry_run {
+            self.create_limits(&requester.unchecked(), &id, limits).await?;
+            self.create_sessions(&id).await?;
+        }
         Ok(shown)
     }
 
@@ -194,6 +199,9 @@ impl Accounts {
         let first = Query { page_size: 1, ..Query::default() };
         if !self.accounts(Below::Descendants(id), &first).await?.entries.is_empty() {
             return Err(Rejection::HasDescendants.into());
+        }
+        if requester.scrutiny.is_dry_run {
+            return Ok(shown);
         }
         let parent = self.account(id).await?.and_then(|entry| Standing::of(&entry).pvt_tree.pop());
         let database = database_of(id);

@@ -1,24 +1,12 @@
-//! Checks documents against the declared fields, and lists all errors at once.
+//! Corrects and completes what clients send, as its fields are declared.
 
-use fipple_base::email_address::is_address;
-use fipple_base::hex::mac;
-use fipple_base::message;
-use fipple_base::message::Message;
-use fipple_base::problems::{Problems, UNUSABLE};
-use fipple_callflow::number::country_of;
-use fipple_callflow::schema::{Field, Form, Kind, STEP, Strictness};
-use fipple_callflow::{REGIONS, is_date, is_timezone};
-use serde_json::{Map, Value, json};
+use fipple_callflow::schema::{Field, Kind, STEP};
+use serde_json::{Map, Value};
+
+pub(super) use super::checker::validate;
 
 /// What Monster UI writes for "the time zone of the account".
 pub(super) const INHERIT: &str = "inherit";
-
-/// Checks a document. Clients may add fields of their own, which are not checked.
-pub(super) fn validate(fields: &[Field], document: &Map<String, Value>) -> Problems {
-    let mut problems = Problems::default();
-    check_fields(fields, document, "", &mut problems);
-    problems
-}
 
 /// Corrects the types of values: web forms and spreadsheets send `"20"`, `20.0` or `"true"`.
 pub(super) fn correct(fields: &[Field], document: &mut Map<String, Value>) {
@@ -29,7 +17,7 @@ pub(super) fn correct(fields: &[Field], document: &mut Map<String, Value>) {
     }
 }
 
-fn correct_value(kind: &Kind, value: &mut Value) {
+pub(super) fn correct_value(kind: &Kind, value: &mut Value) {
     let meant = match (kind, &mut *value) {
         (Kind::Integer { .. }, Value::String(text)) => {
             text.trim().parse::<i64>().ok().map(Value::from)
@@ -86,135 +74,10 @@ pub(super) fn fill_in(fields: &[Field], document: &mut Map<String, Value>) {
     }
 }
 
-fn check_fields(
-    fields: &[Field],
-    document: &Map<String, Value>,
-    above: &str,
-    problems: &mut Problems,
-) {
-    for field in fields {
-        let kind = match field.strictness {
-            Strictness::Strict => field.kind,
-            Strictness::Shallow => Kind::Object(&[]),
-            Strictness::Lenient => continue,
-        };
-        let path = below(above, field.name);
-        match document.get(field.name) {
-            None | Some(Value::Null) if field.is_required => {
-                problems.add(&path, "required", "this field is required", None);
-            }
-            // Clients send null for a field without a value.
-            None | Some(Value::Null) => {}
-            Some(value) => check(&kind, value, &path, problems),
-        }
-    }
-}
-
-fn below(above: &str, name: &str) -> String {
-    if above.is_empty() { name.to_owned() } else { format!("{above}.{name}") }
-}
-
-fn check(kind: &Kind, value: &Value, path: &str, problems: &mut Problems) {
-    let mut wrong = |rule, message: Message, target: Value| {
-        problems.add_coded(path, rule, message, Some(target))
-    };
-    match (kind, value) {
-        (Kind::Text { min, max, form }, Value::String(text)) => {
-            let length = text.chars().count();
-            if length < *min {
-                let message = match min {
-                    1 => "must not be empty".into(),
-                    _ => message!("must have at least {0} characters", min),
-                };
-                wrong("minLength", message, json!(min));
-            } else if length > *max {
-                wrong("maxLength", message!("must have at most {0} characters", max), json!(max));
-            } else if !form.fits(text) {
-                wrong("pattern", form.problem(), json!(form.pattern()));
-            } else if !is_usable(*form, text) {
-                wrong(UNUSABLE, form.problem(), Value::Null);
-            }
-        }
-        (Kind::Word(words), Value::String(text)) => {
-            if !words.contains(&text.as_str()) {
-                wrong("enum", message!("must be one of {0}", words.join(", ")), json!(words));
-            }
-        }
-        (Kind::Integer { min, max }, Value::Number(number)) if !number.is_f64() => {
-            let number = number.as_i64().unwrap_or(i64::MAX);
-            if number < *min {
-                wrong("minimum", message!("must be at least {0}", min), json!(min));
-            } else if number > *max {
-                wrong("maximum", message!("must be at most {0}", max), json!(max));
-            }
-        }
-        (Kind::Amount, Value::Number(number)) => {
-            if number.as_f64().is_none_or(|number| number < 0.0) {
-                wrong("minimum", "must be at least 0".into(), json!(0));
-            }
-        }
-        (Kind::Flag, Value::Bool(_)) | (Kind::Any, _) => {}
-        (Kind::Either(kinds), _) => {
-            let meant = kinds.iter().find(|kind| kind.has_type_of(value)).or(kinds.first());
-            check(meant.unwrap_or(&Kind::Any), value, path, problems);
-        }
-        (Kind::Object(fields), Value::Object(inner)) => check_fields(fields, inner, path, problems),
-        (Kind::Map(kind), Value::Object(inner)) => {
-            // Until the document is written, removed entries are null.
-            let present = inner.iter().filter(|(_, value)| !value.is_null());
-            present.for_each(|(name, value)| check(kind, value, &below(path, name), problems));
-        }
-        (Kind::List(kind), Value::Array(elements)) => {
-            for (place, element) in elements.iter().enumerate() {
-                check(kind, element, &below(path, &place.to_string()), problems);
-            }
-        }
-        (Kind::Step, Value::Object(step)) => {
-            check_fields(&STEP, step, path, problems);
-            if let Some(children) = step.get("children") {
-                check(&Kind::Map(&Kind::Step), children, &below(path, "children"), problems);
-            }
-        }
-        _ => {
-            let wanted = type_of(kind);
-            wrong("type", message!("must be of type {0}", wanted), json!(wanted));
-        }
-    }
-}
-
-/// Whether such a text can have an effect. Only new values have to, because older documents and
-/// imports have others.
-fn is_usable(form: Form, text: &str) -> bool {
-    match form {
-        Form::Email => is_address(text),
-        Form::Timezone => is_timezone(text) || text == INHERIT,
-        Form::Country => country_of(text) == text,
-        Form::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
-        Form::Date => is_date(text),
-        Form::Time => text.contains(':') && text.parse::<jiff::civil::Time>().is_ok(),
-        // The switch would take what follows `@` for the realm.
-        Form::SipUsername => !text.contains('@') && !text.ends_with('.'),
-        Form::Mac => text.is_empty() || mac(text).is_some(),
-        Form::Free | Form::Realm | Form::Username | Form::Url | Form::WebSocket | Form::Network => {
-            true
-        }
-    }
-}
-
-const fn type_of(kind: &Kind) -> &'static str {
-    match kind {
-        Kind::Text { .. } | Kind::Word(_) => "string",
-        Kind::Integer { .. } => "integer",
-        Kind::Amount => "number",
-        Kind::Flag => "boolean",
-        Kind::Object(_) | Kind::Map(_) | Kind::Step => "object",
-        Kind::List(_) => "array",
-        Kind::Either(_) | Kind::Any => "any",
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::super::types::type_of_collection;
     use super::*;
 

@@ -10,6 +10,7 @@ use std::iter::once;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use fipple_base::hex::from_hex;
+use fipple_base::message::Codes;
 use fipple_model::SwitchCdr;
 use fipple_store::journal::{Entry, Kind};
 use serde::{Deserialize, Serialize};
@@ -42,6 +43,9 @@ const WORD_MAX_BYTES: usize = 64;
 /// The longest denial in a note, in characters: a number and one sentence.
 const DENIAL_MAX: usize = 160;
 
+/// The most remarks in a note, in bytes of JSON. The channel keeps the notes of all its steps.
+const REMARKS_MAX_BYTES: usize = 2_000;
+
 /// What the owner of a call says about a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Note {
@@ -56,6 +60,8 @@ pub(crate) struct Note {
     pub(crate) denial: String,
     /// A user whose step was passed without an application, such as one on DND.
     pub(crate) passed: String,
+    /// What has gone wrong since the step before.
+    pub(crate) remarks: Vec<Step>,
 }
 
 impl fmt::Display for Note {
@@ -66,7 +72,14 @@ impl fmt::Display for Note {
         };
         f.write_str(&[&self.module, &self.document, &self.keys, &self.cause].map(word).join(":"))?;
         let denial: String = self.denial.chars().take(DENIAL_MAX).collect();
-        let rest = format!(":{}:{}", URL_SAFE_NO_PAD.encode(denial), word(&self.passed));
+        let mut remarks = String::new();
+        for remark in self.remarks.iter().map(|it| json!(it).to_string()) {
+            if remarks.len() + remark.len() < REMARKS_MAX_BYTES {
+                remarks.extend([remark.as_str(), "\n"]);
+            }
+        }
+        let [denial, remarks] = [denial, remarks].map(|text| URL_SAFE_NO_PAD.encode(text));
+        let rest = format!(":{denial}:{}:{remarks}", word(&self.passed));
         f.write_str(rest.trim_end_matches(':'))
     }
 }
@@ -75,11 +88,14 @@ impl Note {
     fn read(text: &str) -> Self {
         let mut words = text.split(':').map(|word| word.chars().take(WORD_MAX_BYTES).collect());
         let mut next = || -> String { words.next().unwrap_or_default() };
-        let denial = text.split(':').nth(4).and_then(|word| URL_SAFE_NO_PAD.decode(word).ok());
-        let denial = denial.unwrap_or_default();
-        let denial = String::from_utf8_lossy(&denial).chars().take(DENIAL_MAX).collect();
+        let decoded = |place, most| -> String {
+            let bytes = text.split(':').nth(place).and_then(|it| URL_SAFE_NO_PAD.decode(it).ok());
+            String::from_utf8_lossy(&bytes.unwrap_or_default()).chars().take(most).collect()
+        };
+        let (denial, remarks) = (decoded(4, DENIAL_MAX), decoded(6, REMARKS_MAX_BYTES));
+        let remarks = remarks.lines().filter_map(|it| serde_json::from_str(it).ok()).collect();
         let [module, document, keys, cause, _, passed] = std::array::from_fn(|_| next());
-        Self { module, document, keys, cause, denial, passed }
+        Self { module, document, keys, cause, denial, passed, remarks }
     }
 }
 
@@ -99,12 +115,29 @@ pub(crate) enum Step {
     Refused { number: String, reason: String },
     /// The switch refused a leg at the account's limit on concurrent calls, or at an ancestor's.
     Limit { calls: u64, is_own: bool },
+    /// It passed a step that could not run.
+    Skipped { module: String, document: String, why: Skip },
+    /// A pivot's server sent no steps. The URL has neither a login nor a query.
+    PivotFailed { url: String, reason: String, codes: Codes },
+    /// The steps that it sent have a fault.
+    Warning { path: String, text: String, codes: Codes },
     /// Another node went on with it.
     Takeover { node: String, former: String },
     /// No node controlled it, so the switch sent it to the fallback.
     Fallback,
     /// So many steps are left out.
     Gap { count: usize },
+}
+
+/// Why a step was skipped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Skip {
+    Disabled,
+    UnknownModule,
+    MissingSetting,
+    MissingDocument,
+    NoAudio,
 }
 
 /// Steps with their times in Unix milliseconds.
@@ -156,7 +189,8 @@ fn read(cdr: SwitchCdr<'_>, uuid: &str) -> Steps {
     let (mut steps, mut epochs, mut present) = (Steps::new(), Vec::new(), None);
     for (at_ms, sent) in ran {
         epochs.extend(sent.epoch.map(|epoch| (epoch, at_ms)));
-        let Some(Note { module, document, keys, cause, denial, passed }) = sent.note else {
+        let Some(Note { module, document, keys, cause, denial, passed, remarks }) = sent.note
+        else {
             let name = sent.application.chars().take(WORD_MAX_BYTES).collect();
             steps.push((at_ms, Step::Application { name }));
             continue;
@@ -166,6 +200,7 @@ fn read(cdr: SwitchCdr<'_>, uuid: &str) -> Steps {
             let limit = limit_reached(cdr).filter(|_| cause == "OUTGOING_CALL_BARRED");
             steps.push((at_ms, limit.unwrap_or(Step::Unreached { cause })));
         }
+        steps.extend(remarks.into_iter().map(|remark| (at_ms, remark)));
         if !passed.is_empty() {
             steps.push((at_ms, Step::Module { module: USER.to_owned(), document: passed }));
         }

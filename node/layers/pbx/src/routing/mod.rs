@@ -21,6 +21,7 @@ pub mod pivot;
 mod planted;
 mod programs;
 mod selection;
+mod skipped;
 mod voices;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,8 +35,8 @@ pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
 use fipple_callflow::engine::{
-    Account, Application, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then, Write,
-    explain, planned_after, uses_variables,
+    Account, Application, Cursor, Decision, Facts, Fields, Node, Outcome, Program, Route, Then,
+    Write, explain, planned_after, uses_variables,
 };
 use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, user_of};
@@ -47,6 +48,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
+pub(crate) use lookups::trunks_of;
 use programs::Programs;
 pub use selection::Rule;
 use selection::Selection;
@@ -65,8 +67,8 @@ use crate::records::steps::{NOTE_VARIABLE, Note, USER};
 use crate::webhook_events::Announcer;
 
 /// How often a decision may ask for more documents. A step needs two or three rounds: a group, its
-/// users, their devices.
-const LOOKS_MAX: usize = 20;
+/// users, their devices. Each transfer before it takes two more.
+const LOOKS_MAX: usize = 40;
 
 /// The dialplan context for calls that a phone transfers: see `deploy/freeswitch`.
 const PHONE_CONTEXT: &str = "fipple_phones";
@@ -229,7 +231,10 @@ impl Router {
         let mut facts = self.facts(call, &program, &cursor).await?;
         for _ in 0..LOOKS_MAX {
             let decision = decide(&program, &cursor, &outcome, &facts);
-            let Some((Decision { writes, then }, verdicts)) = decision else { break };
+            let Some((Decision { writes, then, passed }, verdicts)) = decision else { break };
+            if !matches!(then, Then::Look(_)) {
+                result.remarks.extend(self.skipped(&program, passed).await);
+            }
             for denial in verdicts.into_iter().filter_map(Result::err) {
                 let (account, number) = (&program.account.id, &denial.number);
                 tracing::info!(call = facts.call, account, number, "call refused: {denial}");
@@ -247,7 +252,10 @@ impl Router {
             }
             match then {
                 Then::Run(application, next) => {
-                    result.passed = passed_user(&program, &cursor, &next).to_owned();
+                    result.passed = passed_user(&program, &cursor, &next)
+                        .filter(|step| !skipped::is_among(&result.remarks, step))
+                        .map_or("", Node::id)
+                        .to_owned();
                     let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
@@ -278,6 +286,15 @@ impl Router {
                 }
                 Then::Look(wanted) => {
                     for one in wanted {
+                        #[cfg(feature = "server")]
+                        if let fipple_callflow::engine::Wanted::Pivot(request) = &one {
+                            let (first, remarks) =
+                                self.pivot(&program.account.id, request, call).await;
+                            result.remarks.extend(remarks);
+                            let found = first.map(|first| (String::new(), first));
+                            facts.live.insert(one, Vec::from_iter(found));
+                            continue;
+                        }
                         let found = self.look(&program.account, &one, Some(call)).await?;
                         facts.live.insert(one, found);
                     }
@@ -487,7 +504,13 @@ fn for_switch(
     if call.origin.account.is_empty() {
         variables.push(("fipple_account".to_owned(), program.account.id.clone()));
     }
-    variables.push((NOTE_VARIABLE.to_owned(), note_at(program, &cursor, result).to_string()));
+    // After a skipped last step, the hangup has that step's position.
+    let at = program.nodes.get(cursor.node as usize);
+    let note = match at.filter(|at| name != "hangup" || !skipped::is_among(&result.remarks, at)) {
+        Some(at) => Note { module: at.module.clone(), document: at.id().to_owned(), ..result },
+        None => result,
+    };
+    variables.push((NOTE_VARIABLE.to_owned(), note.to_string()));
     let extras = StepExtras { cursor: cursor.to_string(), variables };
     DecidedStep { application: name, argument, extras }
 }
@@ -500,20 +523,13 @@ fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
     Note { keys, cause, ..Note::default() }
 }
 
-/// The user whose step leads to the next one without having rung a phone; empty if there is none.
-fn passed_user<'a>(program: &'a Program, last: &Cursor, next: &Cursor) -> &'a str {
+/// The user's step that leads to the next one without having rung a phone.
+fn passed_user<'a>(program: &'a Program, last: &Cursor, next: &Cursor) -> Option<&'a Node> {
     let has_run = |index: usize| index == last.node as usize && !last.memory.is_empty();
     let mut steps = program.nodes.iter().enumerate().filter(|_| next.node != last.node);
     let parent = steps.find(|(_, step)| step.children.values().any(|child| *child == next.node));
     let passed = parent.filter(|(index, step)| step.module == USER && !has_run(*index));
-    passed.map_or("", |(_, step)| step.id())
-}
-
-/// Adds where in its callflow the call is.
-fn note_at(program: &Program, cursor: &Cursor, result: Note) -> Note {
-    let Some(at) = program.nodes.get(cursor.node as usize) else { return result };
-    let document = at.id().to_owned();
-    Note { module: at.module.clone(), document, ..result }
+    passed.map(|(_, step)| step)
 }
 
 fn hang_up(cursor: &Cursor, cause: &str) -> Vec<DecidedStep> {

@@ -7,6 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use fipple_base::external::Problem;
+use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages};
 use fipple_callflow::engine::Fields;
 use fipple_cluster::net::Locked;
@@ -17,6 +19,13 @@ use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout};
 
 use super::Router;
+use crate::accounts::checker::flow_findings;
+use crate::records::steps::Step as Remark;
+
+/// How many warnings about an answer the timeline gets, and how many characters of a URL. They
+/// travel in a channel variable.
+const WARNINGS_MAX: usize = 3;
+const URL_MAX: usize = 200;
 
 /// How long an answer is kept after its request began: longer than any server may take.
 const KEPT_FOR: Duration = Duration::from_secs(15);
@@ -45,8 +54,9 @@ pub trait PivotClient: Send + Sync {
     ) -> Result<Bytes, Problem>;
 }
 
-/// The first step of a server's answer; none if the request has failed.
-type FirstStep = Arc<OnceCell<Option<Fields>>>;
+/// The first step of a server's answer, unless the request has failed, and what the timeline says.
+type Answer = (Option<Fields>, Vec<Remark>);
+type FirstStep = Arc<OnceCell<Answer>>;
 
 view! {
     /// What the module `pivot` wants to send.
@@ -102,8 +112,10 @@ impl Pivots {
     }
 
     async fn ask(&self, account: &str, id: &str, request: &str) -> Result<Fields, Problem> {
-        let client =
-            self.client.get().ok_or_else(|| Problem::Later("the node is still starting".into()))?;
+        let client = self
+            .client
+            .get()
+            .ok_or_else(|| Problem::Later(message!("the node is still starting")))?;
         let request: Fields = serde_json::from_str(request).unwrap_or_default();
         let fields = Request(&request).fields().cloned().unwrap_or_default();
         let limit = Request(&request).timeout_ms();
@@ -111,7 +123,7 @@ impl Pivots {
         let body = timeout(Duration::from_millis(limit), asked).await;
         let step = body.unwrap_or(Err(Problem::TimedOut)).and_then(|body| {
             self.note_length(id, body.len());
-            first_step(&body).map_err(|why| Problem::Final(why.into()))
+            first_step(&body).map_err(Problem::Final)
         });
         // A login in the URL is no part of a notice.
         let server = Request(&request).uri().rsplit('@').next().unwrap_or_default();
@@ -137,7 +149,7 @@ impl Router {
         account: &str,
         request: &str,
         call: &AccountCall<'_>,
-    ) -> Option<Fields> {
+    ) -> Answer {
         let uuid = &call.channel.uuid;
         let transfer = call.switch.variable(ARRIVED_VARIABLE).await.ok().flatten();
         let transfer = transfer.map(|epoch| format!("-{epoch}")).unwrap_or_default();
@@ -149,28 +161,53 @@ impl Router {
                 let content = json!({ "call_id": uuid, "reason": problem.to_string() });
                 self.events.publish("pivot_failed", account, uuid, content);
             };
-            answer.inspect_err(report).ok()
+            match answer.inspect_err(report) {
+                Ok(step) => {
+                    let warnings = warnings(&step);
+                    (Some(step), warnings)
+                }
+                Err(problem) => {
+                    let request: Fields = serde_json::from_str(request).unwrap_or_default();
+                    let url = without_credentials(Request(&request).uri());
+                    let Message { value: reason, codes } = problem.message();
+                    (None, vec![Remark::PivotFailed { url, reason, codes }])
+                }
+            }
         };
         self.pivots.answer(&id).get_or_init(ask).await.clone()
     }
 }
 
+fn warnings(step: &Fields) -> Vec<Remark> {
+    let found = if step.is_empty() { Vec::new() } else { flow_findings(step) };
+    let first = found.into_iter().take(WARNINGS_MAX).map(|it| (it.path, it.message));
+    first.map(|(path, it)| Remark::Warning { path, text: it.value, codes: it.codes }).collect()
+}
+
+/// Leaves out the login, and the query, which often has a token.
+fn without_credentials(url: &str) -> String {
+    let url = url.split(['?', '#']).next().unwrap_or_default();
+    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
+    let rest = rest.rsplit('@').next().unwrap_or_default();
+    scheme.chars().chain(rest.chars()).take(URL_MAX).collect()
+}
+
 /// Reads an answer. An empty one has no step, and ends the call.
-fn first_step(body: &[u8]) -> Result<Fields, String> {
+fn first_step(body: &[u8]) -> Result<Fields, Message> {
     // PHP sends the byte order mark of a script that was saved on Windows.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
     if body.is_empty() {
         return Ok(Fields::new());
     }
     if body.starts_with(b"<") {
-        return Err("the answer is HTML or TwiML, and not a callflow in JSON".to_owned());
+        return Err(message!("the answer is HTML or TwiML, and not a callflow in JSON"));
     }
     let step: Fields = serde_json::from_slice(body)
-        .map_err(|error| format!("the answer is not a callflow in JSON: {error}"))?;
+        .map_err(|error| message!("the answer is not a callflow in JSON: {0}", error))?;
     if step.is_empty() || !Step(&step).module().is_empty() {
         return Ok(step);
     }
-    Err("the answer has no `module`".to_owned())
+    Err(message!("the answer has no `module`"))
 }
 
 #[cfg(test)]
@@ -181,7 +218,7 @@ mod tests {
     async fn long_answers_push_out_the_oldest() {
         let pivots = Pivots::default();
         for id in ["first", "second", "third"] {
-            pivots.answer(id).set(None).unwrap();
+            pivots.answer(id).set(Answer::default()).unwrap();
             pivots.note_length(id, KEPT_MAX_BYTES / 2);
         }
         assert!(pivots.answer("second").initialized());

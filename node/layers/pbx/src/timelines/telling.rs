@@ -202,6 +202,20 @@ fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Optio
             };
             ("refused", text, json!({}))
         }
+        Step::Skipped { module, document, why } => {
+            let text = wording::skipped(&module, &document, why);
+            ("skipped", text, json!({ "module": module, "document": document, "cause": why }))
+        }
+        Step::PivotFailed { url, reason, codes } => {
+            let reason = Message { value: reason, codes };
+            let text = message!("The pivot request to {0} fails: {1}", url, reason);
+            ("pivot_failed", text, json!({ "url": url }))
+        }
+        Step::Warning { path, text, codes } => {
+            let text = Message { value: text, codes };
+            let text = message!("The pivot's response has a mistake at {0}: {1}", path, text);
+            ("warning", text, json!({ "path": path }))
+        }
         Step::Takeover { node: id, former } => {
             let text = message!("Node {0} takes the call over from {1}", node(&id), node(&former));
             ("takeover", text, json!({ "node": id, "node_name": node(&id), "former_node": former }))

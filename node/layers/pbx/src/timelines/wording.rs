@@ -4,6 +4,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 
 use crate::records::Record;
+use crate::records::steps::Skip;
 
 /// Somebody's name and number, as far as they are known and differ.
 pub(super) fn party(name: &str, number: &str) -> Message {
@@ -45,6 +46,18 @@ pub(super) fn module(module: &str, name: Option<&String>) -> Option<Message> {
     };
     let place = named.unwrap_or_else(|| unnamed.into());
     Some(message!("The call goes to {0}", place))
+}
+
+/// The call passes a step that cannot run.
+pub(super) fn skipped(module: &str, document: &str, why: Skip) -> Message {
+    let why = match why {
+        Skip::Disabled => message!("it is turned off"),
+        Skip::UnknownModule => message!("fipple has no such module"),
+        Skip::MissingSetting => message!("a required setting is missing"),
+        Skip::MissingDocument => message!("{0} does not exist, or is of the wrong type", document),
+        Skip::NoAudio => message!("it has no audio to play"),
+    };
+    message!("The step {0} is skipped: {1}", module, why)
 }
 
 /// The first step of a call that returns to its transferor.

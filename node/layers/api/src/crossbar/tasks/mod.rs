@@ -17,9 +17,10 @@ use base64::engine::general_purpose::STANDARD;
 use csv::Writer;
 use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::{Fields, Task, TaskStatus};
+use fipple_model::{Document, Fields, Task, TaskStatus};
+use fipple_pbx::accounts::checker::discarded;
 use fipple_pbx::accounts::types::{Naming, TYPES, Type};
-use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection, Rights};
+use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection, Rights, checked};
 use run::Run;
 use serde_json::{Map, Value, json};
 use sheet::{Row, Sheet};
@@ -219,9 +220,37 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let action = action.filter(|action| [CREATE, DELETE].contains(action));
     let action = action.ok_or_else(|| invalid("action", "must be create or delete"))?;
     let file = sent(&request, INPUT_MAX_BYTES).await?;
-    let input = Input { rows: read(&file, kind, action)?.1.len(), file, has_secrets: false };
+    let (fields, rows) = read(&file, kind, action)?;
+    judge(&request, (kind, action), &fields, &rows).await?;
+    let input = Input { rows: rows.len(), file, has_secrets: false };
     let task = create(&request, (category, action), input).await?;
     Ok(Success::ok(&task)?.status(StatusCode::CREATED).into_response())
+}
+
+/// Warns of the faults in a file's rows, before anybody starts its task.
+async fn judge(
+    request: &AccountRequest,
+    (kind, action): (&'static Type, &str),
+    fields: &[String],
+    rows: &[Row],
+) -> Result<(), Failure> {
+    let (accounts, mut found) = (&request.state.accounts, Vec::new());
+    if action == DELETE {
+        let id = |row: &Row| Document(&columns::document(kind, fields, &row.cells)).id().to_owned();
+        let ids: Vec<_> = rows.iter().map(id).collect();
+        return Ok(accounts
+            .judge_deletions(&request.scrutiny, request.account(), kind, &ids)
+            .await?);
+    }
+    for row in rows {
+        let sent = columns::document(kind, fields, &row.cells);
+        let place = Place { account: request.account(), kind, id: Document(&sent).id() };
+        let document = checked(kind.fields, sent.clone()).unwrap_or_else(|_| sent.clone());
+        let mut own = discarded(&sent, if kind.naming == Naming::Number { place.id } else { "" });
+        own.extend(accounts.findings(place, &document).await?);
+        found.extend(own.into_iter().map(|it| it.below(&format!("rows.{}", row.number))));
+    }
+    Ok(request.scrutiny.judge(found, &[])?)
 }
 
 /// The file that a client has sent, or its records as one.

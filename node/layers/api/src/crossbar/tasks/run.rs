@@ -174,6 +174,9 @@ impl Run {
         };
         let changed = if task.action() == DELETE {
             let place = Place { account, kind, id: &id };
+            if self.requester.scrutiny.is_strict {
+                accounts.judge_deletion(&self.requester.scrutiny, place).await.map_err(reason)?;
+            }
             accounts.delete(&self.requester, &rights, place, None).await
         } else {
             let id = (kind.naming == Naming::Number).then_some(id.as_str());

@@ -2,8 +2,8 @@
 
 use fipple_callflow::SPEECH_MAX;
 use fipple_callflow::schema::{
-    ANY_TEXT, Field, Form, ID, Kind, Preset, Unit, Writer, flag, formed, id_of, integer, list, map,
-    object, step, text, text_of, word,
+    ANY_TEXT, Field, Form, ID, Kind, Preset, Unit, Writer, advice, flag, formed, id_of, integer,
+    list, map, object, step, text, text_of, word,
 };
 
 use super::shared::{INTEGER_MAX, LANGUAGE, OWNER, name};
@@ -17,8 +17,10 @@ static CALLFLOW_FIELDS: [Field; 6] = [
         "Extension and outside numbers",
         "The numbers that start this call flow, each unique in the account",
         &DIALED,
-    ),
-    list("patterns", "Number patterns", "Regular expressions for more numbers", &ANY_TEXT),
+    )
+    .advised(advice::number),
+    list("patterns", "Number patterns", "Regular expressions for more numbers", &ANY_TEXT)
+        .advised(advice::number_pattern),
     step(
         "flow",
         "Steps",
@@ -73,14 +75,16 @@ static MENU_FIELDS: [Field; 11] = [
         "A regular expression for the extensions they can dial",
         1,
         256,
-    ),
+    )
+    .advised(advice::number_pattern),
     text_of(
         "hunt_deny",
         "Blocked extensions",
         "A regular expression for the extensions they cannot dial",
         1,
         256,
-    ),
+    )
+    .advised(advice::number_pattern),
     text_of(
         "record_pin",
         "PIN for recording",
@@ -191,7 +195,9 @@ static DIRECTORY_FIELDS: [Field; 6] = [
         "Confirm a single match",
         "Whether to ask the caller to confirm a single match",
     ),
-    list("users", "People", "The IDs of the users in it", &ID).refers_to(USER),
+    list("users", "People", "Its users. To add one, set the user's `directories`", &ID)
+        .refers_to(USER)
+        .stored_only(),
 ];
 pub(super) const DIRECTORIES: Type = kind(
     ("directory", "directories"),
@@ -452,7 +458,8 @@ pub(super) const LISTS: Type = kind(
 /// The fields of an entry in a list.
 pub static LIST_ENTRY_FIELDS: [Field; 5] = [
     text_of("number", "Number", "The first digits of the numbers, or a whole number", 1, 35),
-    text_of("pattern", "Number pattern", "A regular expression for the numbers", 1, 256),
+    text_of("pattern", "Number pattern", "A regular expression for the numbers", 1, 256)
+        .advised(advice::number_pattern),
     text_of("displayname", "Name", "The name that phones show", 1, 128),
     text_of("firstname", "First name", "The first name", 1, 128),
     text_of("lastname", "Last name", "The last name", 1, 128),

@@ -2,8 +2,8 @@
 
 use fipple_callflow::NUMBER_FORMATS;
 use fipple_callflow::schema::{
-    ANY_TEXT, Field, Form, ID, Kind, Preset, Target, Unit, flag, formed, integer, list, map,
-    object, text, text_of, word,
+    ANY_TEXT, Field, Form, ID, Kind, Preset, Target, Unit, advice, flag, formed, integer, list,
+    map, object, text, text_of, word,
 };
 use fipple_model::{IdentityHeader, NUMBER_CLASSES, Transport};
 
@@ -123,7 +123,8 @@ static CLASSIFIER: Kind = Kind::Object(&[
     text("suffix", "Suffix", "Added after the number"),
 ]);
 const FORMATTER: Kind = Kind::Object(&[
-    text("regex", "Number pattern", "The numbers that it applies to, and the part to keep"),
+    text("regex", "Number pattern", "The numbers that it applies to, and the part to keep")
+        .advised(advice::number_pattern),
     text("prefix", "Prefix", "Added before the part that is kept"),
     text("suffix", "Suffix", "Added after it"),
     text("value", "Replacement", "Replaces the whole number"),
@@ -133,6 +134,7 @@ const FORMATTER: Kind = Kind::Object(&[
         "Only outbound calls are rewritten",
         &["outbound", "both", "inbound"],
     )
+    .advised(|text| advice::one_of(text, &["outbound", "both"]))
     .labeled(&["Outbound calls", "", ""]),
 ]);
 static FORMATTERS: Kind = Kind::Either(&[Kind::List(&FORMATTER), FORMATTER]);
@@ -146,7 +148,8 @@ static RESOURCE_FIELDS: [Field; 36] = [
         "Number patterns",
         "Regular expressions for the numbers that it accepts",
         &ANY_TEXT,
-    ),
+    )
+    .advised(advice::number_pattern),
     integer("weight_cost", "Priority", "Carriers with a lower value are tried first", 0, 100)
         .or(Preset::Integer(50)),
     flag(
@@ -189,7 +192,8 @@ static RESOURCE_FIELDS: [Field; 36] = [
         "Caller ID patterns",
         "Regular expressions for the caller IDs that it accepts",
         &ANY_TEXT,
-    ),
+    )
+    .advised(advice::number_pattern),
     map(
         "classifiers",
         "Settings by number class",

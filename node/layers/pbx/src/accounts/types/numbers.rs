@@ -1,7 +1,7 @@
 //! Phone numbers, and the telephone systems that get their calls.
 
 use fipple_callflow::schema::{
-    Field, Kind, Preset, Target, Writer, flag, list, object, text, text_of, word,
+    Field, Kind, Preset, Target, Writer, advice, flag, list, object, text, text_of, word,
 };
 
 use super::{CONNECTIVITY, NUMBER, Naming, Type, kind};
@@ -77,7 +77,8 @@ const PBX_CALLER_ID: &[Field] = &[
 static TRUNK_SERVER: Kind = Kind::Object(&[
     text_of("server_name", "Name", "The name of the telephone system", 0, 128),
     text("name", "Name", "The same as `server_name`").alias().lenient(),
-    object("DIDs", "Outside numbers", "The phone numbers whose calls it gets", &[]),
+    object("DIDs", "Outside numbers", "The phone numbers whose calls it gets", &[])
+        .advised(advice::number),
     object(
         "auth",
         "Authentication",

@@ -3,8 +3,8 @@
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_callflow::schema::{
-    ANY_TEXT, Field, Form, Preset, Target, Unit, Writer, flag, formed, integer, list, map, text,
-    text_of, word,
+    ANY_TEXT, Field, Form, Preset, Target, Unit, Writer, advice, flag, formed, integer, list, map,
+    text, text_of, word,
 };
 use serde_json::Value;
 
@@ -32,6 +32,7 @@ static WEBHOOK_FIELDS: [Field; 11] = [
     text_of("secret", "Signing secret", "The key that signs the request (write-only)", 8, 256)
         .secret(),
     text("format", "Format", "The format of the body: form-data or json")
+        .advised(|text| advice::one_of(text, &["form-data", "json"]))
         .suggests(&["form-data", "json"])
         .labeled(&["As a web form", "JSON"]),
     integer(
@@ -100,7 +101,8 @@ static CLICK_TO_CALL_FIELDS: [Field; 8] = [
          or its beginning if it starts with ^ and has no $. Without any, a button that needs no \
          token calls only extensions of the account",
         &ANY_TEXT,
-    ),
+    )
+    .advised(advice::number_pattern),
     integer("throttle", "Pause between calls", "Seconds between two calls", 0, 86_400)
         .unit(Unit::Seconds),
     integer("timeout", "Ring time", "Seconds to let the first phone ring", 1, 120)

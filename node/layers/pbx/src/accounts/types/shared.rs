@@ -1,7 +1,8 @@
 //! Fields that several kinds of documents have.
 
 use fipple_callflow::schema::{
-    Field, Form, Kind, Preset, Unit, flag, formed, integer, list, map, object, text, text_of, word,
+    Field, Form, Kind, Preset, Unit, advice, flag, formed, integer, list, map, object, text,
+    text_of, word,
 };
 use fipple_model::NUMBER_CLASSES;
 
@@ -21,6 +22,7 @@ pub(super) static RESTRICTION: Kind = Kind::Object(&[word(
 .labeled(&["Default", "Block"])]);
 pub(super) static STEP_OF_DIGIT: Kind =
     Kind::Object(&[text("module", "Feature", "What happens: record_call")
+        .advised(|text| advice::one_of(text, &["record_call"]))
         .suggests(&["record_call"])
         .labeled(&["Record the call"])]);
 pub(super) const ONE_CALLER_ID: &[Field] = &[
@@ -94,7 +96,9 @@ pub(super) const MUSIC_ON_HOLD: Field = object(
     "music_on_hold",
     "Music on hold",
     "Music on hold",
-    &[text_of("media_id", "Music", "The ID of a media file", 0, 2048).refers_to(MEDIA)],
+    &[text_of("media_id", "Music", "The ID of a media file", 0, 2048)
+        .advised(advice::music)
+        .refers_to(MEDIA)],
 );
 pub(super) const DO_NOT_DISTURB: Field = object(
     "do_not_disturb",

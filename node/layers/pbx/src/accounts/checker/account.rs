@@ -1,0 +1,150 @@
+//! Checks a write against the account's other documents.
+
+use std::collections::BTreeSet;
+
+use fipple_base::{Error, message};
+use fipple_callflow::engine::{Account, Compiler, program_finding};
+use fipple_callflow::schema::{Finding, advice, references};
+use fipple_crdt::Edit;
+use fipple_model::{Callflow, Document, Fields};
+use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
+
+use super::walk::{ADVISED_MAX, FINDINGS_MAX};
+use super::{Scrutiny, findings};
+use crate::accounts::reviews::Named;
+use crate::accounts::types::{CALLFLOW, TYPES, Type};
+use crate::accounts::{Accounts, PRIVATE, Place, is_id};
+
+/// What a client has sent that is not stored.
+pub fn discarded(sent: &Fields, id: &str) -> Vec<Finding> {
+    let set = sent.iter().filter(|(_, value)| !value.is_null() && **value != "");
+    let lost =
+        set.filter(|(name, value)| name.starts_with(PRIVATE) || *name == "id" && **value != id);
+    let why = message!("is ignored, because the node sets it");
+    lost.take(FINDINGS_MAX).map(|(name, _)| Finding::new(name, "discarded", why.clone())).collect()
+}
+
+impl Accounts {
+    /// All faults that a document would have in this place.
+    ///
+    /// # Errors
+    /// If the disk cannot be read.
+    pub async fn findings(&self, place: Place<'_>, fields: &Fields) -> Result<Vec<Finding>, Error> {
+        let (mut found, is_callflow) =
+            (findings(place.kind.fields, fields), place.kind.name == CALLFLOW);
+        let mut named = references(place.kind.fields, fields);
+        // The document itself may not be stored yet.
+        named.retain(|it| match it.target.kinds() {
+            [] => !(is_callflow && Callflow(fields).has_number(&it.value)),
+            kinds => !(it.value == place.id && kinds.contains(&place.kind.name)),
+        });
+        let dangling = self.dangling(place.account, named).await?.into_iter().take(FINDINGS_MAX);
+        found.extend(dangling.map(|(it, why)| Finding {
+            cause: it.value.clone(),
+            ..Finding::new(&it.path(), "dangling", why)
+        }));
+        if is_callflow && self.documents().keeps_whole(&database_of(place.account)) {
+            found.extend(self.callflow_findings(place, fields).await?);
+        }
+        Ok(found)
+    }
+
+    async fn callflow_findings(
+        &self,
+        place: Place<'_>,
+        fields: &Fields,
+    ) -> Result<Vec<Finding>, Error> {
+        let database = database_of(place.account);
+        let mut compiler = Compiler::new(Account::default(), place.id, fields);
+        while let Some(wanted) = Some(compiler.wanted()).filter(|ids| !ids.is_empty()) {
+            for id in wanted {
+                if is_id(&id)
+                    && let Some(entry) = self.documents().get(&database, &id).await?
+                {
+                    compiler.add(&id, &entry.fields());
+                }
+            }
+        }
+        let account = self.account(place.account).await?.map(|entry| entry.fields());
+        let country = crate::emergency_numbers::country(&account.unwrap_or_default());
+        let patterns = Callflow(fields).patterns().take(ADVISED_MAX).enumerate();
+        let national = patterns.filter_map(|(index, pattern)| {
+            let why = advice::national_pattern(pattern, &country)?;
+            Some(Finding::new(&format!("patterns.{index}"), "unusable", why))
+        });
+        Ok(national.chain(program_finding(&compiler.finish())).collect())
+    }
+
+    /// Warns of a document's faults, and of those that were `found` in the request.
+    pub(in crate::accounts) async fn judge_write(
+        &self,
+        scrutiny: &Scrutiny,
+        place: Place<'_>,
+        (before, after): (Option<&Fields>, &Fields),
+        mut found: Vec<Finding>,
+    ) -> Result<(), Error> {
+        if !scrutiny.is_wanted() {
+            return Ok(());
+        }
+        found.extend(Box::pin(self.findings(place, after)).await?);
+        let had = match before.filter(|_| scrutiny.is_strict && !found.is_empty()) {
+            Some(before) => Box::pin(self.findings(place, before)).await?,
+            None => Vec::new(),
+        };
+        Ok(scrutiny.judge(found, &had)?)
+    }
+
+    /// Warns if a document that is about to be deleted is in use.
+    ///
+    /// # Errors
+    /// As for [`Scrutiny::judge`], or if the disk cannot be read.
+    pub async fn judge_deletion(&self, scrutiny: &Scrutiny, place: Place<'_>) -> Result<(), Error> {
+        self.judge_deletions(scrutiny, place.account, place.kind, &[place.id.to_owned()]).await
+    }
+
+    /// The same for several, with one warning for all.
+    ///
+    /// # Errors
+    /// As for [`Self::judge_deletion`].
+    pub async fn judge_deletions(
+        &self,
+        scrutiny: &Scrutiny,
+        account: &str,
+        kind: &'static Type,
+        ids: &[String],
+    ) -> Result<(), Error> {
+        let users = Box::pin(self.used_by_any(account, kind, ids)).await?;
+        let mut names = Named::default();
+        for name in users.into_iter().map(|it| it.name).collect::<BTreeSet<_>>() {
+            names.add(|| name);
+        }
+        let found = Finding::new("id", "in_use", message!("is used by {0}", names.message()));
+        Ok(scrutiny.judge(Vec::from_iter((names.count > 0).then_some(found)), &[])?)
+    }
+
+    /// Judges what the operator writes straight into a database. There, errors only warn too.
+    ///
+    /// # Errors
+    /// As for [`Scrutiny::judge`], or if the disk cannot be read.
+    pub async fn judge_edit(
+        &self,
+        scrutiny: &Scrutiny,
+        (database, id): (&str, &str),
+        edit: &Edit,
+    ) -> Result<(), Error> {
+        let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { return Ok(()) };
+        let before = self.documents().get(database, id).await.ok().flatten();
+        let before = before.map(|entry| entry.fields()).unwrap_or_default();
+        let after = edit.target(&before);
+        let kind = Document(after.as_ref().unwrap_or(&before)).kind();
+        let Some(kind) = TYPES.iter().find(|it| it.name == kind) else { return Ok(()) };
+        let (place, before) =
+            (Place { account, kind, id }, (!before.is_empty()).then_some(&before));
+        let judged = match &after {
+            Some(after) => self.judge_write(scrutiny, place, (before, after), Vec::new()).await,
+            None => self.judge_deletion(scrutiny, place).await,
+        };
+        // This is how a damaged account gets repaired.
+        if scrutiny.is_strict { judged } else { Ok(()) }
+    }
+}
