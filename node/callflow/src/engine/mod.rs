@@ -12,6 +12,7 @@ mod cursor;
 mod facts;
 mod outcome;
 mod plan;
+mod problems;
 mod program;
 mod recall;
 mod state;
@@ -32,12 +33,13 @@ pub use cursor::{CURSOR_MAX_BYTES, Cursor, InvalidCursor, Route};
 pub use facts::{Facts, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
+pub use problems::{Problem, check, check_with_kinds, references};
 pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
 pub use recall::RECALL_STEP;
 pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
 pub(crate) use turn::{Turn, without_call};
-pub use useless::useless_step;
+pub use useless::{silent_member, useless_step};
 
 /// How many modules may follow each other without a step on the channel. Only a callflow that leads
 /// back to itself has more, and it would keep the node busy for ever.

@@ -6,8 +6,13 @@ use crate::modules::{MEMBER_TYPE, twiml_problem};
 
 /// Why a step can never work: TwiML, or a member that can never ring.
 pub fn useless_step(module: &str, data: &Fields) -> Option<String> {
+    silent_member(data).or_else(|| twiml_problem(data).filter(|_| module == "pivot"))
+}
+
+/// Why a member of a group in these settings can never ring, if there is such a member.
+pub fn silent_member(data: &Fields) -> Option<String> {
     let mut members = (1..).zip(fipple_model::fields::list(data, "endpoints"));
-    let silent = members.find_map(|(place, member): (usize, _)| {
+    members.find_map(|(place, member): (usize, _)| {
         if Endpoint::of(member).id().is_empty() {
             return Some(format!("member {place}: it names nobody: set `id`"));
         }
@@ -16,6 +21,5 @@ pub fn useless_step(module: &str, data: &Fields) -> Option<String> {
         (!words.iter().any(|word| kind == word)).then(|| {
             format!("member {place}: `{name}` is {kind}: set it to one of {}", words.join(", "))
         })
-    });
-    silent.or_else(|| twiml_problem(data).filter(|_| module == "pivot"))
+    })
 }

@@ -2,12 +2,14 @@
 //! them. Validation, rights, references, forms and JSON Schema follow from these declarations.
 
 pub mod advice;
+pub mod check;
 mod field;
 mod finding;
 mod form;
 mod json;
 mod references;
 mod step;
+mod values;
 
 pub use field::{
     ANY_TEXT, Effect, Field, ID, Kind, Preset, Strictness, Unit, Writer, amount, either, flag,
@@ -20,3 +22,4 @@ pub(crate) use references::references_of_node;
 pub use references::{Link, Reference, Rewrite, Target, references, references_in_flow, rewrite};
 pub use step::{Branch, BranchKeys, Category, SKIP, STEP, StepType, step_type, step_types};
 pub(crate) use step::{THEN, UNANSWERED};
+pub use values::{INHERIT, correct};

@@ -2,9 +2,10 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_callflow::schema::check::flow_findings;
 use fipple_callflow::schema::{Finding, step_type};
 use fipple_model::{Document, Fields};
-use fipple_pbx::accounts::checker::{findings, flow_findings};
+use fipple_pbx::accounts::checker::findings;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection, checked};
 

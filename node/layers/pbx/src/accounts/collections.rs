@@ -6,6 +6,7 @@ use std::sync::Arc;
 use fipple_base::Error;
 use fipple_callflow::carrier_problems;
 use fipple_callflow::engine::useless_step;
+pub(super) use fipple_callflow::schema::check::is_private;
 use fipple_crdt::{Entry, Revision, Write};
 use fipple_model::{Account, Callflow, Document, PhoneNumber, Step};
 use fipple_store::documents::{
@@ -25,8 +26,7 @@ use super::types::{
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
-    Accounts, GREGORIAN_S, PRIVATE, Problems, Query, Rejection, Requester, Rights, is_id,
-    webhook_login,
+    Accounts, GREGORIAN_S, Problems, Query, Rejection, Requester, Rights, is_id, webhook_login,
 };
 use crate::location;
 
@@ -76,11 +76,6 @@ pub struct Page {
     pub entries: Vec<Value>,
     /// The first ID of the next page, if there is one.
     pub next_start_key: Option<String>,
-}
-
-/// Whether clients can neither see nor write a field with this name.
-pub(super) fn is_private(name: &str) -> bool {
-    name.starts_with(PRIVATE) || name.starts_with('_')
 }
 
 /// What clients of Kazoo read in an account beside its own fields.

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_callflow::schema::INHERIT;
 use fipple_cluster::net::Locked;
 use fipple_model::{Account, Mailbox, Principal, User, Whitelabel, is_enabled};
 use fipple_store::documents::{CLUSTER_DATABASE, HIDDEN, database_of};
@@ -21,7 +22,6 @@ use tokio::time::Instant;
 use unicode_normalization::UnicodeNormalization;
 
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
-use super::validation::INHERIT;
 use super::{Accounts, Problems, Rejection, recurrence, webhook_login};
 
 /// How many accounts' keys are cached, at about 200 bytes each.

@@ -1,64 +1,10 @@
 //! Corrects and completes what clients send, as its fields are declared.
 
-use fipple_callflow::schema::{Field, Kind, STEP};
+pub(super) use fipple_callflow::schema::correct;
+use fipple_callflow::schema::{Field, Kind};
 use serde_json::{Map, Value};
 
 pub(super) use super::checker::validate;
-
-/// What Monster UI writes for "the time zone of the account".
-pub(super) const INHERIT: &str = "inherit";
-
-/// Corrects the types of values: web forms and spreadsheets send `"20"`, `20.0` or `"true"`.
-pub(super) fn correct(fields: &[Field], document: &mut Map<String, Value>) {
-    for field in fields.iter().filter(|field| field.is_strict()) {
-        if let Some(value) = document.get_mut(field.name) {
-            correct_value(&field.kind, value);
-        }
-    }
-}
-
-pub(super) fn correct_value(kind: &Kind, value: &mut Value) {
-    let meant = match (kind, &mut *value) {
-        (Kind::Integer { .. }, Value::String(text)) => {
-            text.trim().parse::<i64>().ok().map(Value::from)
-        }
-        (Kind::Integer { .. }, Value::Number(number)) => {
-            let whole = number.as_f64().filter(|number| number.fract() == 0.0);
-            // Larger numbers are not exact.
-            let whole = whole.filter(|number| number.abs() < 9e15 && !value.is_i64());
-            whole.map(|number| Value::from(number as i64))
-        }
-        (Kind::Amount, Value::String(text)) => text.trim().parse::<f64>().ok().map(Value::from),
-        (Kind::Flag, Value::String(text)) => {
-            text.trim().to_ascii_lowercase().parse::<bool>().ok().map(Value::from)
-        }
-        (Kind::Text { .. }, Value::Number(number)) => Some(Value::from(number.to_string())),
-        (Kind::Object(fields), Value::Object(inner)) => {
-            correct(fields, inner);
-            None
-        }
-        (Kind::Map(kind), Value::Object(inner)) => {
-            inner.values_mut().for_each(|value| correct_value(kind, value));
-            None
-        }
-        (Kind::List(kind), Value::Array(elements)) => {
-            elements.iter_mut().for_each(|element| correct_value(kind, element));
-            None
-        }
-        (Kind::Step, Value::Object(step)) => {
-            correct(&STEP, step);
-            if let Some(children) = step.get_mut("children") {
-                correct_value(&Kind::Map(&Kind::Step), children);
-            }
-            None
-        }
-        _ => None,
-    };
-    // A number that is not finite becomes null.
-    if let Some(meant) = meant.filter(|meant| !meant.is_null()) {
-        *value = meant;
-    }
-}
 
 /// Adds the default values of fields that a new document does not have.
 pub(super) fn fill_in(fields: &[Field], document: &mut Map<String, Value>) {

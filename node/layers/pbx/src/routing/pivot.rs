@@ -11,6 +11,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages};
 use fipple_callflow::engine::Fields;
+use fipple_callflow::schema::check::flow_findings;
 use fipple_cluster::net::Locked;
 use fipple_control::calls::AccountCall;
 use fipple_model::{Step, view};
@@ -19,7 +20,6 @@ use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout};
 
 use super::Router;
-use crate::accounts::checker::flow_findings;
 use crate::records::steps::Step as Remark;
 
 /// How many warnings about an answer the timeline gets, and how many characters of a URL. They

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use fipple_base::{Error, message};
 use fipple_callflow::engine::{Account, Compiler, program_finding};
+use fipple_callflow::schema::check::{ADVISED_MAX, FINDINGS_MAX};
 use fipple_callflow::schema::{Finding, advice, references};
 use fipple_crdt::Edit;
 use fipple_model::{Callflow, Document, Fields};
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 
-use super::walk::{ADVISED_MAX, FINDINGS_MAX};
 use super::{Scrutiny, findings};
 use crate::accounts::reviews::Named;
 use crate::accounts::types::{CALLFLOW, TYPES, Type};

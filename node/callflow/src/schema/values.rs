@@ -1,20 +1,75 @@
-//! Checks one value against its declared kind.
+//! Compares one value with its declared kind.
 
-use fipple_base::email_address::is_address;
-use fipple_base::hex::mac;
-use fipple_base::message;
-use fipple_base::message::Message;
-use fipple_base::problems::UNUSABLE;
-use fipple_callflow::number::country_of;
-use fipple_callflow::schema::{Form, Kind};
-use fipple_callflow::{REGIONS, is_date, is_timezone};
-use serde_json::{Value, json};
+use fipple_message::{Message, message};
+use serde_json::{Map, Value, json};
 
-use crate::accounts::validation::INHERIT;
+use super::check::Usable;
+use super::{Field, Form, Kind, STEP};
+use crate::number::country_of;
+use crate::{REGIONS, is_date, is_timezone};
+
+/// What Monster UI writes for "the time zone of the account".
+pub const INHERIT: &str = "inherit";
+
+/// Corrects the types of values: web forms and spreadsheets send `"20"`, `20.0` or `"true"`.
+pub fn correct(fields: &[Field], document: &mut Map<String, Value>) {
+    for field in fields.iter().filter(|field| field.is_strict()) {
+        if let Some(value) = document.get_mut(field.name) {
+            correct_value(&field.kind, value);
+        }
+    }
+}
+
+pub(super) fn correct_value(kind: &Kind, value: &mut Value) {
+    let meant = match (kind, &mut *value) {
+        (Kind::Integer { .. }, Value::String(text)) => {
+            text.trim().parse::<i64>().ok().map(Value::from)
+        }
+        (Kind::Integer { .. }, Value::Number(number)) => {
+            let whole = number.as_f64().filter(|number| number.fract() == 0.0);
+            // Larger numbers are not exact.
+            let whole = whole.filter(|number| number.abs() < 9e15 && !value.is_i64());
+            whole.map(|number| Value::from(number as i64))
+        }
+        (Kind::Amount, Value::String(text)) => text.trim().parse::<f64>().ok().map(Value::from),
+        (Kind::Flag, Value::String(text)) => {
+            text.trim().to_ascii_lowercase().parse::<bool>().ok().map(Value::from)
+        }
+        (Kind::Text { .. }, Value::Number(number)) => Some(Value::from(number.to_string())),
+        (Kind::Object(fields), Value::Object(inner)) => {
+            correct(fields, inner);
+            None
+        }
+        (Kind::Map(kind), Value::Object(inner)) => {
+            inner.values_mut().for_each(|value| correct_value(kind, value));
+            None
+        }
+        (Kind::List(kind), Value::Array(elements)) => {
+            elements.iter_mut().for_each(|element| correct_value(kind, element));
+            None
+        }
+        (Kind::Step, Value::Object(step)) => {
+            correct(&STEP, step);
+            if let Some(children) = step.get_mut("children") {
+                correct_value(&Kind::Map(&Kind::Step), children);
+            }
+            None
+        }
+        _ => None,
+    };
+    // A number that is not finite becomes null.
+    if let Some(meant) = meant.filter(|meant| !meant.is_null()) {
+        *value = meant;
+    }
+}
 
 /// The rule that a value breaks, the message, and what the rule requires. It does not look inside
 /// objects and lists.
-pub(super) fn fault(kind: &Kind, value: &Value) -> Option<(&'static str, Message, Value)> {
+pub(super) fn fault(
+    kind: &Kind,
+    value: &Value,
+    usable: Usable,
+) -> Option<(&'static str, Message, Value)> {
     let is_fraction = matches!(kind, Kind::Integer { .. }) && value.is_f64();
     if is_fraction || !kind.has_type_of(value) {
         let wanted = type_of(kind);
@@ -35,8 +90,8 @@ pub(super) fn fault(kind: &Kind, value: &Value) -> Option<(&'static str, Message
         Kind::Text { form, .. } if !form.fits(text) => {
             ("pattern", form.problem(), json!(form.pattern()))
         }
-        Kind::Text { form, .. } if !is_usable(form, text) => {
-            (UNUSABLE, form.problem(), Value::Null)
+        Kind::Text { form, .. } if !(is_usable(form, text) && usable(form, text)) => {
+            ("format", form.problem(), Value::Null)
         }
         Kind::Word(words) if !words.contains(&text) => {
             ("enum", message!("must be one of {0}", words.join(", ")), json!(words))
@@ -58,7 +113,6 @@ pub(super) fn fault(kind: &Kind, value: &Value) -> Option<(&'static str, Message
 /// imports have others.
 fn is_usable(form: Form, text: &str) -> bool {
     match form {
-        Form::Email => is_address(text),
         Form::Timezone => is_timezone(text) || text == INHERIT,
         Form::Country => country_of(text) == text,
         Form::Region => text.is_empty() || REGIONS.iter().any(|(code, _)| *code == text),
@@ -66,10 +120,7 @@ fn is_usable(form: Form, text: &str) -> bool {
         Form::Time => text.contains(':') && text.parse::<jiff::civil::Time>().is_ok(),
         // The switch would take what follows `@` for the realm.
         Form::SipUsername => !text.contains('@') && !text.ends_with('.'),
-        Form::Mac => text.is_empty() || mac(text).is_some(),
-        Form::Free | Form::Realm | Form::Username | Form::Url | Form::WebSocket | Form::Network => {
-            true
-        }
+        _ => true,
     }
 }
 

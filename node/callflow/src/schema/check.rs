@@ -1,47 +1,53 @@
 //! Walks a document or a flow along its declarations, and lists all faults at once.
 
-use fipple_base::message;
-use fipple_base::message::Message;
-use fipple_base::problems::Problems;
-use fipple_callflow::engine::step_findings;
-use fipple_callflow::schema::advice::{self, Advice};
-use fipple_callflow::schema::{
-    Effect, Field, Finding, Kind, STEP, Strictness, Target, Writer, step_type, step_types,
-};
+use fipple_message::{Message, message};
 use fipple_model::{Fields, Step, name_meant};
-use fipple_store::documents::redacted;
 use serde_json::Value;
 
-use super::values::fault;
-use crate::accounts::collections::is_private;
-use crate::accounts::validation::correct_value;
+use super::advice::{self, Advice};
+use super::values::{correct_value, fault};
+use super::{
+    Effect, Field, Finding, Form, Kind, STEP, Strictness, Target, Writer, step_type, step_types,
+};
+use crate::engine::step_findings;
 
 /// The most findings in a document. A strict write compares each with the stored document's.
-pub(super) const FINDINGS_MAX: usize = 1_000;
+pub const FINDINGS_MAX: usize = 1_000;
 
 /// How many texts of a document get advice. Each can be a regular expression to compile.
-pub(super) const ADVISED_MAX: usize = 2_000;
+pub const ADVISED_MAX: usize = 2_000;
 
-/// The faults that refuse a write. Secrets must not be sealed.
-pub(in crate::accounts) fn validate(declared: &[Field], document: &Fields) -> Problems {
-    let mut walk = Walk::default();
+/// Whether the node can use a text of this form, as its mailer has to an email address.
+pub type Usable = fn(Form, &str) -> bool;
+
+/// The faults that refuse a write, each with what its rule requires.
+pub fn errors(
+    declared: &[Field],
+    document: &Fields,
+    usable: Usable,
+) -> Vec<(Finding, Option<Value>)> {
+    let mut walk = Walk::new(usable);
     walk.fields(declared, document, Scope { refuses: true, ..Scope::default() });
     walk.errors
 }
 
 /// All faults that show without other documents.
-pub fn findings(declared: &[Field], document: &Fields) -> Vec<Finding> {
-    let shown = document.iter().map(|(name, value)| (name.clone(), redacted(value.clone())));
-    let mut walk = Walk::default();
-    walk.fields(declared, &shown.collect(), Scope { warns: true, ..Scope::default() });
+pub fn findings(declared: &[Field], document: &Fields, usable: Usable) -> Vec<Finding> {
+    let mut walk = Walk::new(usable);
+    walk.fields(declared, document, Scope { warns: true, ..Scope::default() });
     walk.found
 }
 
 /// The same for a step and those below it.
 pub fn flow_findings(first: &Fields) -> Vec<Finding> {
-    let mut walk = Walk::default();
+    let mut walk = Walk::new(|_, _| true);
     walk.step(first, Scope { warns: true, ..Scope::default() });
     walk.found
+}
+
+/// Whether a field of this name is hidden from clients.
+pub fn is_private(name: &str) -> bool {
+    name.starts_with("pvt_") || name.starts_with('_')
 }
 
 /// The rules for a part of a document.
@@ -55,15 +61,19 @@ struct Scope {
     advice: Option<Advice>,
 }
 
-#[derive(Default)]
 struct Walk {
+    usable: Usable,
     path: String,
-    errors: Problems,
+    errors: Vec<(Finding, Option<Value>)>,
     found: Vec<Finding>,
     advised: usize,
 }
 
 impl Walk {
+    fn new(usable: Usable) -> Self {
+        Self { usable, path: String::new(), errors: Vec::new(), found: Vec::new(), advised: 0 }
+    }
+
     fn below(&mut self, name: &str, visit: impl FnOnce(&mut Self)) {
         let length = self.path.len();
         self.path.extend([if length == 0 { "" } else { "." }, name]);
@@ -115,7 +125,7 @@ impl Walk {
             match field.strictness {
                 Strictness::Lenient => {}
                 _ if value.is_null() && field.is_required => {
-                    self.errors.add(&self.path, "required", REQUIRED, None);
+                    self.errors.push((Finding::new(&self.path, "required", REQUIRED.into()), None));
                 }
                 _ if value.is_null() => {}
                 Strictness::Shallow => self.value(&Kind::Object(&[]), value, scope),
@@ -146,9 +156,9 @@ impl Walk {
         let is_lax = !scope.refuses && matches!(kind, Kind::Integer { .. } | Kind::Flag);
         let mut read = is_lax.then(|| value.clone());
         read.iter_mut().for_each(|read| correct_value(kind, read));
-        match (fault(kind, read.as_ref().unwrap_or(value)), scope.refuses) {
+        match (fault(kind, read.as_ref().unwrap_or(value), self.usable), scope.refuses) {
             (Some((rule, why, target)), true) => {
-                self.errors.add_coded(&self.path, rule, why, Some(target));
+                self.errors.push((Finding::new(&self.path, rule, why), Some(target)));
             }
             (Some((rule, why, _)), false) => self.warn(rule, why, value),
             (None, _) => self.inside(kind, value, scope),
