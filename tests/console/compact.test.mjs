@@ -10,6 +10,7 @@ const LAYOUT = new Set(["start", "end", "range", "loc", "extra", "comments", "to
 
 function meaning(key, value) {
   if (LAYOUT.has(key) || key.startsWith("__")) return undefined;
+  if (typeof value === "bigint") return `${value}n`;
   // Prettier keeps the parentheses of a JSDoc cast.
   if (value?.type === "ParenthesizedExpression") return meaning(key, value.expression);
   return value?.type === "TemplateElement" ? value.value.raw.replace(/\n +/g, "\n") : value;
