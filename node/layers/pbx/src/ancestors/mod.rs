@@ -3,6 +3,7 @@
 //! A node that does not keep an ancestor, such as an edge, reads one of the `copies` instead.
 
 mod copies;
+mod trunks;
 
 use std::sync::Arc;
 
@@ -10,6 +11,7 @@ use fipple_base::Error;
 use fipple_model::{Account, Callflow, Document, Fields, FraudAlarm, Limits, Step};
 use fipple_store::documents::{Documents, PerAccount, database_of};
 use serde::{Deserialize, Serialize};
+pub(crate) use trunks::{line_of, trunks_of};
 
 /// How many accounts are cached: as many as there are compiled callflows.
 const LEVELS_KEPT: usize = 1_024;

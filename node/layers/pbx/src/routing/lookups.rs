@@ -9,11 +9,12 @@ use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Feature;
 use fipple_model::{Audio, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
-use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
+use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::Value;
 use tokio::time::timeout;
 
 use super::Router;
+use crate::ancestors::{line_of, trunks_of};
 use crate::media::SoundId;
 use crate::rates::Found;
 use crate::stream_ticket::seal;
@@ -308,38 +309,4 @@ impl Router {
         }
         Ok(())
     }
-}
-
-/// The carriers of an account, or else of the nearest account above it that has any.
-pub(crate) async fn trunks_of(
-    documents: &Documents,
-    account: fipple_model::Account<'_>,
-) -> Result<Vec<(String, Fields)>, Error> {
-    for id in line_of(account).into_iter().rev() {
-        let database = database_of(id);
-        let found = documents.find_all(&database, TYPE_INDEX, "resource");
-        let found = match found.await {
-            // A branch has no such trunks, and an error would hold up an emergency call.
-            Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => break,
-            found => found?,
-        };
-        let found: Vec<_> = found
-            .iter()
-            .map(|entry| {
-                let mut fields = entry.fields();
-                fields.insert("pvt_account_id".to_owned(), id.into());
-                (entry.document.clone(), fields)
-            })
-            .filter(|(id, fields)| Trunk::new(id, fields).takes_calls())
-            .collect();
-        if !found.is_empty() {
-            return Ok(found);
-        }
-    }
-    Ok(Vec::new())
-}
-
-/// The IDs of the accounts above an account, from the top, and its own.
-fn line_of(account: fipple_model::Account<'_>) -> Vec<&str> {
-    account.ancestors().chain([account.id]).collect()
 }

@@ -48,7 +48,6 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
-pub(crate) use lookups::trunks_of;
 use programs::Programs;
 pub use selection::Rule;
 use selection::Selection;

@@ -21,8 +21,8 @@ use fipple_store::documents::database_of;
 use super::collections::{WRITE_ATTEMPTS, changed_names, refusal};
 use super::types::{CALLFLOW, NUMBER, TYPES, Type, USER};
 use super::{Accounts, GREGORIAN_S, Place, Rejection, Requester};
+use crate::ancestors::trunks_of;
 use crate::emergency_numbers::country;
-use crate::routing::trunks_of;
 
 /// A document that refers to something.
 pub(super) struct Referrer {
