@@ -13,6 +13,12 @@ END, ANN = step("hangup"), {"first_name": "Ann", "last_name": "Lee"}
 MEMBER = {"id": "<ann>", "endpoint_type": "user"}
 TRUNK = {"gateways": [{"server": "127.0.0.1"}], "enabled": False}
 HOOK = {"uri": "http://127.0.0.1:9/", "hook": "notice", "enabled": False}
+MOBILE = "0170 2222222"
+
+
+def forward(number, **settings):
+    return {"call_forward": {"enabled": True, "number": number} | settings}
+
 
 # Each with the path and rule of its only warning, and a part of the message.
 STEPS = [
@@ -31,6 +37,7 @@ STEPS = [
     (step("collect_dtmf", END, terminators=["x"]), "data.terminators.0 enum #"),
     (step("collect_dtmf", END, max_digits=999), "data.max_digits maximum at most"),
     (step("collect_dtmf", END, collection_name="a b"), "data.collection_name unusable letters"),
+    (step("collect_dtmf", END, timeout="5"), "data.timeout unusable milliseconds"),
     (step("park", slot="A"), "data.slot unusable digits"),
     (step("response", code=410), "data.code invalid 486"),
     (step("response", message="Go away"), "data.message invalid cause"),
@@ -60,6 +67,22 @@ MISTAKES = [
     *(("callflows", {"flow": flow}, f"flow.{warning}") for flow, warning in STEPS),
     *(("callflows", {"flow": END, "numbers": [it]}, "numbers.0 unusable ") for it in NUMBERS),
     *(("callflows", {"flow": END, "patterns": [it]}, "patterns.0 unusable ") for it in PATTERNS),
+    (
+        "callflows",
+        {"flow": step("transfer", target="611"), "numbers": ["611"]},
+        "flow.data.target loop back",
+    ),
+    ("menus", {"timeout": 5}, "timeout unusable milliseconds"),
+    ("temporal_rules", {"cycle": "weekly", "wdays": []}, "wdays required every day"),
+    ("temporal_rules", {"cycle": "monthly"}, "days required every day"),
+    *(
+        ("devices", {"caller_id": {"external": it}}, "caller_id.external.number unusable ")
+        for it in [{"number": "555"}, {"number": "+1312555"}]
+    ),
+    ("devices", forward(""), "call_forward.number required off"),
+    ("devices", forward("911"), "call_forward.number denied emergency"),
+    ("users", ANN | forward("110"), "call_forward.number denied emergency"),
+    ("users", ANN | forward(MOBILE), "call_forward.number denied no trunk"),
     ("devices", {"id": "mine"}, "id discarded node"),
     ("devices", {"enabeld": False}, "enabeld unknown_field `enabled`?"),
     ("devices", {"sip": {"userName": "desk"}}, "sip.userName unknown_field `username`?"),
@@ -199,6 +222,72 @@ def test_strictness_refuses_only_new_faults(client):
     moved = ["flow.children._.module unknown_module"]
     assert client.warned("POST", path, {"flow": step("answer", step("paly"))}) == moved
     assert client.refused("POST", path, {"flow": step("paly", step("paly"))}) == moved
+
+
+def test_the_outbound_policy_judges_a_forward(client):
+    ann, denied = f"users/{client.ann}?strict=true", ["call_forward.number denied"]
+    assert client.warned("PATCH", ann, forward(MOBILE, enabled=False)) == []
+    for path in ann, "?strict=true":
+        assert client.refused("PATCH", path, forward(MOBILE)) == denied
+    client.add("resources", gateways=[{"server": "127.0.0.1", "port": 9}])
+    assert client.refused("PATCH", ann, forward("0900 1234567")) == denied
+    for path in ann, "?strict=true":
+        assert client.warned("PATCH", path, forward(MOBILE)) == []
+    barring = f"people/{client.ann}?strict=true", {"may_call": "inside"}
+    assert client.warned("PATCH", *barring) == denied
+    assert client.refused("PATCH", ann, forward("0170 3333333")) == denied
+    phone = {"name": "Desk", "owner_id": "<ann>"} | forward(MOBILE)
+    assert client.refused("PUT", "devices?strict=true", phone) == denied
+
+
+def test_forwards_in_a_loop(client):
+    people = [client.send("PUT", "people", ANN | {"extension": it}) for it in ("101", "102", "103")]
+    first, second, third = (f"users/{it['data']['id']}?strict=true" for it in people)
+    client.add("callflows", numbers=["200"], flow=step("transfer", target="103"))
+    client.add("callflows", numbers=["201"], flow=step("echo"))
+    assert client.warned("PATCH", first, forward("102")) == []
+    assert client.warned("PATCH", second, forward("103")) == []
+    for number in "101", "102", "103", "200":
+        assert client.refused("PATCH", third, forward(number)) == ["call_forward.number loop"]
+    for fine in forward("201"), forward("102", failover=True), forward("102", substitute=False):
+        assert client.warned("PATCH", f"{third}&dry_run=true", fine) == []
+
+
+def test_a_removal_can_be_previewed(client):
+    ben, cy, dee = (client.send("PUT", "people", ANN)["data"] for _ in range(3))
+    client.send("PATCH", f"users/{ben['id']}", forward(cy["extension"]))
+    path = f"people/{cy['id']}?successor="
+    for successor in ben, dee:
+        (mention,) = client.send("GET", path + successor["id"])["data"]["named_by"]
+        assert mention["needs_attention"] == (successor is ben)
+    assert client.refused("GET", path + cy["id"]) == ["successor invalid"]
+
+
+def test_transfers_in_a_loop(client):
+    path = f"callflows/{client.add('callflows', numbers=['611'], flow=END)}?strict=true"
+    other = client.add("callflows", numbers=["612"], flow=step("transfer", target="611"))
+    back = step("transfer", target="612")
+    for flow, where in [
+        (step("answer", back), "children._.data.target"),
+        (step("temporal_route", back), "children._.data.target"),
+        (step("callflow", id=other), "data.id"),
+    ]:
+        callflow = {"numbers": ["611"], "flow": flow}
+        assert client.refused("POST", path, callflow) == [f"flow.{where} loop"]
+    again = {"numbers": ["611"], "flow": step("user", back, id="<ann>")}
+    assert client.warned("POST", path, again) == []
+
+
+def test_a_group_in_use_needs_a_member(client):
+    group = client.add("groups?strict=true", endpoints={})
+    flow = step("ring_group", endpoints=[{"id": group, "endpoint_type": "group"}])
+    assert client.warned("PUT", "callflows?strict=true", {"name": "Shop", "flow": flow}) == []
+    path = f"groups/{group}?strict=true"
+    assert client.warned("PATCH", path, {"endpoints": {"<ann>": {"type": "user"}}}) == []
+    assert client.refused("PATCH", path, {"endpoints": {"<ann>": None}}) == ["endpoints in_use"]
+    assert client.send("GET", "dangling_references")["data"] == []
+    assert client.warned("DELETE", f"people/{client.ann}") == ["successor in_use"]
+    assert [it["name"] for it in client.send("GET", "dangling_references")["data"]] == ["Shop"]
 
 
 def test_restoring_an_earlier_version_is_checked(client):

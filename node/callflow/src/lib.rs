@@ -7,6 +7,7 @@ mod attempts;
 mod caller;
 mod carriers;
 mod closures;
+mod detours;
 mod dial;
 mod dialplan;
 pub mod engine;
@@ -40,6 +41,7 @@ pub use carriers::{
     ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,
     RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name,
 };
+pub use detours::silent_exits;
 pub use fipple_protocol::call::{
     Action, CollectDigits, Flow, InvalidField, InvalidFlow, Step, is_cause,
 };

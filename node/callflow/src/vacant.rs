@@ -109,10 +109,10 @@ fn is_caught(turn: &Turn<'_>, number: &str) -> bool {
 /// An account's numbers, to judge stored ones as a call would.
 #[derive(Debug)]
 pub struct Numbering {
-    account: Account,
-    routing: Routing,
-    documents: BTreeMap<String, Fields>,
-    trunks: Vec<(String, Fields)>,
+    pub(crate) account: Account,
+    pub(crate) routing: Routing,
+    pub(crate) documents: BTreeMap<String, Fields>,
+    pub(crate) trunks: Vec<(String, Fields)>,
 }
 
 impl Numbering {
@@ -124,6 +124,13 @@ impl Numbering {
     ) -> Self {
         let routing = Routing::new(&country, documents.iter().map(|(id, it)| (id.as_str(), it)));
         Self { account: Account { country, ..Account::default() }, routing, documents, trunks }
+    }
+
+    /// As it would be if this callflow were stored.
+    #[must_use]
+    pub fn with_callflow(mut self, id: &str, fields: &Fields) -> Self {
+        self.documents.insert(id.to_owned(), fields.clone());
+        Self::new(self.account.country, self.documents, self.trunks)
     }
 
     /// Whether a callflow has this very number.
@@ -170,10 +177,20 @@ impl Numbering {
         if self.documents.contains_key(&former_extension_id(&number)) && !self.takes(&number) {
             return true;
         }
-        let (whole, mut facts) = (code + &number, Facts::default());
+        let whole = code + &number;
+        self.settle(&self.account, Facts::default(), |turn| would_leave(turn, &whole, test))
+    }
+
+    /// Answers the engine's questions until it has decided. It asks each one once.
+    pub(crate) fn settle<T>(
+        &self,
+        account: &Account,
+        mut facts: Facts,
+        decide: impl Fn(&Turn<'_>) -> T,
+    ) -> T {
         loop {
-            match without_call(&self.account, &facts, |turn| would_leave(turn, &whole, test)) {
-                Ok(is_vacant) => return is_vacant,
+            match without_call(account, &facts, &decide) {
+                Ok(decided) => return decided,
                 Err(all) => facts.live.extend(all.iter().map(|it| (it.clone(), self.look(it)))),
             }
         }

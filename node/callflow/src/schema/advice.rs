@@ -39,6 +39,14 @@ pub fn number(text: &str) -> Option<Message> {
     })
 }
 
+/// For a caller ID on the PSTN. A word such as `anonymous` is fine.
+pub fn caller_id(text: &str) -> Option<Message> {
+    let plain = normalized(text, "");
+    let is_short = plain.len() < NATIONAL_MIN && plain.bytes().all(|it| it.is_ascii_digit());
+    (is_short || plain.starts_with('+') && !has_possible_length(&plain))
+        .then(|| message!("{0} is not a phone number: write it like +14155550100", text))
+}
+
 /// Whether it ends like `30-49`. Many countries write single numbers with dashes too.
 fn is_range(text: &str) -> bool {
     let Some((before, last)) = text.rsplit_once(['-', '\u{2013}']) else {

@@ -7,7 +7,8 @@ use serde_json::Value;
 use super::advice::{self, Advice};
 use super::values::{correct_value, fault};
 use super::{
-    Effect, Field, Finding, Form, Kind, STEP, Strictness, Target, Writer, step_type, step_types,
+    Effect, Field, Finding, Form, Kind, STEP, Strictness, Target, Unit, Writer, step_type,
+    step_types,
 };
 use crate::engine::step_findings;
 
@@ -16,6 +17,9 @@ pub const FINDINGS_MAX: usize = 1_000;
 
 /// How many texts of a document get advice. Each can be a regular expression to compile.
 pub const ADVISED_MAX: usize = 2_000;
+
+/// Nobody means to wait for less, in milliseconds. Such a value was written in seconds.
+const WAIT_MIN_MS: u64 = 100;
 
 /// Whether the node can use a text of this form, as its mailer has to an email address.
 pub type Usable = fn(Form, &str) -> bool;
@@ -141,6 +145,9 @@ impl Walk {
             }
         } else if scope.is_closed && field.writer == Writer::Node {
             self.warn("reserved", message!("is reserved for fipple: remove it"), value);
+        } else if let Some(ms) = mistaken_for_seconds(field, value) {
+            let why = message!("is too short: this is {0} milliseconds, not seconds", ms);
+            self.warn("unusable", why, value);
         } else if !field.is_secret {
             let plays = field.link.is_some_and(|link| link.target == Target::Document("media"));
             let advice = field.advice.or(plays.then_some(advice::media as Advice));
@@ -229,6 +236,11 @@ impl Walk {
             self.found.push(own);
         }
     }
+}
+
+fn mistaken_for_seconds(field: &Field, value: &Value) -> Option<u64> {
+    let count = value.as_u64().or_else(|| value.as_str()?.parse().ok())?;
+    (field.unit == Some(Unit::Milliseconds) && (1..WAIT_MIN_MS).contains(&count)).then_some(count)
 }
 
 /// Whether a value asks for nothing, as forms send it for what nobody has filled in.

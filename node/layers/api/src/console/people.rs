@@ -32,7 +32,10 @@ pub(super) fn routes() -> Vec<Route> {
             .describe("If anything is refused, nothing is added. Only this response has passwords.")
             .takes("PersonSettings")
             .creates("Person"),
-        account_route(Method::GET, ONE, AccountUser, get, "Get a person").returns(Data("Person")),
+        account_route(Method::GET, ONE, AccountUser, get, "Get a person")
+            .describe("With `successor`, `named_by` previews their removal. That is for admins.")
+            .parameters(&["Successor"])
+            .returns(Data("Person")),
         account_route(Method::PATCH, ONE, AccountAdmin, save, "Change a person")
             .describe("If anything is refused, nothing is changed.")
             .takes("PersonSettings")
@@ -57,7 +60,12 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
-    let person = accounts.person(request.rights()?, request.account(), id).await?;
+    let (rights, account) = (request.rights()?, request.account());
+    let person = match request.parameter("successor") {
+        Some(_) if *rights != Rights::All => return Err(Rejection::Forbidden.into()),
+        Some(successor) => Box::pin(accounts.preview_removal(account, id, successor)).await?,
+        None => accounts.person(rights, account, id).await?,
+    };
     Ok(Success::ok(&person)?.into_response())
 }
 

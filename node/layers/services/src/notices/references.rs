@@ -13,7 +13,7 @@ impl Notices {
             Notice::new(
                 format!("dangling_references/{id}"),
                 message!(
-                    "Settings of {0} point at something that does not exist: {1}",
+                    "Settings of {0} point at something that is empty or does not exist: {1}",
                     name,
                     referrers.message()
                 ),

@@ -7,9 +7,10 @@ use fipple_callflow::engine::{Account, Compiler, program_finding};
 use fipple_callflow::schema::check::{ADVISED_MAX, FINDINGS_MAX};
 use fipple_callflow::schema::{Finding, advice, references};
 use fipple_crdt::Edit;
-use fipple_model::{Callflow, Document, Fields};
+use fipple_model::{Callflow, Cycle, Document, Fields, TimeRule};
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 
+use super::calls::{FORWARD_PATH, forward_of};
 use super::{Scrutiny, findings};
 use crate::accounts::reviews::Named;
 use crate::accounts::types::{CALLFLOW, TYPES, Type};
@@ -24,14 +25,44 @@ pub fn discarded(sent: &Fields, id: &str) -> Vec<Finding> {
     lost.take(FINDINGS_MAX).map(|(name, _)| Finding::new(name, "discarded", why.clone())).collect()
 }
 
+/// A weekly or monthly rule that names no day.
+fn dayless(rule: TimeRule<'_>) -> Option<Finding> {
+    let path = match rule.cycle()? {
+        Cycle::Weekly if rule.interval() == 1 => "wdays",
+        Cycle::Monthly if rule.days().is_blank() && rule.start_date().is_none() => "days",
+        _ => return None,
+    };
+    let why = message!("choose at least one day: without any, the rule applies every day");
+    rule.weekdays().is_blank().then(|| Finding::new(path, "required", why))
+}
+
 impl Accounts {
     /// All faults that a document would have in this place.
     ///
     /// # Errors
     /// If the disk cannot be read.
     pub async fn findings(&self, place: Place<'_>, fields: &Fields) -> Result<Vec<Finding>, Error> {
+        let mut found = self.own_findings(place, fields).await?;
+        if self.documents().keeps_whole(&database_of(place.account))
+            && let Some(new) = Box::pin(self.call_finding(place, fields)).await?
+            && !found.iter().any(|it| it.path == new.path || it.rule == "loop")
+        {
+            found.push(new);
+        }
+        Ok(found)
+    }
+
+    /// Without following calls, for which an import may not have brought all routes yet.
+    pub(super) async fn own_findings(
+        &self,
+        place: Place<'_>,
+        fields: &Fields,
+    ) -> Result<Vec<Finding>, Error> {
         let (mut found, is_callflow) =
             (findings(place.kind.fields, fields), place.kind.name == CALLFLOW);
+        if place.kind.name == "temporal_rule" {
+            found.extend(dayless(TimeRule(fields)));
+        }
         let mut named = references(place.kind.fields, fields);
         // The document itself may not be stored yet.
         named.retain(|it| match it.target.kinds() {
@@ -87,10 +118,14 @@ impl Accounts {
             return Ok(());
         }
         found.extend(Box::pin(self.findings(place, after)).await?);
-        let had = match before.filter(|_| scrutiny.is_strict && !found.is_empty()) {
+        let mut had = match before.filter(|_| scrutiny.is_strict && !found.is_empty()) {
             Some(before) => Box::pin(self.findings(place, before)).await?,
             None => Vec::new(),
         };
+        // Barring somebody's calls must not fail because it also stops their forward.
+        if before.and_then(forward_of).map(|it| it.0) == forward_of(after).map(|it| it.0) {
+            had.extend(found.iter().filter(|it| it.path == FORWARD_PATH).cloned());
+        }
         Ok(scrutiny.judge(found, &had)?)
     }
 

@@ -42,7 +42,7 @@ impl Accounts {
         batch: Option<&Batch>,
     ) -> Result<Vec<Finding>, Error> {
         let mut found = match batch {
-            Some(_) => self.findings(place, fields).await?,
+            Some(_) => self.own_findings(place, fields).await?,
             None => findings(place.kind.fields, fields),
         };
         let arrives = |name: &str| batch.is_some_and(|Batch(all)| all.contains(name));

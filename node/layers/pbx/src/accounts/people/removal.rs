@@ -8,12 +8,35 @@ use fipple_rest::account::{self as rest, DeletedDocument};
 use fipple_store::documents::database_of;
 
 use super::kind;
-use super::office::{Office, owned};
+use super::office::{Office, Person, owned};
 use super::saving::invalid;
 use crate::accounts::reviews::Named;
 use crate::accounts::{Accounts, Place, Rejection, Requester, Rights};
 
+fn successor_of<'a>(office: &'a Office, id: &str, other: &'a str) -> Result<Person<'a>, Error> {
+    let found = office.person(other).ok().filter(|it| it.id != id && it.extension().is_some());
+    found.ok_or_else(|| {
+        invalid("successor", "invalid", "must be another person who has an extension")
+    })
+}
+
 impl Accounts {
+    /// A person, with what their removal in favor of `successor` would leave to fix.
+    ///
+    /// # Errors
+    /// [`Rejection`], or if the documents cannot be read.
+    pub async fn preview_removal(
+        &self,
+        account: &str,
+        id: &str,
+        successor: &str,
+    ) -> Result<rest::Person, Error> {
+        let office = Office::read(self, account).await?;
+        let (person, successor) = (office.person(id)?, successor_of(&office, id, successor)?);
+        let handover = self.handover(account, &office, &person, Some(&successor)).await?;
+        Ok(rest::Person { named_by: Some(handover.mentions), ..person.shown() })
+    }
+
     /// Removes a person, and puts the `successor` in their place. The user goes last, so that the
     /// caller can try again after an error.
     ///
@@ -28,14 +51,7 @@ impl Accounts {
     ) -> Result<rest::Person, Error> {
         let office = Office::read(self, account).await?;
         let person = office.person(id)?;
-        let find = |other| {
-            let found =
-                office.person(other).ok().filter(|it| it.id != id && it.extension().is_some());
-            found.ok_or_else(|| {
-                invalid("successor", "invalid", "must be another person who has an extension")
-            })
-        };
-        let successor = successor.map(find).transpose()?;
+        let successor = successor.map(|other| successor_of(&office, id, other)).transpose()?;
         let handover = self.handover(account, &office, &person, successor.as_ref()).await?;
         let mut orphans = Named::default();
         for mention in handover.mentions.iter().filter(|it| it.needs_attention) {

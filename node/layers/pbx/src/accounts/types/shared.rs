@@ -29,13 +29,14 @@ pub(super) const ONE_CALLER_ID: &[Field] = &[
     text_of("name", "Name", "The name to show", 0, 35),
     text_of("number", "Number", "The number to show", 0, 35),
 ];
+const PUBLIC_CALLER_ID: &[Field] = &[ONE_CALLER_ID[0], ONE_CALLER_ID[1].advised(advice::caller_id)];
 pub(super) const CALLER_ID: Field = object(
     "caller_id",
     "Caller ID",
     "What called parties see",
     &[
         object("internal", "Internal", "For calls within the account", ONE_CALLER_ID),
-        object("external", "External", "For calls to the outside", ONE_CALLER_ID),
+        object("external", "External", "For calls to the outside", PUBLIC_CALLER_ID),
         object("emergency", "Emergency", "For emergency calls", ONE_CALLER_ID),
     ],
 );

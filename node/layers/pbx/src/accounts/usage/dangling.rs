@@ -6,11 +6,12 @@ use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::Numbering;
 use fipple_callflow::schema::{Reference, Target};
-use fipple_model::{CallForward, Device, Document, Fields};
+use fipple_model::{CallForward, Device, Document, Fields, Group};
 use fipple_rest::account::Usage;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
 use super::{is_number, is_ownership};
+use crate::accounts::types::CALLFLOW;
 use crate::accounts::{Accounts, is_id};
 
 /// How many IDs are read from the index at a time.
@@ -66,6 +67,7 @@ impl Accounts {
         let mut referrers = self.referrers(account, matters).await?;
         referrers.retain(|one| !one.is_generated);
         let (mut known, mut found, mut kinds) = (Known::default(), Vec::new(), BTreeSet::new());
+        let empty = self.empty_groups(account).await?;
         for one in &referrers {
             for reference in &one.references {
                 for kind in reference.target.kinds() {
@@ -74,7 +76,8 @@ impl Accounts {
                     }
                 }
                 let fault = self.fault_of(account, reference, &mut known).await?;
-                found.extend(fault.map(|_| one.usage(reference)));
+                let rings_nobody = one.kind.name == CALLFLOW && empty.contains(&reference.value);
+                found.extend((fault.is_some() || rings_nobody).then(|| one.usage(reference)));
             }
         }
         Ok(found)
@@ -87,6 +90,17 @@ impl Accounts {
     pub async fn is_vacant(&self, account: &str, number: &str) -> Result<bool, Error> {
         Ok(!self.has_callflow(account, number).await?
             && self.numbering(account).await?.is_vacant(number))
+    }
+
+    async fn empty_groups(&self, account: &str) -> Result<BTreeSet<String>, Error> {
+        let mut empty = BTreeSet::new();
+        self.each(account, "group", |id, fields| {
+            if Group(fields).members().next().is_none() {
+                empty.insert(id.to_owned());
+            }
+        })
+        .await?;
+        Ok(empty)
     }
 
     /// Saves one read for each reference.
