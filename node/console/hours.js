@@ -77,8 +77,10 @@ const timeText = (seconds) =>
   `${Math.floor(seconds / 3600)}:${`${Math.floor(seconds / 60) % 60}`.padStart(2, "0")}`;
 
 /** 9:00–12:30, 13:30–17:00 @param {number[][]} periods */
-export const periodsText = (periods) =>
-  periods.map((period) => period.map(timeText).join("–")).join(", ");
+export function periodsText(periods) {
+  const text = periods.map((period) => period.map(timeText).join("–")).join(", ");
+  return readPeriods(text) ? text : text.replace(/\b\d:/g, "0$&");
+}
 
 /** @param {string} text */
 function readTime(text) {
@@ -88,19 +90,34 @@ function readTime(text) {
   return +minute < 60 && seconds <= DAY_S ? seconds : NaN;
 }
 
+/** Whether it could be AM or PM, unlike `01:00` and `1am`. @param {string} text */
+const isBare = (text) => /^[1-9]([:.]?[0-5]\d)?$/.test(text);
+
+/** A period that starts earlier, and ends before noon, is more likely an afternoon. */
+const EARLY_S = 7 * 3600;
+const NOON_S = DAY_S / 2;
+
 /**
- * Reads `9-12, 13.30-17` or `9am-5pm`. Undefined if it is something else.
+ * Reads `9-12, 13.30-17` or `9am-5pm`. Undefined if it is something else, or if a morning hour
+ * may be meant as PM: `9-5`, `1-5`, `12-5`, `7-9pm`, `9-12, 7-9`.
  * @param {string} text @returns {number[][] | undefined}
  */
 export function readPeriods(text) {
-  const periods = text
+  const written = text
     .split(/[,;]/)
     .filter((one) => one.trim())
-    .map((one) => one.split(/[-–]|\bto\b|\bbis\b/).map((end) => readTime(end.trim())));
-  // "9-5" may mean until five in the afternoon, so only a period that begins after noon is a night.
-  const isClear = (/** @type {number[]} */ [from, until]) =>
-    from < until || (from > until && from >= DAY_S / 2);
-  return periods.every((period) => period.length === 2 && isClear(period)) ? periods : undefined;
+    .map((one) => one.split(/[-–]|\bto\b|\bbis\b/).map((end) => end.trim()));
+  const periods = written.map((ends) => ends.map(readTime));
+  const isClear = (/** @type {string[]} */ [start, end], /** @type {number} */ place) => {
+    const [from, until] = periods[place];
+    if (from > until) return from >= NOON_S && !(isBare(end) && until + NOON_S > from);
+    const mayBeLater =
+      until < NOON_S
+        ? !/am$/i.test(end) && (from < EARLY_S || from < periods[place - 1]?.[0])
+        : /pm$/i.test(end) && from + NOON_S < until;
+    return from < until && !(isBare(start) && mayBeLater);
+  };
+  return written.every((it, place) => it.length === 2 && isClear(it, place)) ? periods : undefined;
 }
 
 /** Mon–Fri 9:00–17:00 · Sat 9:00–12:00 @param {Week} week */

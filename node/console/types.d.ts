@@ -398,6 +398,7 @@ interface Kind {
   text?: string;
   /** When the call goes on after a step that rings. */
   after?: string;
+  ringsNobody?: AboutStep<boolean>;
   /** When the call continues after a step that otherwise takes it over. */
   failure?: string;
   /** Whether the preview asks which branch the call takes. */

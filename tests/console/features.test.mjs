@@ -46,7 +46,7 @@ browserTest("less common features", async ({ lab, open, step, context }) => {
   await step("dial by name", async () => {
     await add("Dial by name", "Staff");
     await tick(page, "Eva Roth");
-    await press(page, "Save the people");
+    await press(page, "Save");
     await sees(page, "Saved");
     await audit(page);
     await addNumber("Names", "411", "dial by name");
@@ -101,6 +101,8 @@ browserTest("less common features", async ({ lab, open, step, context }) => {
   });
 
   await step("follow-me with confirmation", async () => {
+    const gateways = [{ server: "127.0.0.1", port: 9, ping: false }];
+    const trunk = await ask("PUT", "resources", { name: "Telco", gateways });
     await visit(page, "People", "Jan Weber");
     const group = await unfold("Advanced", "Call forwarding");
     await fill(group, { "Forward them to": "+491702222222" });
@@ -118,6 +120,7 @@ browserTest("less common features", async ({ lab, open, step, context }) => {
       require_keypress: true,
     };
     assert.deepEqual((await ask("GET", `users/${jan.id}`)).call_forward, expected);
+    await ask("DELETE", `resources/${trunk.id}`);
   });
 
   await step("a recording policy, which the hand-made form does not undo", async () => {

@@ -59,6 +59,10 @@ browserTest("hours and calendars", async ({ lab, open }) => {
     ["8 bis 12 Uhr; 1400-1800", "8,12,14,18"],
     ["22:00-6:00", "22,6"],
     ["", ""],
+    ["01:00-5:00, 6-14", "1,5,6,14"],
+    ["1am-5am, 9-5pm", "1,5,9,17"],
+    ["17:00-08:00", "17,8"],
+    ...["9-12, 1-5", "1:00-5:00", "12-5", "7-9pm", "9-12, 7-9"].map((it) => [it, undefined]),
     ...["9-5", "9", "9-25", "9:70-12", "open"].map((wrong) => [wrong, undefined]),
   ]) {
     const periods = JSON.parse((await run("readPeriods", text)) ?? "null");

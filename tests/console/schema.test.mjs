@@ -1,7 +1,7 @@
 // Every setting with an effect has a control, every step a sentence, and mistakes are shown.
 import assert from "node:assert/strict";
 import { homeOf } from "../../node/console/homes.js";
-import { audit, browserTest, fill, logIn, press, sees } from "./browser.mjs";
+import { audit, browserTest, choose, fill, logIn, press, sees } from "./browser.mjs";
 import { eventually } from "./lab.mjs";
 import { smallOffice } from "./small-office.mjs";
 
@@ -35,6 +35,12 @@ function unfoldAll(root) {
   root.querySelector(".adding:not(.entry ~ *)")?.click();
   const all = [...root.querySelectorAll(".settings [name]")];
   return all.filter((one) => one.checkVisibility()).map(({ name }) => name);
+}
+
+/** Fails if there are two such buttons. */
+async function saveAll(page, result = /^Saved$/) {
+  await page.getByRole("button", { name: "Save", exact: true }).click();
+  await sees(page, result);
 }
 
 browserTest("the schema", async ({ lab, open, step, context }) => {
@@ -87,6 +93,10 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
         await press(page, "Save");
       }
       await hasControls(name, "main");
+      assert.equal(
+        await page.locator(".advanced form, .advanced:not(form *, .editor *)").count(),
+        0,
+      );
       await go("/more");
     }
   });
@@ -177,6 +187,83 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     await page.locator(".warnings", { hasText: "Announce who joins" }).waitFor();
   });
 
+  const [ute, , jan] = people;
+  async function unfold(...names) {
+    for (const name of names) await page.locator(`[data-setting='${name}'] > summary`).click();
+    return page.locator(`[data-setting='${names.at(-1)}']`);
+  }
+
+  await step("one Save stores the form and Advanced, also after a refusal", async () => {
+    await go(`/people/${ute.id}`);
+    await fill(page, { "Last name": "Berg" });
+    const forward = await unfold("users", "users:call_forward");
+    await choose(forward, { Enabled: "Yes" });
+    await fill(forward, { "Forward them to": "456" });
+    await saveAll(page, "456 is not an extension");
+    await page.locator("[name='call_forward.number'][aria-invalid=true]:focus").waitFor();
+    await audit(page);
+    await fill(forward, { "Forward them to": jan.extension });
+    await saveAll(page);
+    const { last_name, call_forward } = await ask("GET", `users/${ute.id}`);
+    assert.deepEqual([last_name, call_forward], ["Berg", { enabled: true, number: "103" }]);
+    await go("/numbers");
+    await sees(page, "It rings 103 (forwarded from Ute Berg).");
+  });
+
+  await step("the form and Advanced can change the same gateway", async () => {
+    const [{ id }] = await ask("GET", "resources");
+    await go(`/carriers/${id}`);
+    await fill(page, { Server: "127.0.0.2:9" });
+    await unfold("resources");
+    await page.locator("[data-setting='resources:gateways']").evaluate((it) => (it.open = true));
+    await page.locator("[name='gateways.0.prefix']").fill("77");
+    await saveAll(page);
+    const [{ server, prefix }] = (await ask("GET", `resources/${id}`)).gateways;
+    assert.deepEqual([server, prefix], ["127.0.0.2", "77"]);
+  });
+
+  await step("a successor is not promised their own forward", async () => {
+    await go(`/people/${jan.id}`);
+    await press(page, "Remove the person");
+    await page.getByLabel("Successor").selectOption(ute.id);
+    await sees(page, "Ute Berg (101) takes over the group Sales.");
+    await sees(page, "Somebody else has to take over the calls that Ute Berg forwards.");
+    await press(page, "Cancel");
+  });
+
+  await step("the preview says that a group is empty", async () => {
+    const { id } = await ask("PUT", "groups", { name: "Desk", endpoints: {} });
+    const flow = { module: "ring_group", data: { endpoints: [{ id, endpoint_type: "group" }] } };
+    await ask("PUT", "callflows", { name: "Hotline", numbers: ["701"], flow });
+    await go("/numbers");
+    await sees(page, "Desk has no members → the call ends.");
+    await sees(page, "Hotline uses something that is empty or does not exist.");
+  });
+
+  await step("hours that may be AM or PM are refused", async () => {
+    await go("/hours/week");
+    await fill(page, { Monday: "9:00-12:00, 1:00-5:00" });
+    await saveAll(page, "Use 13:00 for 1 PM");
+    await fill(page, { Monday: "9:00-12:00, 01:00-5:00" });
+    await saveAll(page, "Mon 01:00–05:00, 09:00–12:00");
+  });
+
+  await step("a step's setting is found in the numbers that have the step", async () => {
+    async function find(query) {
+      await page.keyboard.press("Control+k");
+      await page.locator("dialog input").fill(query);
+      await page.keyboard.press("Enter");
+    }
+    await find("voicemail length");
+    await sees(page, "Numbers with the step");
+    assert.equal(await page.locator(".rows a", { hasText: "Hotline" }).count(), 0);
+    await page.locator(".rows a", { hasText: "Eva Roth" }).click();
+    await page.locator("[name=max_message_length]:focus").waitFor();
+    await find("recall after");
+    await page.locator("[name=default_ringback_timeout]:focus").waitFor();
+    assert.match(page.url(), /numbers\/new/);
+  });
+
   await step("an employee gets only the settings that they may change", async () => {
     const [login, own] = [{ username: "eva", password: "her long password" }, await open()];
     await ask("PATCH", `people/${people[1].id}`, login);
@@ -185,8 +272,11 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     const form = own.locator("[data-setting=users]");
     await fill(form, { Email: "eva@office.example", "Current password": login.password });
     assert.equal(await form.getByText(/Call recording|Role|Queues/).count(), 0);
-    await press(form, "Save");
-    await sees(form, "Saved");
+    await own.getByText("Mailbox 102").click();
+    await choose(own, { "Delete after emailing": "Yes" });
+    await saveAll(own);
+    const boxes = await ask("GET", "vmboxes?full_docs=true");
+    assert.ok(boxes.find(({ mailbox }) => mailbox === "102").delete_after_notify);
     assert.equal((await ask("GET", `users/${people[1].id}`)).email, "eva@office.example");
   });
 });

@@ -80,6 +80,7 @@ browserTest("the search", async ({ lab, open, step, context }) => {
     await follow("backup proxy");
     await page.locator("[name=backup]:focus").waitFor();
     await follow("recall after");
+    await page.locator(".rows.numbers a").first().click();
     await page.locator("[name=default_ringback_timeout]:focus").waitFor();
   });
 });

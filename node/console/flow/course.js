@@ -25,7 +25,8 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
   for (let [step, place] = [flow, []]; step;) {
     const [kind, { children = {} }] = [kindOf(step), step];
     const arms = armsOf(step, things) ?? [];
-    let branch = kind.after && children.NO_ANSWER ? "NO_ANSWER" : "_";
+    const rings = kind.after && !kind.ringsNobody?.(step, things);
+    let branch = rings && children.NO_ANSWER ? "NO_ANSWER" : "_";
     if (step.data.skip_module) {
       branch = "_";
     } else if (kind.id === "hours") {
@@ -39,7 +40,7 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     } else {
       say((kind.does ?? kind.says)(step, things), Boolean(kind.does));
       if (step.data.endless_playback) parts.push(t`it repeats`);
-      if (kind.isLast || step.data.endless_playback || (kind.after && isAnswered)) break;
+      if (kind.isLast || step.data.endless_playback || (rings && isAnswered)) break;
       if (kind.forks || kind.failure) {
         // The last branch is that of an ordinary call.
         const options = kind.forks

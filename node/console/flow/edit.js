@@ -73,3 +73,24 @@ export function difference(/** @type {object} */ before, /** @type {object} */ a
   });
   return Object.fromEntries(changes);
 }
+
+/**
+ * `latest` with the changes from `base` to `draft`. Where both have changed, the draft wins.
+ * @param {any} base @param {any} draft @param {any} latest @returns {any}
+ */
+export function rebased(base, draft, latest) {
+  const isBase = (/** @type {unknown} */ one) => JSON.stringify(one) === JSON.stringify(base);
+  if (isBase(draft)) return latest;
+  if (isBase(latest)) return draft;
+  if (isObject(draft ?? base) && isObject(latest)) {
+    const field = (/** @type {string} */ it) => [it, rebased(base?.[it], draft?.[it], latest[it])];
+    return Object.fromEntries(Object.keys({ ...latest, ...draft }).map(field));
+  }
+  if (![base, draft, latest].every(Array.isArray) || base.length !== latest.length) return draft;
+  // Such as a trunk's gateways. An entry may have moved, or else have been edited in its place.
+  return draft.map((/** @type {unknown} */ one, /** @type {number} */ place) => {
+    if (base.includes(one)) return latest[base.indexOf(one)];
+    const isInPlace = draft.length >= base.length && !draft.includes(base[place]);
+    return isInPlace ? rebased(base[place], one, latest[place]) : one;
+  });
+}

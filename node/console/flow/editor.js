@@ -56,8 +56,11 @@ function useDraft(/** @type {string} */ name, /** @type {Draft} */ stored) {
   };
 }
 
-/** A new callflow has no ID. @param {{ callflow: Doc, things: Things }} properties */
-export function Editor({ callflow, things }) {
+/**
+ * A new callflow has no ID. `opens` is the place of the step to begin with.
+ * @param {{ callflow: Doc, things: Things, opens?: string[] }} properties
+ */
+export function Editor({ callflow, things, opens }) {
   const { id } = callflow;
   const stored = useMemo(() => draftOf(callflow), [JSON.stringify(callflow)]);
   const { base, draft, isChanged, change, keep, reset, undo, redo } = useDraft(
@@ -65,7 +68,7 @@ export function Editor({ callflow, things }) {
     stored,
   );
   const [[chosen, choose], [adding, add], saving] = [
-    useState(!id && stored.flow ? [] : undefined),
+    useState(!id && stored.flow ? [] : opens),
     useState(),
     useAction(),
   ];

@@ -1,6 +1,7 @@
 // The kinds of steps that have a hand-made form. modules.js makes the others from the schema.
 import { aboutTimes } from "../hours.js";
 import { SYNONYMS } from "../search/synonyms.js";
+import { account } from "../session.js";
 import { list, t, translated } from "../words.js";
 import { LOOKS, branchesOf, generatedKind, modules, schemaOf } from "./modules.js";
 
@@ -22,11 +23,43 @@ export function membersOf({ module, data }) {
 export const ringTime = (step) =>
   Number((step.data.endpoints?.[0] ?? step.data).timeout ?? RINGING_S);
 
-/** @param {Step} step @param {Things} things */
-function ringing(step, things) {
-  const names = membersOf(step).map(({ id }) => things.name(id));
+/** @param {string[]} names */
+function few(names) {
   if (names.length <= NAMED_MAX) return list(names) || t`nobody`;
   return t`${names.slice(0, 2).join(", ")} and ${names.length - 2} others`;
+}
+
+/** Whose settings apply, the nearest first. @param {Things} things @returns {Doc[]} */
+function levelsOf(/** @type {string} */ id, things) {
+  const own = things.get(id);
+  return [own?.user ?? own, things.get(own?.owner_id)?.user, account].filter(Boolean);
+}
+
+/** Why a member does not ring. @param {Doc} member @param {Things} things */
+function silenceOf({ id, endpoint_type }, things) {
+  const name = things.name(id);
+  if (endpoint_type === "group")
+    return !Object.keys(things.get(id)?.endpoints ?? {}).length && t`${name} has no members`;
+  return levelsOf(id, things).some((it) => it.do_not_disturb?.enabled) && t`${name} is on DND`;
+}
+
+/** What rings right now, after DND and forwarding. @param {Step} step @param {Things} things */
+function ringing(step, things) {
+  const applies = (/** @type {Doc} */ it) =>
+    it?.enabled && it.number && !(it.direct_calls_only && step.module === "ring_group");
+  const target = (/** @type {Doc} */ { id }) => {
+    const forwards = levelsOf(id, things).map((it) => it.call_forward);
+    const [name, { number, failover, substitute }] = [
+      things.name(id),
+      forwards.find(applies) ?? {},
+    ];
+    if (!number || failover) return name;
+    if (substitute === false) return t`${name} (also forwarded to ${number})`;
+    return t`${number} (forwarded from ${name})`;
+  };
+  const reasons = membersOf(step).map((one) => silenceOf(one, things));
+  const names = membersOf(step).flatMap((one, place) => (reasons[place] ? [] : target(one)));
+  return names.length || !reasons.length ? t`it rings ${few(names)}` : list(reasons.map(String));
 }
 
 /** The rules of a step in the order in which they count. @param {Step} step @returns {string[]} */
@@ -95,7 +128,7 @@ const KINDS = {
     icon: "call",
     tone: "people",
     about: t`One or more phones, at once or in turn`,
-    title: (step, things) => t`Ring ${ringing(step, things)}`,
+    title: (step, things) => t`Ring ${few(membersOf(step).map((it) => things.name(it.id)))}`,
     detail: (step) =>
       ["single", "weighted_random"].includes(step.data.strategy)
         ? t`in turn, ${ringTime(step)} seconds each`
@@ -105,7 +138,8 @@ const KINDS = {
       if (!membersOf(step).length) return t`Choose who rings.`;
       return membersOf(step).some(({ id }) => !things.get(id)) && t`A member was deleted.`;
     },
-    says: (step, things) => t`it rings ${ringing(step, things)}`,
+    says: ringing,
+    ringsNobody: (step, things) => membersOf(step).every((one) => silenceOf(one, things)),
   },
   queue: {
     modules: ["acdc_member"],

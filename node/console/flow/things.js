@@ -15,13 +15,19 @@ const COLLECTIONS = [
   "media",
   "menus",
   "queues",
+  "users",
   "vmboxes",
 ];
 
 /** Undefined until all have come. @returns {Things | undefined} */
 export function useThings() {
   const lists = Object.fromEntries(COLLECTIONS.map((name) => [name, useDocuments(name)]));
-  lists.people = usePeople()?.map((person) => ({ ...person, name: nameOf(person) }));
+  const users = new Map(lists.users?.map((user) => [user.id, user]));
+  lists.people = usePeople()?.map((person) => ({
+    ...person,
+    user: users.get(person.id),
+    name: nameOf(person),
+  }));
   lists.times = useTimes();
   const dangling = useDangling();
   if (!useSchemas() || Object.values(lists).includes(undefined)) return undefined;

@@ -15,7 +15,7 @@ export function ConferenceForm({ document: room, saved, beside }) {
       autocomplete="off" initial=${room?.[role]?.pins?.join(", ")}
       hint=${t`Leave it empty for none.`} />`;
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${room?.name} required first=${!room} />
       <div class="pair">${pin("member", t`PIN`)}${pin("moderator", t`Moderator PIN`)}</div>
     </${Form}>`;

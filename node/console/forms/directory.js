@@ -8,8 +8,8 @@ import { Waiting } from "../parts/layers.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
-/** @param {{ id: string }} properties */
-export function DirectoryPeople({ id }) {
+/** @param {{ id: string, beside: View }} properties */
+export function DirectoryPeople({ id, beside }) {
   const people = usePeople()?.filter(({ extension }) => extension);
   const [users, callflows] = [useDocuments("users"), useDocuments("callflows")];
   if (!people || !users || !callflows) return html`<${Waiting} />`;
@@ -23,7 +23,7 @@ export function DirectoryPeople({ id }) {
     await reread("users");
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save the people`}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${PeopleFields} legend=${t`Who callers can find`} people=${people} chosen=${listed} />
     </${Form}>`;
 }

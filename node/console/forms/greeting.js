@@ -51,7 +51,7 @@ export function GreetingForm({ document: media, saved, beside }) {
   const chosen = (/** @type {{ target: HTMLInputElement }} */ { target }) =>
     setTaken({ sound: target.files[0] });
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${media?.name} required first=${!media} />
       <${Field} name="file" type="file" accept="audio/*,.opus,.ogg,.m4a" label=${t`From a file`}
         onChange=${chosen} />

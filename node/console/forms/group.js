@@ -19,7 +19,7 @@ export function GroupForm({ document: group, saved, beside }) {
     saved(await save("groups", group?.id, fields));
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${group?.name} required first=${!group} />
       <${PeopleFields} legend=${t`Members`} people=${people}
         chosen=${Object.keys(group?.endpoints ?? {})} />

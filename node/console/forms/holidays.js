@@ -52,7 +52,7 @@ export function HolidaysForm({ document: rule, saved, beside }) {
     setRemarks([...said]);
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${rule?.name ?? t`Holidays`} required
         first=${!rule} />
       <${Field} name="region" label=${t`Public holidays of`} initial=${region}

@@ -25,7 +25,7 @@ export function MailboxForm({ document: box, saved, beside }) {
   };
   return html`
     <${EmailProblem} mailbox=${box} />
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${box?.name} required first=${!box} />
       <div class="pair">
         <${Field} name="mailbox" label=${t`Mailbox number`} inputmode="numeric" required

@@ -52,7 +52,7 @@ export function NightForm({ document: rule, saved, beside }) {
       required=${Boolean(present)} initial=${present ?? (isFree ? CODES[action] : "")} />`;
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${rule?.name ?? t`Night service`} required
         first=${!rule} />
       <${Field} name="enabled" type="checkbox" label=${t`Switched on`}

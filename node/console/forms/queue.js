@@ -61,7 +61,7 @@ export function QueueForm({ document: queue, saved, beside }) {
     saved(written);
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${queue?.name} required first=${!queue} />
       <${PeopleFields} legend=${t`Agents`} people=${people} chosen=${roster} />
       <p class="hint">${t`Agents dial *20 to take calls, and *21 to stop.`}</p>

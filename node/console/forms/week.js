@@ -49,13 +49,16 @@ export function WeekForm({ document: times, saved, beside }) {
   const submit = async (/** @type {{ name: string }} */ { name }) => {
     const week = texts.map(readPeriods);
     const wrong = WEEKDAYS.filter((_, day) => !week[day]);
-    const why = t`Write it like 9:00-12:30, 13:30-17:00.`;
+    const why = [
+      t`Write it like 9:00-12:30, 13:30-17:00.`,
+      t`Use 13:00 for 1 PM, and 01:00 for 1 AM.`,
+    ].join(" ");
     if (wrong.length) throw new Refusal(why, 400, Object.fromEntries(wrong.map((at) => [at, why])));
     saved(await saveWeek(times, name, week));
   };
   const copy = () => setTexts(texts.map((text, day) => (day < WORKDAYS ? texts[0] : text)));
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${times?.name ?? t`Open`} required
         first=${!times} />
       <p class="hint">${t`For a lunch break, write two periods: 9:00-12:30, 13:30-17:00.`}</p>

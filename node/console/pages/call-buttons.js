@@ -42,7 +42,7 @@ function Details({ document: button, saved }) {
     <${Deletion} collection="call_buttons" document=${button} back="/call-buttons" />`;
   return html`
     ${button && html`<${Snippet} button=${button} />`}
-    <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${button?.name} required first=${!button}
         hint=${t`Phones show it as the caller.`} />
       <${Field} name="numbers" label=${t`Numbers that visitors can call`} required

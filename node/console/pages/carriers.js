@@ -173,7 +173,7 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
   const host = /^[^[]*:/.test(gateway.server) ? `[${gateway.server}]` : gateway.server;
   const present = host && [host, gateway.port].filter(Boolean).join(":");
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${(carrier ?? preset)?.name} required
         first=${!carrier && !preset} />
       <${Field} name="server" label=${t`Server`} initial=${present}

@@ -36,7 +36,7 @@ function ContactForm({ document: contact, saved, beside }) {
       pattern=${"[+*#\\d \\(\\)\\/.\\-]*\\d[*#\\d \\(\\)\\/.\\-]*"}
         required=${name === "number"} />`;
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${beside}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${contact?.name} required first=${!contact} />
       <${Field} name="company" label=${t`Company`} initial=${contact?.company} />
       <div class="pair">${number("number", t`Number`)}${number("mobile", t`Mobile`)}</div>

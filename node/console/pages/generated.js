@@ -10,7 +10,7 @@ import { dialled } from "../parts/sender.js";
 import { UsedBy } from "../parts/used-by.js";
 import { StoredWarnings } from "../parts/warnings.js";
 import { prose, schemas, useSchemas } from "../schema/all.js";
-import { GeneratedForm } from "../schema/form.js";
+import { GeneratedForm, WithAdvanced } from "../schema/form.js";
 import { below } from "../session.js";
 import { useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -43,17 +43,24 @@ function Details({ collection, back, document, saved, created, setCreated }) {
   };
   if (!document && collection === "phone_numbers") return html`<${NewNumber} saved=${added} />`;
   const path = document ? pathOf(collection, document.id) : below(collection);
+  const beside = html`<${Deletion} ...${{ collection, document, back }} />`;
   const form = html`
     <${GeneratedForm} collection=${collection} path=${path} isNew=${!document} saved=${added}
-      beside=${html`<${Deletion} ...${{ collection, document, back }} />`} />`;
+      beside=${beside} />`;
   if (!document) return form;
+  const usedBy = html`<${UsedBy} collection=${collection} id=${document.id} />`;
+  if (collection === "directories") {
+    return html`
+      ${usedBy}
+      <${WithAdvanced} ...${{ collection, path, document }} label=${t`Settings`} opens>
+        <${DirectoryPeople} id=${document.id} beside=${beside} />
+      </${WithAdvanced}>`;
+  }
   const key = created?.id === document.id && created?.api_key;
   return html`
     ${key && html`<p>${t`Copy this key now. It is shown only once.`} <${Copy} text=${key} /></p>`}
-    <${UsedBy} collection=${collection} id=${document.id} />
-    <${StoredWarnings} ...${{ collection, path, document }} />${form}
-    ${collection === "lists" && html`<${ListEntries} path="${path}/entries" />`}
-    ${collection === "directories" && html`<${DirectoryPeople} id=${document.id} />`}`;
+    ${usedBy}<${StoredWarnings} ...${{ collection, path, document }} />${form}
+    ${collection === "lists" && html`<${ListEntries} path="${path}/entries" />`}`;
 }
 
 /** A DID is its own ID. @param {{ saved: (document: Doc) => void }} properties */

@@ -4,7 +4,7 @@ import { nightState, switchesOf } from "../forms/night.js";
 import { TIME_FORMS, timeKinds } from "../forms/times.js";
 import { aboutTimes, useApplying, useTimes } from "../hours.js";
 import { Collection, Deletion } from "../parts/collection.js";
-import { Refused, useAction } from "../parts/form.js";
+import { Form, Refused, useAction } from "../parts/form.js";
 import { UsedBy } from "../parts/used-by.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
@@ -35,7 +35,7 @@ export function Hours({ id }) {
 
 /** @param {FormProperties & { document?: Times, kind: string }} properties */
 function Details({ document: times, kind, saved }) {
-  const [Form, callflows] = [TIME_FORMS[kind], useDocuments("callflows") ?? []];
+  const [Own, callflows] = [TIME_FORMS[kind] ?? OtherForm, useDocuments("callflows") ?? []];
   const switches = times ? switchesOf(callflows, times.id) : [];
   const afterwards = async () => {
     const own = times.members.filter(({ id, name }) => id !== times.id && name === times.name);
@@ -48,10 +48,11 @@ function Details({ document: times, kind, saved }) {
   return html`
     <${UsedBy} collection=${times?.collection} id=${times?.id} unused=${unused}
       except=${switches.map(({ id }) => id)} />
-    ${
-      Form
-        ? html`<${Form} document=${times} saved=${saved} beside=${deletion} />`
-        : html`<p>${t`Change this rule under “Advanced”.`}</p>
-          <div class="buttons">${deletion}</div>`
-    }`;
+    <${Own} document=${times} saved=${saved} beside=${deletion} />`;
 }
+
+/** @param {FormProperties} properties */
+const OtherForm = ({ beside }) => html`
+  <${Form} submit=${async () => {}} button=${t`Save`} isMain beside=${beside}>
+    <p>${t`Change this rule under “Advanced”.`}</p>
+  </${Form}>`;

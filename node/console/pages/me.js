@@ -25,9 +25,12 @@ const MISSED_MAX = 8;
 const own = (documents) => documents?.filter(({ owner_id }) => owner_id === session.owner_id);
 
 /** @param {string} collection @param {Doc} document @param {string} label */
-const advanced = (collection, document, label) => html`
-  <${WithAdvanced} key=${document.id} ...${{ collection, document, label }}
-    path=${pathOf(collection, document.id)} />`;
+const section = (collection, document, label) => ({
+  collection,
+  document,
+  label,
+  path: pathOf(collection, document.id),
+});
 
 export function Me() {
   const { data: user, refusal } = useAnswer(pathOf("users", session.owner_id), 15);
@@ -38,6 +41,10 @@ export function Me() {
     <p key=${id} class="connection tone-${states?.get(id)?.registered ? "good" : "warn"}">
       <span class="dot" />${sip?.username}: ${connectionOf(states?.get(id))}
     </p>`;
+  const others = [
+    ...boxes.map((one) => section("vmboxes", one, t`Mailbox ${one.mailbox}`)),
+    ...deskPhones.map((it) => section("devices", it, t`Phone ${it.sip?.username ?? it.name}`)),
+  ];
   return html`
     <div class="page narrow">
       <header class="head">
@@ -50,11 +57,10 @@ export function Me() {
       <${EmailProblem} mailbox=${boxes[0]} />
       <${MessageList} mailboxes=${boxes.map(({ id }) => id)} />
       <h2>${t`Settings`}</h2>
-      <${WithAdvanced} collection="users" path=${pathOf("users", user.id)} document=${user}>
+      <${WithAdvanced} collection="users" path=${pathOf("users", user.id)} document=${user}
+        others=${others}>
         <div class="card"><${Settings} user=${user} box=${boxes[0]} /></div>
       </${WithAdvanced}>
-      ${boxes.map((one) => advanced("vmboxes", one, t`Mailbox ${one.mailbox}`))}
-      ${deskPhones.map((it) => advanced("devices", it, t`Phone ${it.sip?.username ?? it.name}`))}
       <${OwnLogin} />
     </div>`;
 }
@@ -103,7 +109,7 @@ function Settings({ user, box }) {
   };
   const unchanged = t`Leave it empty to keep it.`;
   return html`
-    <${Form} submit=${submit} button=${t`Save`}>
+    <${Form} submit=${submit} button=${t`Save`} isMain>
       <${Field} name="is_quiet" type="checkbox" label=${t`Do not disturb`}
         initial=${user.do_not_disturb?.enabled} />
       <${Field} name="is_forwarded" type="checkbox" label=${t`Forward my calls`}

@@ -17,7 +17,7 @@ import { Listing } from "../parts/listing.js";
 import { Dangling } from "../parts/used-by.js";
 import { account, below } from "../session.js";
 import { refresh, useData } from "../store.js";
-import { html, useState } from "../ui.js";
+import { html, useEffect, useState } from "../ui.js";
 import { language, t } from "../words.js";
 
 /** @param {{ id?: string }} properties */
@@ -26,10 +26,21 @@ export function Numbers({ id }) {
   return callflows ? html`<${Loaded} id=${id} callflows=${callflows} />` : html`<${Waiting} />`;
 }
 
-/** The address can name its number, and the search its first step. */
-function newCallflow() {
-  const { number, step } = Object.fromEntries(new URLSearchParams(location.search));
-  const kind = step && palette()[+step];
+/** The kind of step that the search has put into the address. @returns {Kind | undefined} */
+function soughtKind() {
+  const step = new URLSearchParams(location.search).get("step");
+  return step ? palette()[+step] : undefined;
+}
+
+/** Where a callflow has such a step. @param {Kind} kind @param {Doc} callflow */
+const placeOf = ({ modules, fits }, callflow) =>
+  all(draftOf(callflow).flow).findLast(
+    ([it]) => it.module === modules[0] && (fits?.(it) ?? true),
+  )?.[1];
+
+/** The address can name its number, and the search its first step. @param {Kind} [kind] */
+function newCallflow(kind) {
+  const number = new URLSearchParams(location.search).get("number");
   return {
     numbers: number ? [number] : [],
     flow: kind && { module: kind.modules[0], data: kind.data },
@@ -42,24 +53,34 @@ function newCallflow() {
  */
 function Loaded({ id, callflows }) {
   const things = useThings();
-  if (!id) return html`<${List} callflows=${callflows} things=${things} />`;
+  const kind = things && soughtKind();
+  const listed = kind ? callflows.filter((one) => placeOf(kind, one)) : callflows;
+  useEffect(() => {
+    if (kind && !id && !listed.length) go(`/numbers/new${location.search}`, { replace: true });
+  });
+  if (!id && (things || !location.search))
+    return html`<${List} callflows=${listed} things=${things} kind=${kind} />`;
   if (!things) return html`<${Waiting} />`;
-  const callflow = id === "new" ? newCallflow() : things.get(id);
+  const callflow = id === "new" ? newCallflow(kind) : things.get(id);
   if (callflow)
-    return html`<${Editor} key=${id + location.search} callflow=${callflow} things=${things} />`;
+    return html`<${Editor} key=${id + location.search} callflow=${callflow} things=${things}
+      opens=${kind && placeOf(kind, callflow)} />`;
   return html`
     <div class="page">
       <header class="head"><div><h1>${t`Numbers`}</h1><p>${t`This was deleted.`}</p></div></header>
     </div>`;
 }
 
-/** @param {{ callflows: Doc[], things?: Things }} properties */
-function List({ callflows, things }) {
+/** @param {{ callflows: Doc[], things?: Things, kind?: Kind }} properties */
+function List({ callflows, things, kind }) {
   const [now, [isAdding, setAdding]] = [useApplying(), useState(false)];
   const owned = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
-  const idle = Object.keys(owned).filter((number) => !owned[number].used_by);
+  const idle = Object.keys(owned).filter((number) => !kind && !owned[number].used_by);
   const isInner = (/** @type {Doc} */ one) => one.featurecode || one.numbers?.includes("no_match");
-  const shown = callflows.filter((one) => !isInner(one));
+  const shown = callflows.filter((one) => kind || !isInner(one));
+  const about = kind
+    ? t`Numbers with the step “${kind.name}”.`
+    : t`What happens if somebody calls right now.`;
   const { shared = [], personal = [] } = Object.groupBy(shown, (one) =>
     one.owner_id ? "personal" : "shared",
   );
@@ -67,7 +88,7 @@ function List({ callflows, things }) {
     const [{ name, flow }, numbers] = [draftOf(callflow), numbersOf(callflow)];
     const isBroken = things && all(flow).some(([step]) => faultOf(step, things));
     return html`
-      <a href="/numbers/${callflow.id}">
+      <a href="/numbers/${callflow.id}${location.search}">
         <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
         <span class="says">
           ${now && things && courseOf(flow, things, now).sentence}
@@ -92,9 +113,9 @@ function List({ callflows, things }) {
   return html`
     <div class="page">
       <header class="head">
-        <div><h1>${t`Numbers`}</h1><p>${t`What happens if somebody calls right now.`}</p></div>
+        <div><h1>${t`Numbers`}</h1><p>${about}</p></div>
         <button onClick=${() => setAdding(true)}>${t`Start from an example`}</button>
-        <a class="button main" href="/numbers/new">
+        <a class="button main" href="/numbers/new${location.search}">
           <${Icon} name="plus" size="16" />${t`Add a number`}
         </a>
       </header>
@@ -102,6 +123,7 @@ function List({ callflows, things }) {
       ${idle.length > 0 && html`<ul class="rows numbers">${idle.map(idleRow)}</ul>`}
       ${listing(shared)}
       ${
+        !kind &&
         !idle.length &&
         !shared.length &&
         html`<p

@@ -52,7 +52,7 @@ export function Office() {
   const most = limits?.resource_consuming_calls;
   const form = html`
     <div class="card">
-      <${Form} submit=${save} button=${t`Save`}>
+      <${Form} submit=${save} button=${t`Save`} isMain>
         <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
         <${ZoneField} initial=${account.timezone ?? "UTC"} />
         <${Field} name="language" label=${t`Language of prompts and desk phones`}

@@ -3,9 +3,9 @@ import { go } from "../address.js";
 import { ask } from "../api.js";
 import { nameOf, usePeople } from "../lists.js";
 import { Field } from "../parts/form.js";
-import { Confirm } from "../parts/layers.js";
+import { Confirm, Waiting } from "../parts/layers.js";
 import { session } from "../session.js";
-import { refresh } from "../store.js";
+import { refresh, useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -49,7 +49,8 @@ export function Removal({ person, path, done }) {
   const options = others.map((one) => [one.id, `${nameOf(one)} (${one.extension})`]);
   const successor = options.find(([id]) => id === chosen)?.[1];
   const { numbers, named_by = [] } = person;
-  const covered = named_by.map((one) => ({ ...one, needs_attention: false }));
+  const { data, refusal } = useAnswer(isAsking && successor && `${path}?successor=${chosen}`);
+  const leaving = successor ? data && { ...data, successor } : person;
   const remove = async () => {
     // The dialog has shown what a strict request would be refused for.
     const query = `strict=false${chosen && `&successor=${chosen}`}`;
@@ -78,7 +79,11 @@ export function Removal({ person, path, done }) {
           <${Field} name="successor" label=${t`Successor`} options=${[["", t`Nobody`], ...options]}
             initial=${chosen} onChange=${choose} />`
         }
-        <${Consequences} person=${successor ? { numbers, named_by: covered, successor } : person} />
+        ${
+          leaving
+            ? html`<${Consequences} person=${leaving} />`
+            : html`<${Waiting} refusal=${refusal} />`
+        }
         ${
           person.is_admin &&
           person.id === session.owner_id &&

@@ -94,7 +94,7 @@ function PersonForm({ person, save, beside }) {
   ];
   const unchanged = t`Leave it empty to keep it.`;
   return html`
-    <${Form} submit=${submit} button=${person ? t`Save` : t`Add`} beside=${beside}>
+    <${Form} submit=${submit} button=${person ? t`Save` : t`Add`} isMain beside=${beside}>
       <div class="pair">
         <${Field} name="first_name" label=${t`First name`} initial=${person?.first_name} required
           first=${!person} />

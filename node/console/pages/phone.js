@@ -77,7 +77,7 @@ export function PhoneDetails({ document: phone }) {
       <p><a class="link" href="/people/${phone.owner_id}">${t`Open its person`}</a></p>`
     }
     ${state?.registered && html`<${Ring} device=${phone.id} />`}
-    <${Form} submit=${submit} button=${t`Save`} beside=${deletion}>
+    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
       <div class="pair">
         <${Field} name="name" label=${t`Name`} initial=${phone.name} required />
         <${Field} name="mac_address" label=${t`MAC address`} initial=${macText(phone.mac_address)}

@@ -91,7 +91,7 @@ function Users({ deck, users }) {
     );
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`}
+    <${Form} submit=${submit} button=${t`Save`} isMain
       beside=${html`<${Deletion} collection="ratedecks" document=${deck} back="/prices" />`}>
       ${boxes("carrier", t`Trunks that cost these rates`)}
       ${boxes("account", t`Customers that pay these rates`)}

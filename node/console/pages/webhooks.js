@@ -55,7 +55,7 @@ function Details({ document: webhook, saved }) {
   ];
   return html`
     ${webhook && html`<${Deliveries} path=${pathOf("webhooks", webhook.id)} />`}
-    <${Form} submit=${submit} button=${t`Save`}
+    <${Form} submit=${submit} button=${t`Save`} isMain
       beside=${html`<${Deletion} collection="webhooks" document=${webhook} back="/webhooks" />`}>
       <${Field} name="name" label=${t`Name`} initial=${webhook?.name} required first=${!webhook} />
       <${Field} name="uri" type="url" label=${t`Address`} initial=${webhook?.uri} required

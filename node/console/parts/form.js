@@ -6,6 +6,9 @@ import { t } from "../words.js";
 /** What is wrong with each field of the form around. */
 export const Problems = createContext({});
 
+/** The sections that a document's main form shows and saves too: see `WithAdvanced`. */
+export const Advanced = createContext(undefined);
+
 /** Opens the sections that an element is folded away in. @param {Element | null} element */
 export function unfold(element) {
   for (; element; element = element.parentElement)
@@ -17,8 +20,8 @@ export function unfold(element) {
  * @returns {{ run: (action: () => Promise<unknown>) => Promise<void>, reset: () => void,
  *   isBusy?: boolean, isDone?: boolean, result?: any, refusal?: Refusal }}
  */
-export function useAction() {
-  const [state, setState] = useState({});
+export function useAction(isDone = false) {
+  const [state, setState] = useState({ isDone });
   const running = useRef(false);
   /** @param {() => Promise<unknown>} action */
   const run = async (action) => {
@@ -41,39 +44,58 @@ export const Refused = ({ refusal }) =>
 
 /**
  * `submit` gets the values by the names of the fields. `done` says that it has succeeded.
+ * `isMain` marks the form of a document that gets its Advanced section.
  * @param {{ submit: (values: Record<string, any>) => Promise<unknown>, button: string,
- *   done?: string, beside?: View, children: View }} properties
+ *   isMain?: boolean, done?: string, beside?: View, children: View }} properties
  */
-export function Form({ submit, button, done = t`Saved`, beside, children }) {
-  const [form, { run, reset, isBusy, isDone, refusal }] = [useRef(), useAction()];
+export function Form({ submit, button, isMain, done = t`Saved`, beside, children }) {
+  const advanced = isMain ? useContext(Advanced) : undefined;
+  const [form, isTouched] = [useRef(), useRef(false)];
+  const { run, reset, isBusy, isDone, refusal } = useAction(advanced?.isSaved);
+  // It replaces the form that had the focus.
+  useEffect(() => isDone && form.current.querySelector(":scope > .buttons > .main").focus(), []);
   useEffect(() => {
     form.current.querySelectorAll(".wrong").forEach(unfold);
     form.current.querySelector("[aria-invalid=true]")?.focus();
   }, [refusal]);
   useEffect(() => form.current.addEventListener("invalid", (it) => unfold(it.target), true), []);
+  const ownFields = () =>
+    [...form.current.elements].filter((it) => it.name && !it.closest(".advanced"));
+  const touch = (/** @type {{ target: Element }} */ { target }) => {
+    if (!target.closest(".advanced, .main:not([type])")) isTouched.current = true;
+  };
+  const typed = (/** @type {{ target: Element }} */ event) => {
+    touch(event);
+    if (isDone) reset();
+  };
   const submitted = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
-    const fields = [...form.current.elements].filter(({ name }) => name);
     const valueOf = (/** @type {HTMLInputElement} */ field) =>
       ({ checkbox: field.checked, file: field.files?.[0] })[field.type] ?? field.value;
-    run(() => submit(Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]))));
+    const values = Object.fromEntries(ownFields().map((field) => [field.name, valueOf(field)]));
+    run(async () => {
+      // Most forms write all of their fields, which could undo somebody else's change.
+      if (isTouched.current || !advanced?.isEdited) await submit(values);
+      await advanced?.save();
+    });
   };
-  const has = (/** @type {string} */ name) => form.current.elements.namedItem(name);
+  const has = (/** @type {string} */ name) => ownFields().some((it) => it.name === name);
   // A hand-made form names a field by the last part of its path.
   const nameOf = (/** @type {string} */ path) =>
-    has(path) || form.current.querySelector(".settings") ? path : path.split(".").at(-1);
+    has(path) || form.current.querySelector(":scope > .settings") ? path : path.split(".").at(-1);
   const wrong = Object.entries(refusal?.fields ?? {}).map(([path, why]) => [nameOf(path), why]);
   const [problems, isShown] = [
     Object.fromEntries(wrong),
     wrong.length && wrong.every(([name]) => has(name)),
   ];
   return html`
-    <form class="fields" ref=${form} onSubmit=${submitted} onInput=${() => isDone && reset()}>
+    <form class="fields" ref=${form} onSubmit=${submitted} onInput=${typed} onClick=${touch}>
       <${Problems.Provider} value=${problems}>${children}</${Problems.Provider}>
+      ${advanced?.sections}
       <${Refused} refusal=${isShown ? undefined : refusal} />
       <div class="buttons">
         <button class="main" aria-disabled=${Boolean(isBusy)}>${button}</button>
-        <span class="done" role="status">${isDone && done}</span>
+        <span class="done" role="status">${isDone && !advanced?.isEdited && done}</span>
         ${beside}
       </div>
     </form>`;

@@ -37,7 +37,9 @@ export const useDangling = () => useData(isAdmin() && below("dangling_references
 export function Dangling() {
   const all = useDangling();
   const why = (/** @type {Usage} */ { number }) =>
-    number ? t`dials ${number}, which nobody has.` : t`uses something that does not exist.`;
+    number
+      ? t`dials ${number}, which nobody has.`
+      : t`uses something that is empty or does not exist.`;
   const row = (/** @type {Usage} */ one) => html`<li>${link(one)}${` ${why(one)}`}</li>`;
   return all.length > 0 && html`<div class="card"><ul class="bullets">${all.map(row)}</ul></div>`;
 }

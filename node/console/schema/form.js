@@ -1,65 +1,117 @@
 // The generated form of a document.
-import { ask } from "../api.js";
+import { ask, Refusal } from "../api.js";
 import { pathOf, reread } from "../documents.js";
-import { difference } from "../flow/edit.js";
-import { Field, Form } from "../parts/form.js";
+import { difference, rebased } from "../flow/edit.js";
+import { Advanced, Form, Problems } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { StoredWarnings } from "../parts/warnings.js";
 import { changeLogin, openAccount, session } from "../session.js";
 import { refresh, useAnswer } from "../store.js";
-import { Fragment, html, useState } from "../ui.js";
+import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { useSchemas, writable } from "./all.js";
 import { Fields, Group } from "./fields.js";
 import { only } from "./read.js";
 
 /**
- * Edits the document at `path`, or with `isNew` creates one there. `shows` chooses the fields.
- * @param {{ collection: string, path: string, isNew?: boolean, shows?: (name: string) => boolean,
- *   saved?: (document: Doc) => unknown, beside?: View }} properties
+ * `base` is the document as it was at the first edit. `password` confirms a new login.
+ * @typedef {{ base: object, draft: object, password?: string }} Edit
+ * @typedef {{ collection: string, path: string, isNew?: boolean,
+ *   shows?: (name: string) => boolean }} Subject
+ * @typedef {Subject & { document: unknown, label?: string, opens?: boolean }} Section
  */
-export function GeneratedForm({ collection, path, isNew, shows = () => true, saved, beside }) {
+
+/** @param {string} path @param {object} patch */
+const isOwnLogin = (path, patch) =>
+  path === pathOf("users", session?.owner_id ?? "") && ("email" in patch || "password" in patch);
+
+/**
+ * Sends only what was edited, so that it undoes no other change.
+ * @param {Subject} subject @param {Edit} edit
+ */
+async function write(
+  { collection, path, isNew },
+  { base, draft, password } = { base: {}, draft: {} },
+) {
+  const latest = isNew ? base : await ask("GET", path);
+  const patch = difference(latest, rebased(base, draft, latest));
+  const written = await (isOwnLogin(path, patch)
+    ? changeLogin("PATCH", path, { ...patch, current_password: password })
+    : ask(isNew ? "PUT" : "PATCH", path, patch));
+  if (collection === "accounts") await openAccount(written.id);
+  await (collection === "list_entries" ? refresh(/entries/) : reread(collection));
+  return written;
+}
+
+/** @param {Subject & { edit?: Edit, change: (edit: Edit) => void }} properties */
+function AllFields({ collection, path, isNew, shows = () => true, edit, change }) {
   const [{ data, refusal }, isReady] = [useAnswer(!isNew && path, 5), useSchemas()];
-  const [edited, setEdited] = useState(undefined);
   if (!isReady || !(data || isNew)) return html`<${Waiting} refusal=${refusal} />`;
-  // Only what was edited is sent, so that it undoes nobody else's change.
-  const { base = data ?? {}, draft = base } = edited ?? {};
-  const patch = difference(base, draft);
-  const isOwnLogin =
-    path === pathOf("users", session?.owner_id ?? "") && ("email" in patch || "password" in patch);
-  const submit = async (/** @type {Doc} */ { current_password }) => {
-    const send = isOwnLogin ? changeLogin : ask;
-    const written = await send(isNew ? "PUT" : "PATCH", path, { ...patch, current_password });
-    if (collection === "accounts") await openAccount(written.id);
-    await (collection === "list_entries" ? refresh(/entries/) : reread(collection));
-    setEdited(undefined);
+  const { base = data ?? {}, draft = base, password } = edit ?? {};
+  const isShown = (/** @type {string} */ name) => shows(name) && !name.endsWith("_on_creation");
+  const confirm = (/** @type {Changed} */ { target }) =>
+    change({ base, draft, password: target.value });
+  return html`
+    <${Fields} schema=${only(writable(collection), isShown)} value=${draft} path=${[collection]}
+      change=${(next = {}) => change({ base, draft: next, password })} />
+    ${
+      isOwnLogin(path, difference(base, draft)) &&
+      html`<label class="field">${t`Current password`}<input type="password" autocomplete="off"
+        required onInput=${confirm} /></label>`
+    }`;
+}
+
+/**
+ * Edits the document at `path`, or with `isNew` creates one there. `shows` chooses the fields.
+ * @param {Subject & { saved?: (document: Doc) => unknown, beside?: View }} properties
+ */
+export function GeneratedForm({ saved, beside, ...subject }) {
+  const [edit, setEdit] = useState(undefined);
+  const submit = async () => {
+    const written = await write(subject, edit);
+    setEdit(undefined);
     saved?.(written);
   };
-  const isShown = (/** @type {string} */ name) => shows(name) && !name.endsWith("_on_creation");
   return html`
-    <${Form} submit=${submit} button=${t`Save`} done=${edited ? "" : undefined} beside=${beside}>
-      <${Fields} schema=${only(writable(collection), isShown)} value=${draft} path=${[collection]}
-        change=${(next = {}) => setEdited({ base, draft: next })} />
-      ${
-        isOwnLogin &&
-        html`<${Field} name="current_password" type="password" label=${t`Current password`}
-          autocomplete="off" required />`
-      }
+    <${Form} submit=${submit} button=${t`Save`} done=${edit ? "" : undefined} beside=${beside}>
+      <${AllFields} ...${subject} edit=${edit} change=${setEdit} />
     </${Form}>`;
 }
 
 /**
- * Puts a document's warnings above its hand-made form, and all of its settings below.
- * @param {{ collection: string, path: string, document: unknown, label?: string,
- *   children?: View }} properties
+ * Puts a document's warnings above its hand-made form, and all of its settings into that form,
+ * whose button saves them after its own fields. `others` are further documents.
+ * @param {Section & { others?: Section[], children: View }} properties
  */
-export function WithAdvanced({ collection, path, document, label = t`Advanced`, children }) {
-  // The hand-made form starts again, or saving it would bring back the old values.
-  const [saves, setSaves] = useState(0);
+export function WithAdvanced({ others = [], children, ...own }) {
+  const [[edits, setEdits], [problems, setProblems]] = [useState({}), useState({})];
+  const [all, [saves, setSaves]] = [[own, ...others], useState(0)];
+  const edited = all.filter(({ path }) => edits[path]);
+  const save = async () => {
+    if (!edited.length) return refresh(new RegExp(`/${own.path.split("/").at(-1)}$`));
+    setProblems({});
+    for (const one of edited) {
+      await write(one, edits[one.path]).catch(({ message, status, fields }) => {
+        setProblems({ [one.path]: fields });
+        // The hand-made form may have other fields with these names.
+        throw new Refusal(message, status);
+      });
+    }
+    setEdits({});
+    // The hand-made form starts again, or saving it would bring back the old values.
+    setSaves(saves + 1);
+  };
+  const sections = all.map(
+    ({ collection, path, opens, label = t`Advanced` }) => html`
+    <${Group} key=${path} kind="advanced" label=${label} path=${[collection]} opens=${opens}>
+      <${Problems.Provider} value=${problems[path] ?? {}}>
+        <${AllFields} collection=${collection} path=${path} edit=${edits[path]}
+          change=${(/** @type {Edit} */ edit) => setEdits({ ...edits, [path]: edit })} />
+      </${Problems.Provider}>
+    </${Group}>`,
+  );
+  const advanced = { sections, save, isEdited: edited.length > 0, isSaved: saves > 0 };
   return html`
-    <${StoredWarnings} ...${{ collection, path, document }} />
-    <${Fragment} key=${saves}>${children}</${Fragment}>
-    <${Group} kind="advanced" label=${label} path=${[collection]}>
-      <${GeneratedForm} collection=${collection} path=${path} saved=${() => setSaves(saves + 1)} />
-    </${Group}>`;
+    ${all.map((one) => html`<${StoredWarnings} key=${one.path} ...${one} />`)}
+    <${Advanced.Provider} key=${saves} value=${advanced}>${children}</${Advanced.Provider}>`;
 }

@@ -61,9 +61,9 @@ function onPage({ name, path, icon, collection }, labels = []) {
 /** @returns {Result[]} */
 const steps = () =>
   palette().flatMap(({ name, icon, terms, modules: [module] }, place) => {
-    const home = { name, icon, path: `/numbers/new?step=${place}` };
+    const home = { name, icon, path: `/numbers?step=${place}` };
     return [
-      { ...home, terms, hint: t`Call flow step`, weight: STEP },
+      { ...home, path: `/numbers/new?step=${place}`, terms, hint: t`Call flow step`, weight: STEP },
       ...settingsIn(MODULE + module, schemaOf(module) ?? {}, home, -DEPTH),
     ];
   });

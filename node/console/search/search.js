@@ -65,7 +65,7 @@ export function Guide({ result, done }) {
   const [isAsking, setAsking] = useState(false);
   useEffect(() => {
     const looking = setInterval(() => {
-      if (location.pathname.split("/")[1] !== result.path.split("/")[1]) return done();
+      if (location.pathname.split("/")[1] !== result.path.split(/[/?]/)[1]) return done();
       const found = approach(result);
       if (!found) return setAsking(!onPage(".waiting, .advanced[open]").length);
       show(found);
