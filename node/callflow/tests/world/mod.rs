@@ -60,7 +60,8 @@ impl World {
     }
 
     fn of_type<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = (&'a str, &'a Fields)> {
-        let documents = self.documents.iter().filter(move |(_, one)| one["type"] == kind);
+        let documents =
+            self.documents.iter().filter(move |(_, one)| one.get("type") == Some(&kind.into()));
         documents.map(|(id, fields)| (id.as_str(), fields))
     }
 
