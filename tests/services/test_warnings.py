@@ -332,6 +332,15 @@ def test_deleting_what_is_in_use(client):
     assert client.warned("DELETE", f"callflows/{callflow}?strict=true") == []
 
 
+def test_deleting_what_calls_need_although_nothing_names_it(client):
+    spare, last = (client.add("resources", gateways=[{"server": "127.0.0.1"}]) for _ in range(2))
+    assert client.warned("DELETE", f"resources/{spare}?strict=true") == []
+    assert client.refused("DELETE", f"resources/{last}?strict=true") == ["id in_use"]
+    for number in ["no_match", "+493023125177"]:
+        callflow = client.add("callflows", numbers=[number], flow=step("resources"))
+        assert client.refused("DELETE", f"callflows/{callflow}?strict=true") == ["id in_use"]
+
+
 def test_a_dry_run_changes_nothing(client):
     login = {"username": "desk", "password": "Wheel-7"}
     device = client.add("devices", owner_id="<ann>", sip=login)

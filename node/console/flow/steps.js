@@ -53,7 +53,7 @@ function ringing(step, things) {
       things.name(id),
       forwards.find(applies) ?? {},
     ];
-    if (!number || failover) return name;
+    if (!number || failover || things.isVacant(number)) return name;
     if (substitute === false) return t`${name} (also forwarded to ${number})`;
     return t`${number} (forwarded from ${name})`;
   };

@@ -34,6 +34,6 @@ export function useThings() {
   const all = new Map(Object.values(lists).flatMap((list) => list.map((one) => [one.id, one])));
   const get = (/** @type {string} */ id) => all.get(id);
   const isVacant = (/** @type {string} */ number) =>
-    dangling.some((one) => one.number === number && one.path.startsWith("flow"));
+    dangling.some((one) => one.number === number && /^(flow|call_forward)/.test(one.path));
   return { lists, get, isVacant, name: (id) => get(id)?.name || get(id)?.numbers?.[0] || "…" };
 }

@@ -166,7 +166,11 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
     await reread("resources|notices");
     saved(written);
   };
-  const about = takesEmergencies ? t`Emergency calls go through it.` : "";
+  const isLast = useDocuments("resources")?.length === 1;
+  const about = [
+    isLast ? t`Calls to and from outside need a SIP trunk, and this is the last one.` : "",
+    takesEmergencies ? t`Emergency calls go through it.` : "",
+  ].join(" ");
   const deletion = html`<${Deletion} collection="resources" document=${carrier} back="/carriers"
     about=${about}
     afterwards=${isPinned && isOperator() ? () => pin(null) : undefined} />`;

@@ -154,7 +154,10 @@ impl Accounts {
             names.add(|| name);
         }
         let found = Finding::new("id", "in_use", message!("is used by {0}", names.message()));
-        Ok(scrutiny.judge(Vec::from_iter((names.count > 0).then_some(found)), &[])?)
+        let mut found = Vec::from_iter((names.count > 0).then_some(found));
+        let lost = Box::pin(self.lost_calls(account, kind, ids)).await?;
+        found.extend(lost.into_iter().map(|why| Finding::new("id", "in_use", why)));
+        Ok(scrutiny.judge(found, &[])?)
     }
 
     /// Judges what the operator writes straight into a database. There, errors only warn too.

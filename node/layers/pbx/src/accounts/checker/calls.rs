@@ -1,14 +1,15 @@
 //! Checks where a document sends calls: forwards, transfers and ring groups.
 
+use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::engine::{Account, Facts, Wanted};
 use fipple_callflow::policy::Reason;
 use fipple_callflow::schema::Finding;
 use fipple_callflow::{Numbering, silent_exits};
-use fipple_model::{CallForward, Callflow, Device, Fields, Group};
+use fipple_model::{CallForward, Callflow, Device, Fields, Group, Trunk};
 use fipple_store::documents::database_of;
 
-use crate::accounts::types::{ACCOUNT, CALLFLOW, USER};
+use crate::accounts::types::{ACCOUNT, CALLFLOW, RESOURCE, Type, USER};
 use crate::accounts::{Accounts, Place, is_id};
 use crate::ancestors::Chains;
 use crate::emergency_numbers::country;
@@ -51,6 +52,37 @@ impl Accounts {
             }
             _ => Ok(None),
         }
+    }
+
+    /// The calls that need these documents, although no document names them.
+    pub(super) async fn lost_calls(
+        &self,
+        account: &str,
+        kind: &Type,
+        ids: &[String],
+    ) -> Result<Vec<Message>, Error> {
+        let (mut lost, mut trunks) = (Vec::new(), Vec::new());
+        if ![CALLFLOW, RESOURCE].contains(&kind.name) {
+            return Ok(lost);
+        }
+        self.each(account, kind.name, |id, fields| {
+            let is_deleted = ids.iter().any(|it| it == id);
+            if kind.name == RESOURCE {
+                trunks.extend(Trunk::new(id, fields).takes_calls().then_some(is_deleted));
+            } else if is_deleted {
+                lost.extend(Callflow(fields).numbers().filter_map(|number| match number {
+                    "no_match" => Some(message!("is the default route, which outbound calls take")),
+                    _ => {
+                        number.starts_with('+').then(|| message!("takes the calls to {0}", number))
+                    }
+                }));
+            }
+        })
+        .await?;
+        if trunks.contains(&true) && !trunks.contains(&false) {
+            lost.push(message!("is the account's last SIP trunk"));
+        }
+        Ok(lost)
     }
 
     async fn transfer_finding(
