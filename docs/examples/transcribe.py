@@ -1,50 +1,65 @@
-"""Writes down both sides of calls, and voicemail, with a speech model on this machine."""
+"""Transcribes both sides of calls, and voicemail, with the server in deploy/speech."""
 
 import asyncio
 import base64
+import io
 import json
-from concurrent.futures import ThreadPoolExecutor
+import wave
+from array import array
 
-import numpy as np
-from transformers import pipeline
-from websockets.asyncio.server import ServerConnection, serve
+from aiohttp import ClientSession, FormData, web
 
-model, worker = pipeline(model="openai/whisper-base"), ThreadPoolExecutor(1)
-BITS = ~np.arange(256)  # SAMPLES has what each byte of mu-law stands for.
-SAMPLES = ((((BITS & 15) * 8 + 132) << (BITS >> 4 & 7)) - 132) * np.where(BITS & 128, -1, 1) / 32768
+URL = "http://127.0.0.1:8880/v1/audio/transcriptions"
+LOUD = 650  # A lower peak is a pause.
+MAGNITUDES = [(((bits & 15) * 8 + 132) << (bits >> 4)) - 132 for bits in range(127, -1, -1)]
+SAMPLES = [-it for it in MAGNITUDES] + MAGNITUDES  # What each byte of mu-law stands for.
+one_at_a_time = asyncio.Lock()  # The server's queue is short.
 
 
-def write_down(track: str, sound: np.ndarray) -> str:
-    wide = np.interp(np.arange(0, len(sound), 0.5), np.arange(len(sound)), sound)  # 16 kHz
-    text = model(wide)["text"].strip()
+async def transcribe(track: str, samples: list[int]) -> str:
+    with wave.open(file := io.BytesIO(), "wb") as writer:
+        writer.setparams((1, 2, 8000, 0, "NONE", ""))
+        writer.writeframes(array("h", samples))
+    form = FormData({"model": "whisper-1"})  # With "language": "en", it skips detection.
+    form.add_field("file", file.getvalue(), filename="utterance.wav")
+    async with one_at_a_time, ClientSession() as client, client.post(URL, data=form) as response:
+        response.raise_for_status()
+        text: str = (await response.json())["text"]
     print(f"{track}: {text}", flush=True)
     return text
 
 
-async def listen(socket: ServerConnection) -> None:
-    await socket.recv()  # "connected"
-    is_voicemail = "message_id" in json.loads(await socket.recv())["start"]["customParameters"]
-    said, texts = {}, []
+async def listen(request: web.Request) -> web.WebSocketResponse:
+    socket = web.WebSocketResponse()
+    await socket.prepare(request)
+    await socket.receive_json()  # "connected"
+    is_voicemail = "message_id" in (await socket.receive_json())["start"]["customParameters"]
+    heard: dict[str, list[int]] = {}
+    texts: list[asyncio.Task[str]] = []
 
-    def end_sentence(track: str) -> None:
-        if np.abs(sound := said.pop(track)).max() > 0.02:
-            texts.append(asyncio.wrap_future(worker.submit(write_down, track, sound)))
+    def end_utterance(track: str) -> None:
+        if max(samples := heard.pop(track), default=0) > LOUD:
+            texts.append(asyncio.create_task(transcribe(track, samples)))
 
-    while (message := json.loads(await socket.recv()))["event"] != "stop":
+    async for frame in socket:
+        if (message := json.loads(frame.data))["event"] == "stop":
+            break
         if media := message.get("media"):
-            frame = SAMPLES[list(base64.b64decode(media["payload"]))]
-            sound = said[media["track"]] = np.append(said.get(media["track"], []), frame)
-            if np.abs(sound[-5600:]).max() < 0.02 or len(sound) > 200_000:  # a pause, or 25 s
-                end_sentence(media["track"])
-    for track in list(said):
-        end_sentence(track)
+            samples = heard.setdefault(media["track"], [])
+            samples += (SAMPLES[byte] for byte in base64.b64decode(media["payload"]))
+            # After a pause of 0.7 s, or after 25 s. Voicemail is faster in one piece.
+            if not is_voicemail and (max(samples[-5600:]) < LOUD or len(samples) > 200_000):
+                end_utterance(media["track"])
+    for track in list(heard):
+        end_utterance(track)
     if is_voicemail:
         text = " ".join(await asyncio.gather(*texts))
-        await socket.send(json.dumps({"event": "transcript", "transcript": {"text": text}}))
+        await socket.send_json({"event": "transcript", "transcript": {"text": text}})
+    await socket.close()
+    await asyncio.gather(*texts)
+    return socket
 
 
-async def main() -> None:
-    await (await serve(listen, "127.0.0.1", 8765)).serve_forever()
-
-
-asyncio.run(main())
+app = web.Application()
+app.router.add_get("/", listen)
+web.run_app(app, host="127.0.0.1", port=8765)

@@ -54,6 +54,10 @@ install_for() {
             npm_install generators openapi-typescript@7.13.0 openapi-fetch@0.17.0 \
                 typescript@5.9.3 @types/node@20.19.0
             ;;
+        speech)
+            XDG_CACHE_HOME=$cache "$repository/deploy/speech/serve" --download-only ||
+                echo "The tests of deploy/speech will be skipped." >&2
+            ;;
         rabbitmq) pip_install "$1" 'pika==1.*' ;;
         numbering)
             pip_install "$1" 'mypy==1.*' \
@@ -74,6 +78,6 @@ install_all() {
     apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
         curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
         kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark
-    for name in base numbering rabbitmq openapi bots storage; do install_for $name; done
+    for name in base numbering rabbitmq openapi bots storage speech; do install_for $name; done
     bash "$repository/tests/console/run" install
 }
