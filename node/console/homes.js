@@ -13,6 +13,7 @@ const HOMES = {
   queues: "/queues",
   ratedecks: "/prices",
   resources: "/carriers",
+  speech: "/speech",
   users: "/people",
   vmboxes: "/messages",
   webhooks: "/webhooks",

@@ -68,7 +68,7 @@ export function useMessages() {
         at_ms: fromGregorian(message.timestamp),
         length_ms: message.length,
         is_new: message.folder === "new",
-        transcript: message.transcription?.text,
+        transcription: message.transcription,
         path: below(`vmboxes/${box}/messages/${message.media_id}/raw`),
       })),
   );

@@ -36,6 +36,7 @@ import { Queues } from "./pages/queues.js";
 import { Retention } from "./pages/retention.js";
 import { RouteTest } from "./pages/route-test.js";
 import { SipTraces } from "./pages/sip.js";
+import { Speech } from "./pages/speech.js";
 import { StarCodes } from "./pages/star-codes.js";
 import { Statements } from "./pages/statements.js";
 import { SwitchSettings } from "./pages/switch.js";
@@ -141,6 +142,7 @@ const table = () => [
         t`Business hours, Holidays, Time conditions, Night mode`,
       ],
       ["/greetings", "sound", t`Greetings`, Greetings, t`Prompts, Announcements, Audio files`],
+      ["/speech", "text", t`Speech`, Speech, t`Text to speech (TTS), Voices, Piper, Whisper`],
       ["/groups", "group", t`Ring groups`, Groups, t`Hunt groups`],
       [
         "/queues",

@@ -269,7 +269,7 @@ interface Sound {
   length_ms?: number;
   number?: string;
   mailbox?: string;
-  transcript?: string;
+  transcription?: { result: "success" | "error"; text?: string; retrying?: boolean };
   path: string;
 }
 
@@ -401,6 +401,8 @@ interface Kind {
   ringsNobody?: AboutStep<boolean>;
   /** When the call continues after a step that otherwise takes it over. */
   failure?: string;
+  /** Its part of a sentence if its audio is unavailable, and the call takes the branch `failed`. */
+  unplayable?: string;
   /** Whether the preview asks which branch the call takes. */
   forks?: boolean;
   arms?: AboutStep<Arm[]>;

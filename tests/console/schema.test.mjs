@@ -83,7 +83,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
       await ask("PUT", name, { name, ...fields });
     for (const name of names.filter((one) => !one.includes("."))) {
       const own = name === "list_entries" ? "lists" : name;
-      const isSingle = ["accounts", "limits", "whitelabel"].includes(name);
+      const isSingle = ["accounts", "limits", "speech", "whitelabel"].includes(name);
       await go(
         isSingle ? homeOf(own) : `${homeOf(own)}/${(await ask("GET", own))[0]?.id ?? "new"}`,
       );
@@ -135,7 +135,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
       await sees(page, name === "api_keys" ? "Copy this key now." : /^Delete$/);
       await fill(page, { Name: "Other" });
       await press(page, "Save");
-      await sees(page, "Saved");
+      await sees(page, /^Saved$/);
       await press(page, "Delete");
       await press(page.getByRole("dialog"), "Delete");
       await page.locator(".panel").waitFor({ state: "detached" });
@@ -143,7 +143,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     await go("/whitelabel");
     await fill(page, { Domain: "pbx.office.example" });
     await press(page, "Save");
-    await sees(page, "Saved");
+    await sees(page, /^Saved$/);
   });
 
   await step("seconds are stored as milliseconds, and a refusal is at its field", async () => {
@@ -155,7 +155,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     await audit(page);
     await fill(page, { "Allowed extensions": "" });
     await press(page, "Save");
-    await sees(page, "Saved");
+    await sees(page, /^Saved$/);
     assert.equal((await ask("GET", `menus/${id}`)).timeout, 2500);
   });
 

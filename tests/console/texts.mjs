@@ -54,7 +54,7 @@ export function ofNode() {
       .replace(/^\s*\/\/.*$/gm, "")
       // Neither the log nor commands for the switch reach the console.
       .replace(/tracing::\w+!\([^;]*\);|\bask\(.*/g, "")
-      .replace(/"(sofia|global_[gs]etvar|hash|hash_dump|lua|uuid_kill) .*"/g, "")
+      .replace(/"(sofia|global_[gs]etvar|hash|hash_dump|lua|sched_api|uuid_kill) .*"/g, "")
       .replaceAll(`'"'`, "");
     const found = { file, hasNotices: code.includes(" Notice::new("), texts: [], templates: [] };
     for (const [, macro, text] of code.matchAll(/(\bmessage!\(\s*)?"((?:\\[^]|[^"\\])*)"/g)) {

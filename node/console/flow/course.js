@@ -27,8 +27,15 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     const arms = armsOf(step, things) ?? [];
     const rings = kind.after && !kind.ringsNobody?.(step, things);
     let branch = rings && children.NO_ANSWER ? "NO_ANSWER" : "_";
+    const outcomes = [
+      ["_", t`It succeeds`],
+      ["failed", t`It cannot be played`],
+    ];
     if (step.data.skip_module) {
       branch = "_";
+    } else if (kind.unplayable && children.failed && fork(kind.name, outcomes)[0] === "failed") {
+      branch = "failed";
+      say(kind.unplayable);
     } else if (kind.id === "hours") {
       branch = arms.find(({ rule }) => applying.includes(rule))?.branch ?? "_";
     } else if (kind.id === "menu") {

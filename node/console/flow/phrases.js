@@ -12,6 +12,9 @@ const says = (phrase, rest) => ({ says: told(phrase), ...rest });
 /** What the caller does. @param {Phrase} phrase @param {Partial<Kind>} [rest] */
 const does = (phrase, rest) => ({ does: told(phrase), ...rest });
 
+/** How many characters of a text or URL fit on a step. */
+const DETAIL_MAX = 60;
+
 /** These modules continue only if they fail. */
 const LAST = { isLast: true };
 
@@ -47,6 +50,15 @@ function callerId(...parts) {
   const text = parts.filter(Boolean).join(" ");
   return says(text ? t`the caller ID becomes “${text}”` : t`the caller ID is restored`);
 }
+
+/** Such a step's branch `failed` is only drawn once it has a step. @param {string} [detail] */
+export const audio = (detail) => ({
+  forks: false,
+  unplayable: t`the audio cannot be played`,
+  ...(detail && {
+    detail: () => (detail.length > DETAIL_MAX ? `${detail.slice(0, DETAIL_MAX)}…` : detail),
+  }),
+});
 
 /** @type {Record<string, (data: Doc, step: Step) => Partial<Kind>>} */
 const PHRASES = {
@@ -93,7 +105,11 @@ const PHRASES = {
       LAST,
     ),
   pivot: ({ voice_url = "…" }) => says(t`the next steps come from ${voice_url}`),
-  play: () => does(t`hears a tone`),
+  play({ id = "" }) {
+    if (!/^https?:/.test(id)) return does(t`hears a tone`, audio());
+    const wrong = () => !URL.canParse(id) && t`Enter the whole URL.`;
+    return does(t`hears the audio at ${id}`, { ...audio(id), wrong });
+  },
   prepend_cid({ action, caller_id_name_prefix, caller_id_number_prefix }) {
     if (action === "reset") return says(t`the caller ID loses its prefixes`);
     const prefix = caller_id_name_prefix || caller_id_number_prefix || "…";
@@ -106,6 +122,11 @@ const PHRASES = {
   record_call: () => says(t`the recording stops`),
   record_greeting: () => does(t`records a greeting`),
   response: ({ message, code = 486 }) => says(t`the call is rejected with ${message || code}`),
+  say: ({ text, variable }) =>
+    does(variable ? t`hears the value of “${variable}”` : t`hears “${text ?? "…"}”`, {
+      ...audio(variable || text),
+      wrong: () => !text && !variable && t`Enter a value or a variable.`,
+    }),
   set_cid: (data) => callerId(data.caller_id_name, data.caller_id_number),
   set_variable: ({ variable = "…" }) => says(t`the variable “${variable}” is set`),
   set_variables: () => says(t`variables are set`),
@@ -116,7 +137,7 @@ const PHRASES = {
   },
   temporal_route: ({ action, rules }) => does((things) => switches(action, names(things, rules))),
   transfer: () => says(t`the call continues with the last digits of the dialed number`),
-  tts: ({ text = "…" }) => does(t`hears “${text}”`),
+  tts: ({ text }) => does(t`hears “${text ?? "…"}”`, audio(text)),
   voicemail({ action, id }) {
     if (action !== "check") return does(t`leaves a message in the dialed mailbox`, LAST);
     if (!id) return does(t`checks voicemail`, LAST);

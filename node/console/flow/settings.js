@@ -11,9 +11,11 @@ import { aboutTimes } from "../hours.js";
 import { Problems } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Dialog } from "../parts/layers.js";
+import { Preview } from "../parts/speech.js";
 import { labelAt } from "../parts/warnings.js";
 import { collectionOf } from "../schema/all.js";
 import { Fields, Group } from "../schema/fields.js";
+import { urlOption } from "../schema/inputs.js";
 import { MODULE, settingsOf } from "../schema/read.js";
 import { html, useState } from "../ui.js";
 import { t, translated } from "../words.js";
@@ -50,6 +52,7 @@ export function Settings({ problems, ...setting }) {
   const title = translated(known.id?.title);
   const generated = html`
     <div class="fields">
+      ${step.module === "tts" && html`<${Preview} ...${step.data} />`}
       <${Problems.Provider} value=${problems}>
         <${Fields} schema=${schema} value=${step.data} path=${path}
           change=${(data = {}) => change({ ...step, data })} />
@@ -81,7 +84,7 @@ function Common(setting) {
   if (Own) return html`<${Own} ...${setting} />`;
   if (refers) {
     return html`<${Choice} collection=${refers} things=${things} value=${step.data.id}
-      choose=${(chosen) => set({ id: chosen })} />`;
+      other=${id === "play" && urlOption()} choose=${(chosen) => set({ id: chosen })} />`;
   }
   if (text) {
     return html`
@@ -131,10 +134,11 @@ function Opening({ Form, text, title = text, document, saved }) {
 }
 
 /**
- * @param {{ collection: string, things: Things, value?: string,
+ * `other` is the value and text of an option that is no document.
+ * @param {{ collection: string, things: Things, value?: string, other?: string[] | false,
  *   choose: (id: string) => void }} properties
  */
-function Choice({ collection, things, value, choose }) {
+function Choice({ collection, things, value, other, choose }) {
   const [label, Form, adding] = {
     vmboxes: [t`Mailbox`, MailboxForm, t`Add a mailbox`],
     media: [t`Greeting`, GreetingForm, t`Add a greeting`],
@@ -151,6 +155,7 @@ function Choice({ collection, things, value, choose }) {
         onChange=${(event) => choose(event.target.value)}>
         ${!chosen && html`<option value="">${t`Choose…`}</option>`}
         ${options.map(({ id }) => html`<option key=${id} value=${id}>${things.name(id)}</option>`)}
+        ${other && html`<option value=${other[0]}>${other[1]}</option>`}
       </select>
     </div>
     ${

@@ -4,6 +4,7 @@ import { SYNONYMS } from "../search/synonyms.js";
 import { account } from "../session.js";
 import { list, t, translated } from "../words.js";
 import { LOOKS, branchesOf, generatedKind, modules, schemaOf } from "./modules.js";
+import { audio } from "./phrases.js";
 
 export const KEYS = [..."123456789*0#"];
 
@@ -194,6 +195,7 @@ const KINDS = {
     says: () => t`the caller hears an echo`,
   },
   play: {
+    ...audio(),
     modules: ["play"],
     fits: ({ data }) => !data.id?.includes("://"),
     refers: "media",

@@ -1,8 +1,9 @@
-// The form of a greeting: from a file, the microphone or a phone.
+// The form of a greeting: typed, or from a file, the microphone or a phone.
 import { ask } from "../api.js";
 import { ensureCallflow, pathOf, remove, reread, save, useDocuments } from "../documents.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { PhoneCall } from "../parts/phone-call.js";
+import { TypedFields, isTyped, saveTyped } from "../parts/speech.js";
 import { record, toWav } from "../sound.js";
 import { html, useEffect, useMemo, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -34,7 +35,9 @@ export function GreetingForm({ document: media, saved, beside }) {
   const [{ sound, from }, setTaken] = useState({});
   const preview = useMemo(() => sound && URL.createObjectURL(sound), [sound]);
   useEffect(() => () => URL.revokeObjectURL(preview), [preview]);
-  const submit = async (/** @type {{ name: string }} */ { name }) => {
+  const [types, setTypes] = useState(isTyped(media));
+  const submit = async (/** @type {Doc} */ { name, ...typed }) => {
+    if (types) return saved(await saveTyped(media, name, typed));
     if (!sound && !media) throw new Error(t`Choose a file, or record something.`);
     const written = await save("media", media?.id, { name });
     try {
@@ -50,19 +53,28 @@ export function GreetingForm({ document: media, saved, beside }) {
   const stored = media?.sound && `${pathOf("media", media.id)}/raw?${media.sound.hash}`;
   const chosen = (/** @type {{ target: HTMLInputElement }} */ { target }) =>
     setTaken({ sound: target.files[0] });
+  const way = (/** @type {boolean} */ own, /** @type {string} */ text) => html`
+    <button type="button" aria-pressed=${own === types} onClick=${() => setTypes(own)}>
+      ${text}
+    </button>`;
+  const recording = html`
+    <${Field} name="file" type="file" accept="audio/*,.opus,.ogg,.m4a" label=${t`From a file`}
+      onChange=${chosen} />
+    <${Microphone} take=${(made) => setTaken({ sound: made })} />
+    <${ByPhone} take=${setTaken} />
+    ${
+      (preview || stored) &&
+      html`<audio controls src=${preview || stored}
+      aria-label=${t`Listen`} />`
+    }
+    <p class="hint" role="status">${sound && t`Listen to it, and then save it.`}</p>`;
   return html`
     <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${media?.name} required first=${!media} />
-      <${Field} name="file" type="file" accept="audio/*,.opus,.ogg,.m4a" label=${t`From a file`}
-        onChange=${chosen} />
-      <${Microphone} take=${(made) => setTaken({ sound: made })} />
-      <${ByPhone} take=${setTaken} />
-      ${
-        (preview || stored) &&
-        html`<audio controls src=${preview || stored}
-        aria-label=${t`Listen`} />`
-      }
-      <p class="hint" role="status">${sound && t`Listen to it, and then save it.`}</p>
+      <div class="buttons chips">
+        ${way(false, t`Upload or record`)}${way(true, t`Type a text`)}
+      </div>
+      ${types ? html`<${TypedFields} media=${media} />` : recording}
     </${Form}>`;
 }
 

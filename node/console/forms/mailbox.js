@@ -1,9 +1,13 @@
 // The form of a mailbox.
-import { entriesIn, save } from "../documents.js";
+import { entriesIn, remove, save, useDocuments } from "../documents.js";
 import { MediaField } from "../parts/choices.js";
 import { Field, Form } from "../parts/form.js";
-import { html } from "../ui.js";
+import { TypedFields, isTyped, saveTyped } from "../parts/speech.js";
+import { html, useState } from "../ui.js";
 import { t } from "../words.js";
+
+/** In the place of a media ID: a greeting that is typed here. */
+const NEW = "new";
 
 /** Who did not get the last message by email. @param {{ mailbox?: Doc }} properties */
 export const EmailProblem = ({ mailbox }) =>
@@ -12,17 +16,29 @@ export const EmailProblem = ({ mailbox }) =>
 
 /** @param {FormProperties} properties */
 export function MailboxForm({ document: box, saved, beside }) {
+  const [stored, [picked, setPicked]] = [box?.media?.unavailable, useState()];
+  const chosen = picked ?? stored;
+  const media = useDocuments("media")?.find(({ id }) => id === chosen);
+  const types = chosen === NEW || isTyped(media);
   const submit = async (/** @type {Record<string, string>} */ values) => {
+    const name = media?.name ?? t`Mailbox ${values.mailbox}`;
+    const greeting = types ? (await saveTyped(media, name, values)).id : values.greeting;
     const fields = {
       name: values.name,
       mailbox: values.mailbox,
       pin: values.pin || undefined,
       notify_email_addresses: entriesIn(values.notify_email_addresses),
-      transcription_url: values.transcription_url || null,
-      media: { unavailable: values.greeting || null },
+      transcribe: values.transcribe ? values.transcribe === "true" : null,
+      media: { unavailable: greeting || null },
     };
-    saved(await save("vmboxes", box?.id, fields));
+    const written = await save("vmboxes", box?.id, fields).catch(async (refusal) => {
+      if (chosen === NEW) await remove("media", greeting);
+      throw refusal;
+    });
+    setPicked(undefined);
+    saved(written);
   };
+  const choices = Object.entries({ "": t`As on the Speech page`, true: t`Yes`, false: t`No` });
   return html`
     <${EmailProblem} mailbox=${box} />
     <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
@@ -36,10 +52,16 @@ export function MailboxForm({ document: box, saved, beside }) {
       </div>
       <${Field} name="notify_email_addresses" label=${t`Send messages by email to`}
         initial=${box?.notify_email_addresses?.join(", ")} hint=${t`Separate them with commas.`} />
-      <${MediaField} name="greeting" label=${t`Greeting`} none=${t`The standard greeting`}
-        initial=${box?.media?.unavailable} />
-      <${Field} name="transcription_url" type="url" label=${t`Transcription service`}
-        initial=${box?.transcription_url} placeholder="wss://"
-        hint=${t`Leave it empty for none.`} />
+      <${MediaField} key=${`greeting ${stored}`} name="greeting" label=${t`Greeting`}
+        initial=${stored} none=${t`The standard greeting`} others=${[[NEW, `${t`Type a text`}…`]]}
+        onChange=${(event) => setPicked(event.target.value)} />
+      ${types && html`<${TypedFields} key=${chosen} media=${media} />`}
+      <${Field} name="transcribe" label=${t`Transcribe messages`} options=${choices}
+        initial=${`${box?.transcribe ?? ""}`}
+        hint=${
+          box?.transcription_url
+            ? t`All messages go to ${box.transcription_url}, which is set under Advanced.`
+            : t`This sends each new message to the speech service.`
+        } />
     </${Form}>`;
 }

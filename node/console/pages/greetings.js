@@ -2,11 +2,16 @@
 import { useDocuments } from "../documents.js";
 import { GreetingForm, isRecorded } from "../forms/greeting.js";
 import { Collection, bulkDeletion, withDeletion } from "../parts/collection.js";
+import { isTyped } from "../parts/speech.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
 /** @param {Doc} media */
-const rowOf = (media) => ({ tone: "warn", state: !isRecorded(media) && t`Not recorded yet` });
+const rowOf = (media) => ({
+  about: isTyped(media) && t`Text to speech`,
+  tone: "warn",
+  state: !isRecorded(media) && (isTyped(media) ? t`Not rendered yet` : t`Not recorded yet`),
+});
 
 const Details = withDeletion(GreetingForm, "media", "/greetings");
 

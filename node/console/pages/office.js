@@ -4,14 +4,12 @@ import { MediaField } from "../parts/choices.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { dialled } from "../parts/sender.js";
+import { LanguageNote, languages } from "../parts/speech.js";
 import { WithAdvanced } from "../schema/form.js";
 import { account, below, isOperator, openAccount } from "../session.js";
 import { useAnswer } from "../store.js";
-import { html } from "../ui.js";
-import { locale, t } from "../words.js";
-
-/** Those that desk phones have. The switch speaks those whose sounds it has. */
-const LANGUAGES = ["de-de", "en-us", "es-es", "fr-fr", "it-it", "nl-nl", "pl-pl", "pt-pt"];
+import { html, useState } from "../ui.js";
+import { t } from "../words.js";
 
 /** A restricted account's calls would be anonymous with another's number. @param {string} number */
 async function checkCallerId(number) {
@@ -26,6 +24,7 @@ async function checkCallerId(number) {
 
 export function Office() {
   const { data: limits, refusal } = useAnswer(isOperator() && below("limits"));
+  const [chosen, setLanguage] = useState();
   if (isOperator() && !limits) return html`<${Waiting} refusal=${refusal} />`;
   const save = async (/** @type {Record<string, string>} */ values) => {
     const { name, timezone, number, registrar, resource_consuming_calls: calls } = values;
@@ -42,13 +41,8 @@ export function Office() {
     if (limits)
       await ask("PATCH", below("limits"), { resource_consuming_calls: calls ? +calls : null });
     await openAccount(account.id);
+    setLanguage(undefined);
   };
-  const names = new Intl.DisplayNames(locale, { type: "language" });
-  const codes = [...new Set([...LANGUAGES, account.language].filter(Boolean))];
-  const languages = codes.map((code) => [
-    code,
-    LANGUAGES.includes(code) ? names.of(code.slice(0, 2)) : code,
-  ]);
   const most = limits?.resource_consuming_calls;
   const form = html`
     <div class="card">
@@ -56,7 +50,9 @@ export function Office() {
         <${Field} name="name" label=${t`Name of the office`} initial=${account.name} required />
         <${ZoneField} initial=${account.timezone ?? "UTC"} />
         <${Field} name="language" label=${t`Language of prompts and desk phones`}
-          options=${[["", t`Default`], ...languages]} initial=${account.language} />
+          options=${[["", t`Default`], ...languages(account.language)]} initial=${account.language}
+          onChange=${(event) => setLanguage(event.target.value)} />
+        <${LanguageNote} path="/v2/accounts/${account.id}" language=${chosen ?? account.language} />
         <${MediaField} name="music" label=${t`Music on hold`} none=${t`The switch's own music`}
           initial=${account.music_on_hold?.media_id} />
         <${Field} name="number" type="tel" label=${t`Main number`}

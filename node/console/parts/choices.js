@@ -38,12 +38,16 @@ export function PeopleFields({ legend, people, chosen }) {
     </fieldset>`;
 }
 
-/** @param {{ name: string, label: string, none: string, initial?: string }} properties */
-export function MediaField({ none, initial = "", ...field }) {
+/**
+ * `others` are options that come before the greetings.
+ * @param {{ name: string, label: string, none: string, initial?: string,
+ *   others?: string[][] }} properties
+ */
+export function MediaField({ none, initial = "", others = [], ...field }) {
   const media = useDocuments("media");
   if (!media) return html`<${Waiting} />`;
   // What another program has chosen stays, such as a tone.
   const foreign = initial && media.every(({ id }) => id !== initial) ? [[initial, initial]] : [];
-  const options = [["", none], ...foreign, ...media.map(({ id, name }) => [id, name])];
+  const options = [["", none], ...others, ...foreign, ...media.map(({ id, name }) => [id, name])];
   return html`<${Field} ...${field} options=${options} initial=${initial} />`;
 }

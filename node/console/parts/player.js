@@ -11,6 +11,10 @@ const JUMP_S = 10;
 /** @param {Sound & { title?: string, onEnded?: () => void, children?: View }} sound */
 export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${where}`, ...rest }) {
   const { length_ms = 0 } = rest;
+  const { result, text, retrying } = rest.transcription ?? {};
+  const failure = retrying
+    ? t`Transcription failed, and is being retried.`
+    : t`This message could not be transcribed.`;
   const [audio, [speed, setSpeed]] = [useRef(), useState(1)];
   const jump = (/** @type {number} */ seconds, /** @type {string} */ label) => html`
     <button class="quiet" title=${label} onClick=${() => (audio.current.currentTime += seconds)}>
@@ -24,7 +28,8 @@ export function Player({ who, where, at_ms, is_new, path, title = `${who} → ${
         <strong>${title}</strong>${is_new && html`<span class="count">${t`new`}</span>`}
         <small>${day(at_ms)}, ${clock(at_ms)}${length_ms > 0 && ` · ${span(length_ms)}`}</small>
       </div>
-      ${rest.transcript && html`<p class="transcript">${rest.transcript}</p>`}
+      ${text && html`<p class="transcript">${text}</p>`}
+      ${result === "error" && html`<p class="transcript hint">${failure}</p>`}
       <audio controls preload="none" src=${path} aria-label=${title} ref=${audio}
         onEnded=${rest.onEnded} />
       <div class="buttons">

@@ -11,6 +11,7 @@ import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { useSchemas, writable } from "./all.js";
 import { Fields, Group } from "./fields.js";
+import { Party } from "./inputs.js";
 import { only } from "./read.js";
 
 /**
@@ -52,8 +53,10 @@ function AllFields({ collection, path, isNew, shows = () => true, edit, change }
   const confirm = (/** @type {Changed} */ { target }) =>
     change({ base, draft, password: target.value });
   return html`
-    <${Fields} schema=${only(writable(collection), isShown)} value=${draft} path=${[collection]}
-      change=${(next = {}) => change({ base, draft: next, password })} />
+    <${Party.Provider} value=${["accounts", "users", "devices"].includes(collection) && path}>
+      <${Fields} schema=${only(writable(collection), isShown)} value=${draft} path=${[collection]}
+        change=${(next = {}) => change({ base, draft: next, password })} />
+    </${Party.Provider}>
     ${
       isOwnLogin(path, difference(base, draft)) &&
       html`<label class="field">${t`Current password`}<input type="password" autocomplete="off"

@@ -1,14 +1,21 @@
 // The control for one value: a picker, a choice, a number or a text.
 import { titleOf } from "../documents.js";
+import { LanguageNote, languages } from "../parts/speech.js";
 import { account, accounts, below, session } from "../session.js";
 import { useData } from "../store.js";
-import { html } from "../ui.js";
+import { createContext, html, useContext, useState } from "../ui.js";
 import { compare, t } from "../words.js";
 import { choicesOf, collectionOf } from "./all.js";
 import { unitOf } from "./units.js";
 
 /** What "A tone" starts with: half a second at 440 Hz. */
 const TONE = "tone_stream://%(500,0,440)";
+
+/** Choosing it turns a picker of greetings into a field for the rest. */
+export const urlOption = () => ["https://", t`Audio from a URL`];
+
+/** The path of the account, user or device that the form around edits, if it edits one. */
+export const Party = createContext(undefined);
 
 /**
  * `change` gets undefined for no value. `attributes` go to the element.
@@ -18,7 +25,9 @@ const TONE = "tone_stream://%(500,0,440)";
 
 /** @param {Input} input @returns {View} */
 export function Input(input) {
-  const { schema, value } = input;
+  const [{ schema, value, attributes }, party] = [input, useContext(Party)];
+  if (party && attributes.name === "language")
+    return html`<${Language} ...${input} path=${party} />`;
   const types = schema["x-refers-to"]?.types;
   if (types && !`${value}`.includes(":")) return html`<${Picker} key=${`${types}`} ...${input} />`;
   if (["integer", "number"].includes(schema.type ?? "")) return html`<${Amount} ...${input} />`;
@@ -51,6 +60,17 @@ function Choice({ schema, value, change, isRequired, attributes, options, unknow
     </select>`;
 }
 
+/** @param {Input & { path: string }} input */
+function Language(input) {
+  const [isTyped, setTyped] = useState(false);
+  const change = (/** @type {string} */ code) =>
+    code === "?" ? setTyped(true) : input.change(code);
+  const options = [...languages(input.value), ["?", t`Another code…`]];
+  return html`
+    <${isTyped ? Text : Choice} ...${{ ...input, change, options }} />
+    <${LanguageNote} path=${input.path} language=${input.value} />`;
+}
+
 /** The accounts whose rate decks this one can be given, as far as the reader sees them. */
 function lineage() {
   const tree = accounts.find(({ id }) => id === account?.id)?.tree ?? [];
@@ -76,6 +96,7 @@ function Picker(input) {
       .toSorted(([, one], [, other]) => compare(one, other)),
   );
   if (/\btone\b/.test(input.schema.description ?? "")) options.push([TONE, t`A tone`]);
+  if (/HTTP URL/.test(input.schema.description ?? "")) options.push(urlOption());
   const missing = inherited ? t`Your provider` : t`This was deleted.`;
   return html`
     <${Choice} ...${input} options=${options} unknown=${lists.every(Boolean) ? missing : "…"} />`;
@@ -113,7 +134,9 @@ function Text({ schema, value, change, attributes }) {
     ...attributes,
     value: value ?? "",
     placeholder: schema.default,
-    onInput: (/** @type {Changed} */ { target }) => change(target.value || undefined),
+    // Without its colon, a URL or tone turns back into a picker, so not while it is typed.
+    [schema["x-refers-to"]?.types ? "onChange" : "onInput"]: (/** @type {Changed} */ { target }) =>
+      change(target.value || undefined),
   };
   if (schema.title === "Text") return html`<textarea rows="3" ...${shared} />`;
   return html`

@@ -92,7 +92,7 @@ function useObjects({ path, collection, Content }) {
   if (path === "/customers") return useData(below("children?paginate=false"));
   if (path === "/probes") return useData(below("probes"));
   if (path === "/machines") return useData("/v2/cluster/members");
-  const isSingle = collection === "accounts" || Content === Single;
+  const isSingle = ["accounts", "speech"].includes(collection) || Content === Single;
   return collection && !isSingle ? useDocuments(collection) : undefined;
 }
 
