@@ -5,9 +5,6 @@ import { language, learn, stated, t } from "./words.js";
 /** After this time without an answer, a node counts as silent. */
 const PATIENCE_S = 8;
 
-/** The rules of warnings that no edit can fix, such as a language without a sound pack. */
-const ADVISORY = ["incomplete", "not_rendered"];
-
 /** Since when the node has not answered, in Unix milliseconds; 0 while it does. */
 export let silentSince = 0;
 
@@ -33,9 +30,6 @@ function note(isSilent) {
   silentSince = isSilent ? Date.now() : 0;
   announce();
 }
-
-/** @param {unknown} field What a refusal says about it. */
-const rulesOf = (field) => (field instanceof Object ? Object.keys(field) : []);
 
 /** @param {number} status @param {any} answer */
 function refusal(status, answer) {
@@ -88,13 +82,9 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
   note(!isFromNode);
   const answer = isFromNode ? JSON.parse(text) : {};
   learn(answer.messages);
-  const rules = response.status === 400 ? Object.values(answer.data ?? {}).flatMap(rulesOf) : [];
-  if (strict && rules.length && rules.every((rule) => ADVISORY.includes(rule)))
-    return exchange(method, `${path}${joint}strict=false`, data, seconds, headers);
   if (!response.ok || !isFromNode) throw refusal(response.status, answer);
-  const [own] = path.split("?");
-  if (isWrite && !/dry_run|validation/.test(path) && (answer.warnings || own === warned.path)) {
-    warned = { page: location.pathname, path: own, warnings: answer.warnings ?? [] };
+  if (isWrite && !/dry_run|validation/.test(path) && (answer.warnings || path === warned.path)) {
+    warned = { page: location.pathname, path, warnings: answer.warnings ?? [] };
     announce();
   }
   return answer;

@@ -119,10 +119,14 @@ impl Node {
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
         let inboxes = &mut Inboxes::new(&host, &pbx);
         #[cfg(feature = "server")]
-        let server = surroundings
-            .machine
-            .prepare(&host, &pbx, inboxes, config.streams, config.record_days)
-            .await?;
+        let mut machine = surroundings.machine;
+        #[cfg(feature = "server")]
+        if let Some(words) = config.speech_command {
+            machine.speech_command = fipple_services::speech::SpeechCommand::of(words);
+        }
+        #[cfg(feature = "server")]
+        let server =
+            machine.prepare(&host, &pbx, inboxes, config.streams, config.record_days).await?;
         // A full disk must keep no node from taking calls.
         if let Err(error) =
             PublishedApi::of(listening.address(), config.api_tls.as_ref()).write(&host)

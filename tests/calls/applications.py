@@ -22,6 +22,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.path.startswith("/pivot/"):
             body = bytes.fromhex(self.path.removeprefix("/pivot/").partition("?")[0])
             head = f"Content-Type: application/json\r\nContent-Length: {len(body)}"
+            self.server.answers.append(time.monotonic())
             self.wfile.write(f"HTTP/1.0 200 OK\r\n{head}\r\n\r\n".encode() + body)
             return
         key = hashlib.sha1((self.headers["Sec-WebSocket-Key"] + WEBSOCKET_GUID).encode()).digest()
@@ -35,8 +36,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Applications:
+    """`answers` has the time of each pivot's response."""
+
     def __init__(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server.answers = self.answers = []
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.address = f"127.0.0.1:{server.server_port}"
 

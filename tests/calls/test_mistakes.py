@@ -1,6 +1,5 @@
 """The timeline says which steps a call has skipped, and what was wrong with a pivot."""
 
-import contextlib
 import hashlib
 import json
 
@@ -8,9 +7,8 @@ import pytest
 
 from calls.applications import Applications
 from rig.hearing import talk
-from rig.rest import Failed, Rest, envelope
-from rig.tenant import step
-from rig.waiting import wait_for
+from rig.rest import Rest, envelope
+from rig.tenant import step, texts
 
 NODES = ["a"]
 BEEP = "tone_stream://%(200,0,440)"
@@ -34,19 +32,7 @@ def timeline(office, flow, reaches=None):
     if reaches:
         talk(call, office.phones[reaches].gets_call())
         call.hang_up()
-
-    def read():
-        for leg in office.records():
-            with contextlib.suppress(Failed):
-                story = office.rest("GET", f"calls/{leg['uuid']}/story")
-                if story["moments"][0]["text"].endswith("calls 200"):
-                    return story
-
-    return wait_for("the call has a timeline", read, 40)
-
-
-def texts(story, *kinds):
-    return [one["text"] for one in story["moments"] if one["kind"] in kinds]
+    return office.timeline()
 
 
 def test_skipped_steps_are_named_once_and_the_call_continues(office):
@@ -60,7 +46,7 @@ def test_skipped_steps_are_named_once_and_the_call_continues(office):
             ("collect_dtmf", {"timeout": 200}),
             ("play", {"id": BEEP}),
             ("hangup", {"skip_module": True}),
-            ("play", {"id": "https://me:secret@app.example/a.wav"}),
+            ("play", {"id": "https://me:secret@127.0.0.1:9/a.wav"}),
             ("menu", {}),
             ("user", {"id": "left"}),
         ]
@@ -71,10 +57,11 @@ def test_skipped_steps_are_named_once_and_the_call_continues(office):
         "The step paly is skipped: fipple has no such module",
         "The step play is skipped: gone does not exist, or is of the wrong type",
         "The step hangup is skipped: it is turned off",
-        "The step play is skipped: it has no audio to play",
         "The step menu is skipped: a required setting is missing",
         "The step user is skipped: left does not exist, or is of the wrong type",
     ]
+    (download,) = texts(story, "download_failed")
+    assert download.startswith("The audio at https://127.0.0.1:9/a.wav cannot be played")
     assert "secret" not in str(story) and "The call goes to a user" not in str(story)
 
 

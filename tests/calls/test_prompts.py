@@ -1,13 +1,16 @@
-"""A language pack that lacks prompts."""
+"""A language pack that lacks prompts, on nodes without a speech engine."""
 
 import json
 
 import pytest
 
-from rig.hearing import hears
+from rig.hearing import hears, talk
 from rig.media import STUDIO
+from rig.rest import Failed
 from rig.tenant import step
 from rig.waiting import wait_for
+
+SETTINGS = "speech_command = []\n"
 
 ANNOUNCEMENT = "misc/8000/call_monitoring_blurb.wav"
 ANNOUNCED = {"any": {"any": {"enabled": True, "announce": True}}}
@@ -85,6 +88,16 @@ def test_a_text_that_the_switch_cannot_speak_is_replaced(tenant, provider, way):
     provider.cluster.run("docs", "put", f"account.{office.id}", "text", json.dumps(media))
     for party in WAYS[way](office):
         hears(party, "announcement")
+
+
+@pytest.mark.usefixtures("packs")
+def test_a_text_is_refused_or_has_a_branch_if_nothing_can_speak(tenant, provider):
+    provider.switch.ask("unload mod_flite")
+    office = tenant()
+    with pytest.raises(Failed, match="has a speech engine"):
+        office.add("media", media_source="tts", tts={"text": "We are closed."})
+    flow = step("tts", text="Hello.") | {"children": {"failed": step("user", id=office.users["102"])}}
+    talk(office.call("101", office.flow(flow)), office.phones["102"].gets_call())
 
 
 @pytest.mark.usefixtures("packs")

@@ -58,7 +58,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await sees(page, "No native speaker has reviewed");
     await audit(page);
     await choose(page, { [label]: "Italian (needs a sound pack)" });
-    await sees(page, "has no texts in it-it");
+    await sees(page, "are no texts in it-it");
     assert.notEqual((await ask("GET", "")).language, "it-it");
     await save();
     assert.equal((await ask("GET", "")).language, "it-it");
@@ -71,7 +71,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await page.locator("[data-setting=users] > summary").click();
     await choose(page.locator("main"), { Language: "Another code…" });
     await fill(page, { Language: "sv-se" });
-    await sees(page, "has no texts in sv-se");
+    await sees(page, "are no texts in sv-se");
     await audit(page);
     await save();
     assert.equal((await ask("GET", `users/${people[0].id}`)).language, "sv-se");

@@ -34,7 +34,7 @@ def test_the_check_advises_commands_instead_of_xml(pbx):
     pbx.api("unload mod_fifo")
     findings = pbx.findings()
     problems = {subject for subject, one in findings.items() if one["verdict"] != "ok"}
-    assert problems - {"version", "mod_flite"} == {"mod_fifo", "emergency calls"}
+    assert problems - {"version"} == {"mod_fifo", "emergency calls"}
     assert findings["emergency calls"]["mend"][-1].startswith("fipple switch set")
     for line in (line for one in findings.values() for line in one["mend"]):
         assert line.startswith(("fipple ", "apt ")) and "switch install" not in line

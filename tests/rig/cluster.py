@@ -13,11 +13,12 @@ NODES = ["a", "b", "c"]
 class Cluster(Machines):
     """`nodes` has those that run, by name. `fipple` is the binary for the next ones that start."""
 
-    # Added to each fipple.toml.
+    # The beginning of each fipple.toml.
     SETTINGS = ""
 
-    def __init__(self, fipple, folder, switches, names=NODES, has_streams=False):
+    def __init__(self, fipple, folder, switches, names=NODES, has_streams=False, settings=""):
         super().__init__(folder)
+        self.settings = settings + self.SETTINGS
         self.fipple, self.switch, self.switches = fipple, switches[0], list(switches)
         self.all = {name: self.node(name, binary=fipple) for name in names}
         self.nodes, self.killed = {}, 0
@@ -65,8 +66,8 @@ class Cluster(Machines):
         node = self.all[name]
         node.binary = self.fipple
         node.dir.mkdir(exist_ok=True)
-        settings = "".join(switch.settings() for switch in self.switches)
-        (node.dir / "fipple.toml").write_text(settings + self.SETTINGS)
+        switches = "".join(switch.settings() for switch in self.switches)
+        (node.dir / "fipple.toml").write_text(self.settings + switches)
         self.nodes[name] = node.launch(*flags)
 
     def settle(self):

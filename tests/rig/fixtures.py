@@ -36,9 +36,10 @@ def previous():
 
 @pytest.fixture(scope="module")
 def provider(request):
-    """Nodes, switches and two trunks. A file can set NODES, SWITCHES and STREAMS."""
+    """Nodes, switches and two trunks. A file can set NODES, SWITCHES, STREAMS and SETTINGS."""
     file = vars(request.module)
     options = {"names": file.get("NODES", NODES), "has_streams": file.get("STREAMS", False)}
+    options["settings"] = file.get("SETTINGS", "")
     with running_cluster(request, file.get("SWITCHES", 1), **options) as cluster:
         yield Provider(cluster)
         audit_records(cluster)

@@ -1,5 +1,6 @@
 """A German office with the phones 101 to 103. The user 109 is forwarded to a mobile."""
 
+import contextlib
 import itertools
 import math
 import secrets
@@ -11,6 +12,7 @@ from rig.hearing import talk
 from rig.media import STUDIO
 from rig.ports import address
 from rig.provider import PHONE_HOST, Endpoint
+from rig.rest import Failed
 from rig.waiting import wait_for
 
 MOBILE, CUSTOMER = "+491711230001", "+491601237777"
@@ -23,6 +25,10 @@ SERIALS = itertools.count(100)
 
 def step(module, then=None, **data):
     return {"module": module, "data": data, "children": {"_": then} if then else {}}
+
+
+def texts(timeline, *kinds):
+    return [one["text"] for one in timeline["moments"] if one["kind"] in kinds]
 
 
 def deny(*classes):
@@ -142,6 +148,18 @@ class Tenant:
 
     def records(self):
         return self.cluster.records("--account", self.id)
+
+    def timeline(self, number="200"):
+        """That of a call from a phone to this extension, once it has ended."""
+
+        def read():
+            for leg in self.records():
+                with contextlib.suppress(Failed):
+                    story = self.rest("GET", f"calls/{leg['uuid']}/story")
+                    if story["moments"][0]["text"].endswith(f"calls {number}"):
+                        return story
+
+        return wait_for("the call has a timeline", read, 40)
 
     def check_money(self, *paid_calls):
         """The trunk's clock, the CDRs, the ledger and the balance agree. Returns the seconds."""

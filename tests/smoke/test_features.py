@@ -6,6 +6,7 @@ import pytest
 
 from rig.audit import audit
 from rig.hearing import accept, hang_up, hears, talk
+from rig.media import OTHER
 from rig.office import Office, display, transfer
 from rig.peer import RINGS, Answer, forwards
 from rig.tenant import CUSTOMER, MOBILE, step
@@ -35,6 +36,17 @@ def test_an_ivr_leads_to_a_ring_group(tenant):
     customer.sound.press("2")
     talk(customer, office.phones["102"].gets_call())
     assert office.phones["101"].gets_call().has_ended and not office.phones["103"].received
+
+
+@pytest.mark.needs("espeak-ng")
+def test_a_text_is_spoken_without_setup_and_a_digit_answers_it(tenant):
+    office = tenant()
+    question = "Your order has shipped, and it will arrive on Tuesday. " * 3 + "Press 2 for help."
+    answer = step("collect_dtmf", step("user", id=office.users["102"]), max_digits=1)
+    customer = office.call("customer", office.flow(step("tts", answer, text=question)))
+    hears(customer, OTHER, 2)
+    customer.sound.press("2")
+    talk(customer, office.phones["102"].gets_call(4))
 
 
 def test_a_call_is_picked_up_parked_and_retrieved(tenant):

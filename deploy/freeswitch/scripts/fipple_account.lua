@@ -9,6 +9,8 @@
 --   homes <switch>...           where to carry conferences, queues and parking, in this order
 --   sites <switch>...           the others that have its phones
 --   music <file>                its music on hold
+--   prompt <name> <file>...     what plays instead of stock files: the account's recording, or its
+--                               language. The name of a position in a queue is its number
 --   permits <Unix seconds>      until when agents may be forwarded to the PSTN
 --   address <switch> <address>  for a switch without a tie line
 --   trunk <gateway> <switch>... where to carry this gateway's calls
@@ -20,7 +22,7 @@
 --   number <number> <queue>
 
 -- These keys occur once for each of their first words.
-local TABLES = { "address", "trunk", "offers", "queue", "phone", "login", "number" }
+local TABLES = { "address", "trunk", "offers", "queue", "phone", "login", "number", "prompt" }
 local LISTS = { "realm", "switch", "keys", "homes", "sites", "music", "permits" }
 
 local api = freeswitch.API()

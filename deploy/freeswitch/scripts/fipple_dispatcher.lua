@@ -12,6 +12,9 @@ local ROUND_MS = 250
 -- How long after starting this script a caller may appear in mod_fifo's list.
 local ENTRY_MS = 3000
 
+-- When a caller first hears their position. An agent who is free has often answered by then.
+local FIRST_POSITION_MS = 5000
+
 -- A phone that subscribes gets a lit lamp after this time.
 local LAMP_MS = 2000
 
@@ -22,6 +25,7 @@ local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Agents, Account = Common.script("fipple_agents.lua"), Common.script("fipple_account.lua")
 local Presence, get = Common.script("fipple_presence.lua"), Common.variable_of
+local Prompts = Common.script("fipple_prompts.lua")
 local queues, turns, running =
   Common.realm("fipplequeue"), Common.realm("fippleturns"), Common.realm("fippledispatch")
 
@@ -137,11 +141,11 @@ end
 
 local function announce(caller, now)
   caller.queue.size = caller.queue.size + 1
-  if caller.interval_ms > 0 and Common.ms_since(caller.told, now) >= caller.interval_ms then
-    caller.told = now
-    local digits = ("%d"):format(caller.queue.size):gsub("%d", "!digits/%0.wav")
-    api:execute("uuid_displace", caller.uuid .. " start file_string://ivr/ivr-you_are_number.wav"
-      .. digits .. "!ivr/ivr-in_line.wav 0 mux")
+  local pause_ms = caller.is_told and caller.interval_ms or FIRST_POSITION_MS
+  if caller.interval_ms > 0 and Common.ms_since(caller.told, now) >= pause_ms then
+    caller.told, caller.is_told = now, true
+    local files = Prompts.position(features, caller.queue.size)
+    api:execute("uuid_displace", caller.uuid .. " start " .. files .. " 0 mux")
   end
 end
 

@@ -235,7 +235,7 @@ function Home.confer(argument)
   local cause = not is_here and Home.carry(account, features, features.homes, "conference",
     function() return { argument, variable("fipple_seats") } end)
   if not cause then
-    session:execute("conference", argument)
+    Common.script("fipple_prompts.lua").confer(argument, account, features)
   elseif cause == "USER_BUSY" then
     session:hangup(cause)
   end

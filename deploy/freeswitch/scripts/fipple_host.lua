@@ -102,7 +102,7 @@ function services.conference()
     end
     if session:ready() then
       answer()
-      session:execute("conference", argument)
+      Common.script("fipple_prompts.lua").confer(argument, account, features)
     end
     return true
   end

@@ -227,6 +227,11 @@ end
 -- both hear.
 local function tell(leg, sound)
   local Prompts = Common.script("fipple_prompts.lua")
+  if sound == Prompts.ANNOUNCEMENT then
+    local features = Common.script("fipple_account.lua").read(get(leg, "fipple_account"))
+    -- During a downgrade, that script is older than this one.
+    sound = Prompts.own and Prompts.own(features, "call-recorded") or sound
+  end
   local function play(uuid, file)
     file = Prompts.complete(file, get(uuid, "sound_prefix"))
     return api:execute("uuid_displace", uuid .. " start " .. file .. " 0 mux"):find("^%+OK")

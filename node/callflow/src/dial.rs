@@ -61,9 +61,9 @@ pub(crate) struct Leg {
     pub(crate) timeout: u64,
     /// Who seems to call, if this differs from the other legs.
     pub(crate) caller: Option<Caller>,
-    /// Whether the person who answers has to press 1. Otherwise, a mobile phone's own voicemail
-    /// would take the call.
-    pub(crate) asks_for_key: bool,
+    /// What asks the person who answers to press 1, if they have to. Otherwise, a mobile phone's
+    /// own voicemail would take the call.
+    pub(crate) confirmation: Option<String>,
     /// What records the conversation if this phone answers.
     pub(crate) recording: Option<String>,
     /// The device that pays for a call to the public network. If there is none, the account has
@@ -198,7 +198,9 @@ impl Bridge {
         let recording =
             Recording::wanted_by(&turn.calling_party(), CallDirection::Outbound, is_inside);
         let is_left = self.legs.iter().any(|leg| leg.recording.is_some());
-        recording.application(turn).filter(|_| recording.is_automatic() || !is_left)
+        let application =
+            if self.is_emergency { Recording::application_at_once } else { Recording::application };
+        application(&recording, turn).filter(|_| recording.is_automatic() || !is_left)
     }
 }
 
@@ -260,7 +262,7 @@ impl Leg {
             delay: 0,
             timeout,
             caller: None,
-            asks_for_key: false,
+            confirmation: None,
             recording: None,
             payer: None,
             patience: None,
@@ -284,7 +286,7 @@ impl Leg {
 
     /// How long the switch has to wait for this leg, in seconds.
     fn longest(&self) -> u64 {
-        let confirms = if self.asks_for_key { CONFIRM_S } else { 0 };
+        let confirms = if self.confirmation.is_some() { CONFIRM_S } else { 0 };
         self.delay + self.timeout + confirms
     }
 
@@ -299,8 +301,7 @@ impl Leg {
         if self.delay > 0 {
             variables.push(format!("leg_delay_start={}", self.delay));
         }
-        if self.asks_for_key {
-            let files = "file_string://ivr/ivr-to_accept_press.wav!digits/1.wav";
+        if let Some(files) = &self.confirmation {
             variables.push(format!("group_confirm_key=1,group_confirm_file={files}"));
             variables.push(format!("group_confirm_timeout={CONFIRM_S}"));
         }

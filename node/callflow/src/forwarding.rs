@@ -7,9 +7,12 @@ use crate::carriers::meant;
 use crate::dial::Leg;
 use crate::dialplan::outside_number;
 use crate::engine::{FORWARDINGS_MAX, Turn};
+use crate::language::Sentence;
 use crate::phones::{Member, Ringing, add, callable, devices_called_by, phone};
 use crate::policy::{Actor, Call, Permit, Purpose, ask};
+use crate::prompts::Prompter;
 use crate::recording::Recording;
+use crate::sound::playlist;
 
 /// A called party that sends its call to another number, and pays for it.
 #[derive(Clone, Copy, Debug)]
@@ -59,11 +62,18 @@ impl Forwarding<'_> {
     fn call_outside(&self, turn: &Turn<'_>, ringing: &mut Ringing, number: &str) -> bool {
         let Member { delay, timeout, .. } = *self.member;
         let Some(permit) = self.permit(turn, number) else { return false };
-        let asks_for_key = self.settings.requires_keypress();
+        let confirmation = self.settings.requires_keypress().then(|| {
+            let prompter = Prompter::without_delay(turn, turn.party(Some(&self.member.device)));
+            playlist(&prompter.files(Sentence::Prompt("call-confirm")))
+        });
         let recording = Recording::of_outside_leg(turn, Some(&self.member.device));
         let legs = (self.gateway..).map_while(|index| permit.leg(index, timeout));
-        let mut legs =
-            legs.map(|leg| Leg { delay, asks_for_key, recording: recording.clone(), ..leg });
+        let mut legs = legs.map(|leg| Leg {
+            delay,
+            confirmation: confirmation.clone(),
+            recording: recording.clone(),
+            ..leg
+        });
         let Some(first) = legs.next() else { return false };
         add(&mut ringing.legs, Leg { spares: legs.collect(), ..first });
         true

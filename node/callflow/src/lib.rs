@@ -11,21 +11,23 @@ mod detours;
 mod dial;
 mod dialplan;
 pub mod engine;
+mod fixed_texts;
 mod forwarding;
 mod holidays;
+pub mod language;
 mod modules;
 mod music;
 pub mod number;
 mod phones;
 pub mod policy;
 mod privacy;
+mod prompts;
 mod recording;
 mod roster;
 mod routing;
 pub mod schema;
 mod sound;
 mod speech;
-mod spoken;
 mod stream;
 mod text;
 mod time;
@@ -49,6 +51,7 @@ pub use fipple_protocol::limits::{
     BRIDGE_TIMEOUT_MAX_SECONDS, DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS, DIGITS_TRIES_MAX,
     FLOW_MAX_STEPS, FLOW_NAME_MAX_BYTES, RECORD_MAX_SECONDS, STEP_MAX_BYTES,
 };
+pub use fixed_texts::{FixedTexts, texts_after};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
@@ -56,10 +59,12 @@ pub use modules::{
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;
+pub use prompts::{sample_utterance, switch_prompts};
 pub use recording::queue_recording;
 pub use roster::{Roster, hold_music};
 pub use routing::{Routing, Selected, pattern};
-pub use speech::SPEECH_MAX;
+pub use sound::is_url;
+pub use speech::{FLITE, Pace, SPEECH_MAX, SpeechRequest, Utterance};
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
 pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};

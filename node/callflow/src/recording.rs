@@ -6,7 +6,9 @@
 use fipple_model::{CallDirection, Party, RecordingRule};
 
 use crate::engine::{Fields, Turn};
-use crate::sound::{folder, playlist, prompt};
+use crate::language::Sentence;
+use crate::prompts::Prompter;
+use crate::sound::{folder, playlist};
 use crate::text::is_plain;
 
 /// How long a file can be, in seconds: nodes keep up to 32 MB. The switch then begins a new one.
@@ -45,12 +47,22 @@ impl<'a> Recording<'a> {
 
     /// What the switch runs when somebody answers; none if there is nothing to do.
     pub(crate) fn application(&self, turn: &Turn<'_>) -> Option<String> {
+        self.announcing(turn, || announcement(turn))
+    }
+
+    /// The same for an emergency call, which waits for no audio. The switch plays the account's
+    /// announcement if it has that.
+    pub(crate) fn application_at_once(&self, turn: &Turn<'_>) -> Option<String> {
+        self.announcing(turn, || STOCK_ANNOUNCEMENT.to_owned())
+    }
+
+    fn announcing(&self, turn: &Turn<'_>, announcement: impl FnOnce() -> String) -> Option<String> {
         if !self.is_wanted() {
             return None;
         }
         let call = Some(&turn.facts.call).filter(|call| is_plain(call, "-"))?;
         let path = format!("{}/recordings/{call}-{}", folder(turn)?, turn.facts.step);
-        Some(format!("lua {}", self.script(&path, || announcement(turn))))
+        Some(format!("lua {}", self.script(&path, announcement)))
     }
 
     fn script(&self, path: &str, announcement: impl FnOnce() -> String) -> String {
@@ -62,11 +74,9 @@ impl<'a> Recording<'a> {
     }
 }
 
-/// The account's own announcement, if it is a file. The punctuation of a text to speak would end
-/// the dial string, and nobody would ring.
 fn announcement(turn: &Turn<'_>) -> String {
-    let own = playlist(&prompt(turn, "call-recorded"));
-    if own.starts_with("tts://") { STOCK_ANNOUNCEMENT.to_owned() } else { own }
+    let prompter = Prompter::without_delay(turn, turn.calling_party());
+    playlist(&prompter.files(Sentence::Prompt("call-recorded")))
 }
 
 /// The script that records from now on, for as long as the settings allow. `rest` is the key that

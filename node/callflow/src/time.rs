@@ -85,6 +85,10 @@ impl Moment {
         self.date
     }
 
+    pub(crate) fn time(&self) -> Time {
+        self.time
+    }
+
     /// The hour from 0 to 23, and the minute.
     pub(crate) fn clock(&self) -> (usize, usize) {
         let minutes = usize::try_from(self.second / 60).unwrap_or_default();

@@ -10,4 +10,5 @@ mod golden;
 mod hostile;
 mod outbound;
 mod rights;
+mod transcripts;
 mod world;

@@ -71,12 +71,12 @@ fn calls_do_what_the_files_say() {
 }
 
 #[allow(clippy::disallowed_methods, reason = "a test reads its own files")]
-fn read(file: &Path) -> String {
+pub(crate) fn read(file: &Path) -> String {
     std::fs::read_to_string(file).unwrap()
 }
 
 #[allow(clippy::disallowed_methods, reason = "a test writes its own files")]
-fn write(file: &Path, text: &str) {
+pub(crate) fn write(file: &Path, text: &str) {
     std::fs::write(file, text).unwrap();
 }
 
@@ -105,7 +105,7 @@ fn joined(lines: &[&str]) -> Vec<String> {
 }
 
 /// Reads the tree. Deeper steps follow the one above them: `branch module {settings}`.
-fn tree(lines: &[&str]) -> Value {
+pub(crate) fn tree(lines: &[&str]) -> Value {
     let depth = |line: &str| line.len() - line.trim_start().len();
     let (first, rest) = lines.split_first().unwrap();
     let (module, data) = first.trim().split_once(' ').unwrap_or((first.trim(), "{}"));
@@ -157,7 +157,7 @@ fn run(documents: &Value, case: &Case<'_>, states: &mut BTreeSet<String>) -> Str
             "change" => {
                 let (id, fields) = value.split_once(' ').unwrap();
                 let fields: Map<String, Value> = serde_json::from_str(fields).unwrap();
-                world.documents.get_mut(id).unwrap().extend(fields);
+                world.documents.entry(id.to_owned()).or_default().extend(fields);
             }
             _ => panic!("{}: no setting {name}", case.title),
         }

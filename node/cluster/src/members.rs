@@ -26,6 +26,9 @@ pub const PERMANENT_AGENTS_FORMAT: u32 = 4;
 /// That of a node that also knows the SIP settings that 0.3.0 gave trunks, phones and switches.
 pub const SIP_SETTINGS_FORMAT: u32 = 5;
 
+/// That of a node that also renders speech, and knows the `say` step and URLs in `play`.
+pub const SPEECH_FORMAT: u32 = 6;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 

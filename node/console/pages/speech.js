@@ -46,8 +46,11 @@ export function Speech() {
     </div>`;
 }
 
-/** @param {{ engine: string | null, texts: number, rendered: number, problem?: string }} status */
-function Status({ engine, texts, rendered, problem }) {
+/**
+ * @param {{ engine: string | null, texts: number, rendered: number, problem?: string,
+ *   transcribes: boolean }} status
+ */
+function Status({ engine, texts, rendered, problem, transcribes }) {
   const title = {
     service: t`The speech service renders this office’s texts`,
     command: t`A local engine renders this office’s texts`,
@@ -58,6 +61,7 @@ function Status({ engine, texts, rendered, problem }) {
     <div class="card tone-${tone}" role="status">
       <p class="connection"><span class="dot" />${title ?? t`No speech engine is set up`}</p>
       <p class="hint">${t`Texts rendered: ${rendered} of ${texts}`}</p>
+      ${transcribes && html`<p class="hint">${t`Voicemail is sent to the service.`}</p>`}
       ${problem && html`<p class="refused">${stated(problem)}</p>`}
     </div>`;
 }

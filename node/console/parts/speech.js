@@ -46,7 +46,7 @@ export function LanguageNote({ path, language = "" }) {
     let isCurrent = true;
     // Half a code is not worth a request to the speech service.
     if (/^\w\w([-_]\w\w+)?$/.test(language)) {
-      exchange("PATCH", `${path}?dry_run=true&strict=false`, { language }, RENDERING_S).then(
+      exchange("PATCH", `${path}?dry_run=true`, { language }, RENDERING_S).then(
         ({ warnings }) => isCurrent && setFound({ language, warnings }),
         // Saving reports the same refusal.
         () => {},
@@ -156,7 +156,7 @@ export async function saveTyped(media, name, { text, voice, language }) {
     tts: { text, voice },
     language: language || (media && null),
   };
-  lastSaved = await exchange(method, `${path}?strict=false`, fields, RENDERING_S);
+  lastSaved = await exchange(method, path, fields, RENDERING_S);
   await reread("media");
   return lastSaved.data;
 }

@@ -61,7 +61,9 @@ view! {
         emails: List<'a, &'a str> = "notify_email_addresses";
         /// Why the last email failed.
         email_problem: Option<&'a str> = "email_problem";
-        /// The WebSocket that transcribes messages.
+        /// Whether its messages are transcribed; none if the speech service decides.
+        transcribes: Option<bool> = "transcribe";
+        /// A WebSocket or an OpenAI-compatible service that does so instead.
         transcription_url: Option<&'a str> = "transcription_url";
     }
 }

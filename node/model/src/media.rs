@@ -23,6 +23,16 @@ view! {
     }
 }
 
+impl Media<'_> {
+    /// Whether callers are to hear its text. A recording that was made afterward overrides that.
+    pub fn is_typed(self) -> bool {
+        let audio = Audio(self.0);
+        self.source() == MediaSource::Tts
+            && audio.path().is_empty()
+            && audio.hash().is_none_or(|hash| audio.replaceable() == Some(hash))
+    }
+}
+
 words! {
     /// Where a media document's audio comes from.
     pub enum MediaSource {
@@ -43,6 +53,8 @@ view! {
         hash: Option<&'a str> = "sound.hash";
         /// The size of the stored file; 0 until a node has it.
         bytes: u64 = "sound.bytes";
+        /// The SHA-256 of audio that a rendering of the document's text may replace.
+        replaceable: Option<&'a str> = "sound.spoken";
         /// The switch that holds the file until enough nodes have a copy.
         uncollected_on: Option<&'a str> = "uncollected";
     }

@@ -25,6 +25,10 @@ view! {
         introduction: &'a str = "introduction";
         /// The result of transcribing it, even a failure; none before the attempt.
         transcription: Option<&'a Value> = "transcription";
+        /// Why the last attempt has failed.
+        transcription_problem: &'a str = "transcription.problem";
+        /// Whether there will be another attempt.
+        awaits_transcript: bool = "transcription.retrying";
         /// The transcribed text.
         transcript: &'a str = "transcription.text";
     }

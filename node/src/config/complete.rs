@@ -74,6 +74,7 @@ impl Settings {
             record_days: self.record_days.unwrap_or(default.record_days),
             keep: keep.map_err(|problem| wrong("keep", problem))?,
             streams: self.streams.map(check_streams).transpose()?,
+            speech_command: self.speech_command.map(check_speech_command).transpose()?,
             switches,
             sip_addresses,
             phone_addresses,
@@ -81,6 +82,19 @@ impl Settings {
             log_format: self.log.format.unwrap_or_default(),
             log_level: filled(self.log.level).unwrap_or(default.log_level),
         })
+    }
+}
+
+fn check_speech_command(words: Vec<String>) -> Result<Vec<String>, Error> {
+    match words.first() {
+        Some(_) if !cfg!(feature = "server") => {
+            Err(wrong("speech_command", "this build renders no speech: leave that to other nodes"))
+        }
+        Some(program) if !fipple_cluster::net::piped::is_installed(program) => Err(wrong(
+            "speech_command",
+            format!("there is no program `{program}`: list the program and each argument apart"),
+        )),
+        _ => Ok(words),
     }
 }
 

@@ -65,6 +65,9 @@ pub struct Config {
     pub keep: Kept,
     /// Where it carries the sound of calls to programs, if it does.
     pub streams: Option<SocketAddr>,
+    /// The program and arguments of the local speech engine. Without any, there is none. If it is
+    /// unset, `fipple node` uses espeak-ng where that is installed.
+    pub speech_command: Option<Vec<String>>,
     /// The switches that the node may attach to.
     pub switches: Vec<SwitchConfig>,
     /// Where the other switches send calls for the phones of a switch, by its name.
@@ -98,6 +101,7 @@ impl Default for Config {
             record_days: fipple_pbx::records::RECORDS_KEPT_DAYS,
             keep: Kept::All,
             streams: None,
+            speech_command: None,
             switches: Vec::new(),
             sip_addresses: BTreeMap::new(),
             phone_addresses: BTreeMap::new(),

@@ -65,7 +65,7 @@ If a setting is wrong, the node does not start: it names the setting, and exits 
 
 ## Which setting wins
 
-You can also set everything with a flag of `fipple node`, or with an environment variable. If a
+You can also set each with a flag of `fipple node`, or with an environment variable. If a
 setting is in several places, the first of these wins:
 
 1. the flag: `--zone chicago`
@@ -84,7 +84,8 @@ setting is in several places, the first of these wins:
 const SECTIONS: [(&str, &str, &str); 6] = [
     (
         "Node",
-        "[documents.md](documents.md#which-node-keeps-what) explains `keep`.",
+        "[documents.md](documents.md#which-node-keeps-what) explains `keep`, and\n\
+         [speech.md](speech.md#a-local-command) `speech_command`, which only the file can set.",
         r#"name = "chicago-1"
 zone = "chicago"
 weight = 200

@@ -91,6 +91,10 @@ pub struct Settings {
     #[serde(deserialize_with = "file::address")]
     pub streams: Option<SocketAddr>,
 
+    /// The local speech engine. It runs a program, so only the file can name it.
+    #[arg(skip)]
+    pub speech_command: Option<Vec<String>>,
+
     /// The address and UDP port for connections from other nodes. `[::]` means every address
     /// of the machine, IPv4 and IPv6 [default: [::]:7400]
     #[arg(
@@ -416,6 +420,7 @@ impl Settings {
             record_days: self.record_days.or(other.record_days),
             keep: self.keep.or(other.keep),
             streams: self.streams.or(other.streams),
+            speech_command: self.speech_command.or(other.speech_command),
             listen: self.listen.or(other.listen),
             advertise: self.advertise.or(other.advertise),
             seeds: self.seeds.or(other.seeds),

@@ -31,6 +31,7 @@ pub(crate) fn shown(config: &Config) -> Value {
         "api_proxies": config.api_proxies,
         "metrics_key": config.metrics_key.is_some(),
         "streams": config.streams,
+        "speech_command": config.speech_command.as_ref().map(|words| words.first()),
         "seeds": config.seeds,
         "zone": config.zone,
         "weight": config.weight,

@@ -6,12 +6,15 @@
 
 use std::collections::BTreeSet;
 
-use super::{Application, Cursor, Decision, Facts, Node, Outcome, Program, Then, next_among};
+use super::{
+    Application, Cursor, Decision, Facts, Node, Outcome, Program, Then, Wanted, next_among,
+};
 use crate::STEP_MAX_BYTES;
-use crate::modules::Module;
+use crate::modules::{Module, is_partly_spoken, stops_at_any_digit};
 use crate::sound::{playlist, question};
+use crate::speech::{Pace, SpeechRequest};
 
-const PROMPTS: [&str; 3] = ["play", "sleep", "tts"];
+const PROMPTS: [&str; 4] = ["play", "say", "sleep", "tts"];
 
 /// Modules that can stand between a prompt and its collection.
 const SILENT: [&str; 6] =
@@ -63,6 +66,26 @@ pub(super) fn may_be_question(program: &Program, cursor: &Cursor) -> bool {
     false
 }
 
+/// The step after this prompt and those that the same digit skips, and whether it collects digits.
+pub(crate) fn after_prompts(program: &Program, first: &Node) -> Option<(u32, bool)> {
+    let is_skipped = |at: &Node| PROMPTS.contains(&at.module.as_str()) && stops_at_any_digit(at);
+    let mut index = first.child("_")?;
+    for _ in 0..PROMPTS_MAX {
+        let at = program.nodes.get(index as usize)?;
+        if !is_skipped(at) {
+            let collects = COLLECTORS.contains(&at.module.as_str()) && !takes_message(at);
+            return Some((index, collects && is_skipped(first)));
+        }
+        index = at.child("_")?;
+    }
+    None
+}
+
+/// Whether a call has heard a part of a text, and the rest is still to come.
+pub fn is_mid_speech(program: &Program, cursor: &Cursor) -> bool {
+    program.nodes.get(cursor.node as usize).is_some_and(|at| is_partly_spoken(at, &cursor.memory))
+}
+
 fn is_passed(module: &str) -> bool {
     PROMPTS.contains(&module) || SILENT.contains(&module) || OPAQUE.contains(&module)
 }
@@ -101,10 +124,18 @@ fn ask(
     let may_decide = |it: &dyn Module| is_passed(it.name()) || COLLECTORS.contains(&it.name());
     let (mut cursor, mut later, nothing) = (start.clone(), Vec::new(), Outcome::default());
     for _ in 0..PROMPTS_MAX {
+        if is_mid_speech(program, &cursor) {
+            return before_opaque((first, start), (later, cursor));
+        }
         let next = next_among(program, &cursor, &nothing, facts, may_decide, &mut Vec::new());
         let (step, at) = match next.then {
             Then::Run(step, at) if next.writes.is_empty() => (step, at),
-            look @ Then::Look(_) => return Some(look),
+            Then::Look(wanted) => {
+                return match without_waiting(wanted, facts) {
+                    Some(wanted) => Some(Then::Look(wanted)),
+                    None => before_opaque((first, start), (later, cursor)),
+                };
+            }
             _ => return None,
         };
         let node = program.nodes.get(at.node as usize)?;
@@ -131,7 +162,20 @@ fn ask(
     None
 }
 
-/// The prompts before an [`OPAQUE`] step, as one playback with the cursor of the last.
+/// What to look up for a later prompt. None if its text is still being rendered: the caller hears
+/// the prompts before it meanwhile.
+fn without_waiting(wanted: Vec<Wanted>, facts: &Facts) -> Option<Vec<Wanted>> {
+    let [Wanted::Speech(request @ SpeechRequest { pace: Pace::Start, .. })] = &wanted[..] else {
+        return Some(wanted);
+    };
+    let ahead = Wanted::Speech(SpeechRequest { pace: Pace::Ahead, ..request.clone() });
+    match facts.live.get(&ahead) {
+        None => Some(vec![ahead]),
+        Some(found) => found.iter().all(|(file, _)| !file.is_empty()).then_some(wanted),
+    }
+}
+
+/// The prompts before what cannot be decided yet, as one playback with the cursor of the last.
 fn before_opaque(
     (first, start): (&Application, &Cursor),
     (later, end): (Vec<String>, Cursor),
@@ -186,5 +230,8 @@ fn preceded(mut files: Vec<String>, read: Application) -> Option<Application> {
 /// A prompt that needs a step of its own. `fipple_step.lua` gives its digit to the next `read`.
 fn keeping_digit(prompt: &Application) -> Option<Application> {
     terminators(prompt)?;
-    Some(prompt.clone().with("fipple_barge_in", "true").with("playback_terminator_used", ""))
+    let keeping = prompt.clone().with("fipple_barge_in", "true");
+    // The later part of a text must not forget a digit that came just before it.
+    let is_continued = prompt.variables.iter().any(|(name, _)| name == "fipple_continued");
+    Some(keeping.with_some("playback_terminator_used", (!is_continued).then(String::new)))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::program::Fields;
+use crate::speech::SpeechRequest;
 
 /// Something in the account that a step has to know as it is at this moment.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,8 +49,8 @@ pub enum Wanted {
     /// The ticket for a stream of this call, of which this JSON object says the rest. Give it as
     /// the ID, unless the switch lacks the script.
     Ticket(String),
-    /// The engine and the voice for text to speech, if the operator has chosen them on the call's
-    /// switch. Give `ENGINE|VOICE` as the ID.
+    /// The switch's own speech engine, if it has one. Give `ENGINE|VOICE` as the ID, or else
+    /// [`FLITE`](crate::FLITE).
     Speaker,
     /// The steps with which a web server answers a request. This JSON object has the request's
     /// `uri`, `http_verb`, `format`, `timeout_ms` and `fields`. Give the first step, unless the
@@ -60,6 +61,42 @@ pub enum Wanted {
     /// The account and its ancestors. Give each one's document as `ID`, its limits as `ID/limits`
     /// and its fraud alarm as `ID/fraud-alarm`. Outbound calls are refused if an `ID` is missing.
     Accounts,
+    /// A text as audio. Give files on the call's switch as the IDs. If they say only its beginning,
+    /// the last has the byte at which they stop in the field `end`.
+    Speech(SpeechRequest),
+    /// The audio at this URL. Give files on the call's switch as the IDs.
+    Download(String),
+}
+
+impl Wanted {
+    /// Whether looking it up takes an engine or a download.
+    pub(super) fn is_rendered(&self) -> bool {
+        matches!(self, Self::Speech(_) | Self::Download(_))
+    }
+}
+
+/// Whether a digit has stopped the last prompt.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Interruption {
+    /// None has.
+    #[default]
+    None,
+    /// One has, and means nothing else.
+    Stopped,
+    /// One has, and the switch keeps it for the next question.
+    Answering,
+}
+
+impl Interruption {
+    /// Reads it from the channel's variables.
+    pub fn of_channel(variables: &BTreeMap<String, String>) -> Self {
+        let is_set = |name: &str| variables.get(name).is_some_and(|value| !value.is_empty());
+        match (is_set("playback_terminator_used"), is_set("fipple_barge_in")) {
+            (false, _) => Self::None,
+            (true, false) => Self::Stopped,
+            (true, true) => Self::Answering,
+        }
+    }
 }
 
 /// The caller, the time, and the current state of documents that people change during calls.
@@ -87,6 +124,9 @@ pub struct Facts {
     /// The channel variables that begin with [`PREFIX`](crate::PREFIX), without it. Only needed if
     /// [`uses_variables`](super::uses_variables) says so.
     pub variables: BTreeMap<String, String>,
+    /// Only needed if [`uses_variables`](super::uses_variables) or
+    /// [`is_mid_speech`](super::is_mid_speech) says so.
+    pub interruption: Interruption,
     /// The name of the switch that the call is on.
     pub switch: String,
     /// The folder on the switch for fipple's sounds and recordings.

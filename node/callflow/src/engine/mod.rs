@@ -25,12 +25,14 @@ use crate::dialplan::emergency_step;
 use crate::modules::{Module, Nature, module};
 use crate::policy::Verdict;
 
+pub(crate) use barge_in::after_prompts;
+pub use barge_in::is_mid_speech;
 pub use check::{program_finding, step_findings};
 pub use compile::Compiler;
 pub(crate) use cursor::FORWARDINGS_MAX;
 use cursor::HOPS_OF_FORWARDING;
 pub use cursor::{CURSOR_MAX_BYTES, Cursor, InvalidCursor, Route};
-pub use facts::{Facts, Wanted};
+pub use facts::{Facts, Interruption, Wanted};
 pub use outcome::Outcome;
 pub use plan::planned_after;
 pub use problems::{Problem, check, check_with_kinds, references};
@@ -175,7 +177,7 @@ pub struct Decision {
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
 pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
-    const USERS: [&str; 11] = [
+    const USERS: [&str; 12] = [
         "branch_variable",
         "collect_dtmf",
         "disa",
@@ -184,6 +186,7 @@ pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
         "pivot",
         "prepend_cid",
         "privacy",
+        "say",
         "set_cid",
         "set_variable",
         "set_variables",
@@ -230,7 +233,7 @@ fn drops_caller(decided: &Move, at: &Node) -> bool {
 
 /// Whether a step's first move leaves it, although it is not there to choose a branch.
 fn is_passed(decided: &Move, at: &Node) -> bool {
-    let leaves = matches!(decided, Move::Child(key) if key == "_");
+    let leaves = matches!(decided, Move::Child(key) if key == "_" || key == "failed");
     (leaves || matches!(decided, Move::Failed(_)))
         && module(&at.module).is_none_or(|module| module.nature(at) != Nature::Decides)
 }

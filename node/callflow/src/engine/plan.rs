@@ -25,7 +25,8 @@ pub fn planned_after(
     let mut facts = facts.clone();
     // Other facts, such as the answer of a web server, belong to one step.
     facts.live.retain(|wanted, _| {
-        matches!(wanted, Wanted::Document(_) | Wanted::Sound(_) | Wanted::HoldMusic(_))
+        wanted.is_rendered()
+            || matches!(wanted, Wanted::Document(_) | Wanted::Sound(_) | Wanted::HoldMusic(_))
     });
     while planned.len() < PLANNED_MAX {
         let (application, cursor) = planned.last().unwrap_or(step);

@@ -164,7 +164,11 @@ impl<'a> Turn<'a> {
 
     /// The policy's verdicts, or what [`Turn::look`] did not find in the facts.
     pub(crate) fn finish(self) -> Result<Vec<Verdict>, Vec<Wanted>> {
-        let missing = Vec::from_iter(self.missing.into_inner());
+        let mut missing = Vec::from_iter(self.missing.into_inner());
+        // The other facts may change the language, or show that the text is not needed.
+        if !missing.iter().all(Wanted::is_rendered) {
+            missing.retain(|wanted| !wanted.is_rendered());
+        }
         if missing.is_empty() { Ok(self.verdicts.into_inner()) } else { Err(missing) }
     }
 }

@@ -8,8 +8,9 @@ use super::collect_dtmf::Question;
 use super::do_not_disturb::{caller, remember, say};
 use super::transfer::capture;
 use crate::engine::{Move, Turn, states};
+use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN, word};
-use crate::sound::{prompt, question};
+use crate::sound::question;
 
 /// The fewest and the most digits of a number to forward to, as in Kazoo.
 const DIGITS: std::ops::RangeInclusive<usize> = 3..=20;

@@ -8,8 +8,9 @@ use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::pins::{self, TRIES, Verdict};
 use crate::engine::{Application, Fields, Move, Stored, Turn, Wanted, states};
+use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN, id_of, ignored};
-use crate::sound::{prompt, question};
+use crate::sound::question;
 use crate::text::is_plain;
 
 /// The longest PIN, in digits, and how long to wait for the first digit, in milliseconds.

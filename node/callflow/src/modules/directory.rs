@@ -8,9 +8,10 @@ use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::voicemail::greeting_of;
 use crate::engine::{Move, Turn, Wanted, states};
+use crate::language::Sentence;
+use crate::prompts::{digits, prompt, sentence};
 use crate::schema::{Branch, Category, StepType, id_of};
-use crate::sound::{prompt, question};
-use crate::spoken::digits;
+use crate::sound::question;
 
 /// How often a caller may search.
 const TRIES: u64 = 3;
@@ -124,19 +125,18 @@ fn offer(turn: &Turn<'_>, one: &Match<'_>, state: State<'_>) -> Move {
     let mailbox = mailbox.map(|(id, fields)| Mailbox::new(id, fields));
     let mut files = match mailbox.and_then(|mailbox| greeting_of(turn, mailbox, Greeting::Name)) {
         Some(recorded) => vec![recorded],
-        None => spelled(one.user.first_name(), one.user.last_name()),
+        None => name(turn, &one.user.full_name()),
     };
-    files.push("directory/dir-at_extension.wav".to_owned());
-    files.extend(digits(one.extension));
+    files.extend(prompt(turn, "dir-at_extension"));
+    files.extend(digits(turn, one.extension));
     files.extend(prompt(turn, "dir-confirm_menu"));
     Move::run(Question::new(&question(files), 1, FIRST_KEY_MS).application(), state)
 }
 
-/// A name that nobody has recorded, letter by letter.
-fn spelled(first: &str, last: &str) -> Vec<String> {
-    let letters = first.chars().chain(last.chars()).take(LETTERS_MAX as usize).map(plain);
-    let letters = letters.filter(char::is_ascii_alphabetic);
-    letters.map(|letter| format!("ascii/{}.wav", u32::from(letter))).collect()
+/// A name that nobody has recorded. Without an engine, it is spelled.
+fn name(turn: &Turn<'_>, name: &str) -> Vec<String> {
+    let letters = name.chars().map(plain).filter(char::is_ascii_alphabetic);
+    sentence(turn, Sentence::Name(name, &String::from_iter(letters.take(LETTERS_MAX as usize))))
 }
 
 fn by_first_name(directory: model::Directory<'_>) -> bool {

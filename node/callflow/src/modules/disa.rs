@@ -12,10 +12,11 @@ use super::{Module, PREFIX, Problem};
 use crate::caller::{CID_NAME, CID_NUMBER, Caller};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Node, Turn, Wanted, states};
+use crate::prompts::prompt;
 use crate::schema::{
     Branch, Category, Form, Kind, Preset, StepType, either, flag, ignored, integer,
 };
-use crate::sound::{prompt, question};
+use crate::sound::question;
 use crate::text::value;
 
 /// Ten seconds of dial tone, which the first key stops.

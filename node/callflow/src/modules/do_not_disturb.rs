@@ -6,8 +6,9 @@ use serde_json::json;
 
 use super::Module;
 use crate::engine::{Application, Move, Stored, Turn, states};
+use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN, Target, text, word};
-use crate::sound::{playlist, prompt};
+use crate::sound::playlist;
 
 static DO_NOT_DISTURB_STEP: StepType = StepType {
     name: "do_not_disturb",

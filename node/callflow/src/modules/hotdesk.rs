@@ -10,8 +10,9 @@ use super::collect_dtmf::Question;
 use super::do_not_disturb::{remember, say};
 use super::pins::{self, Entered, TRIES, Verdict};
 use crate::engine::{Fields, Move, Turn, Wanted, states};
+use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN, ignored, word};
-use crate::sound::{prompt, question};
+use crate::sound::question;
 
 /// The longest number or PIN, and how long to wait for the first digit, in milliseconds.
 const DIGITS_MAX: u64 = 15;

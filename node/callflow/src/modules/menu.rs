@@ -8,9 +8,10 @@ use super::do_not_disturb::say;
 use super::pins::Entered;
 use super::{Module, menu_greeting, record_greeting};
 use crate::engine::{Move, Turn, states};
+use crate::prompts::prompt;
 use crate::routing::pattern;
 use crate::schema::{Branch, BranchKeys, Category, StepType, Unit, id_of, integer};
-use crate::sound::{prompt, question, sound};
+use crate::sound::{question, sound};
 
 static MENU_STEP: StepType = StepType {
     name: "menu",

@@ -35,6 +35,7 @@ mod record_greeting;
 mod resources;
 mod response;
 mod ring_group;
+mod say;
 mod set_variables;
 mod sleep;
 mod stream;
@@ -46,18 +47,21 @@ mod user;
 mod view_tests;
 mod voicemail;
 
-use crate::engine::{Move, Node, Turn};
+use crate::engine::{Fields, Move, Node, Turn};
 use crate::schema::StepType;
+use crate::speech::Utterance;
 
 pub use caller_list::LIST_ENTRIES;
 pub use conference::{has_conference_number, room_name};
 pub(crate) use pivot::twiml_problem;
+pub(crate) use play::stops_at_any_digit;
 pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
 pub(crate) use queue::{longest_wait, wait_arguments};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
 pub(crate) use ring_group::MEMBER_TYPE;
 pub use set_variables::PREFIX;
+pub(crate) use tts::is_partly_spoken;
 pub use voicemail::MESSAGE;
 
 /// Where in a step a fault is, and what to do.
@@ -153,6 +157,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &resources::Resources("resources"),
     &response::Response,
     &ring_group::RingGroup,
+    &say::Say,
     &caller_id::SetCid,
     &set_variables::SetVariable,
     &set_variables::SetVariables,
@@ -168,4 +173,13 @@ pub(crate) static MODULES: &[&dyn Module] = &[
 /// The module with this name.
 pub(crate) fn module(name: &str) -> Option<&'static dyn Module> {
     MODULES.iter().find(|module| module.name() == name).copied()
+}
+
+/// What an engine has to say for a step, in an account with the `usual` language.
+pub(crate) fn step_text(module: &str, data: &Fields, usual: Option<&str>) -> Option<Utterance> {
+    match module {
+        "tts" => tts::of_settings(data, usual),
+        "say" => say::of_settings(data, usual),
+        _ => None,
+    }
 }

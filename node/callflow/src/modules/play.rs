@@ -1,12 +1,15 @@
-//! `play`: plays a media of the account, a tone or silence.
+//! `play`: plays a media of the account, a URL, a tone or silence.
 
-use fipple_model::{List, view};
+use fipple_model::{List, Media, view};
 
 use super::Module;
 use super::answer::answer;
-use crate::engine::{Application, Fields, Last, Move, Turn};
-use crate::schema::{Category, Field, Kind, Preset, StepType, THEN, flag, integer, list, text};
-use crate::sound::sound;
+use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted};
+use crate::prompts::prompt;
+use crate::schema::{
+    Branch, Category, Field, Kind, Preset, StepType, advice, flag, integer, list, text,
+};
+use crate::sound::{is_url, playlist, sound};
 
 /// The most repetitions. Nobody listens to more.
 const LOOPS_MAX: u64 = 1_000;
@@ -24,22 +27,32 @@ pub(super) const TERMINATORS: Field = list(
     &Kind::Word(KEYS),
 );
 
+/// The branches of a step whose audio may be unavailable.
+pub(super) const OR_FAILED: &[Branch] =
+    &[Branch { key: "_", label: "Then" }, Branch { key: FAILED, label: "It cannot be played" }];
+pub(super) const FAILED: &str = "failed";
+
 static PLAY_STEP: StepType = StepType {
     name: "play",
     label: "Play a greeting",
     about: "Plays audio until it ends or a digit is pressed",
     category: Category::Talk,
     settings: &[
-        text("id", "Greeting", "A media document, or a tone such as `tone_stream://%(500,0,440)`")
-            .refers_to("media")
-            .required(),
+        text(
+            "id",
+            "Greeting",
+            "Media, an HTTP URL, or a tone such as `tone_stream://%(500,0,440)`",
+        )
+        .refers_to("media")
+        .advised(advice::media_or_url)
+        .required(),
         LOOPS,
         ENDLESS,
         TERMINATORS,
         flag("answer", "Answer first", "Otherwise it plays as early media")
             .assumes(Preset::Flag(true)),
     ],
-    branches: THEN,
+    branches: OR_FAILED,
     keys: None,
 };
 
@@ -51,6 +64,12 @@ view! {
         /// The keys that stop it; any key if unset.
         terminators: Option<List<'a, &'a str>> = "terminators";
         written_terminators: Option<&'a serde_json::Value> = "terminators";
+    }
+}
+
+impl Settings<'_> {
+    pub(super) fn repeats(self) -> bool {
+        self.is_endless() || self.loops() > 1
     }
 }
 
@@ -66,7 +85,12 @@ impl Module for Play {
         if turn.is_in(Last::Played) {
             return Move::next();
         }
-        let Some(file) = sound(turn, turn.node.id()) else { return Move::next() };
+        let id = turn.node.id();
+        let Some(file) = (if is_url(id) { download(turn, id) } else { sound(turn, id) }) else {
+            let is_typed = || turn.media(id, None).is_some_and(|media| Media(media).is_typed());
+            let has_failed = is_url(id) || turn.node.children.contains_key(FAILED) || is_typed();
+            return if has_failed { fail(turn) } else { Move::next() };
+        };
         // A call that is not answered may hear nothing: some carriers cut early sound.
         if Settings(data).answers()
             && let Some(answer) = answer(turn, Last::Answered)
@@ -81,8 +105,32 @@ impl Module for Play {
     }
 }
 
+fn download(turn: &Turn<'_>, url: &str) -> Option<String> {
+    let files = turn.look(Wanted::Download(url.to_owned())).iter().map(|(file, _)| file.clone());
+    Some(Vec::from_iter(files)).filter(|files| !files.is_empty()).map(|files| playlist(&files))
+}
+
+/// Takes the branch `failed`. Without one, the caller hears an apology instead of nothing.
+pub(super) fn fail(turn: &Turn<'_>) -> Move {
+    if turn.lacks_facts() || turn.node.children.contains_key(FAILED) {
+        return Move::Child(FAILED.to_owned());
+    }
+    let apology = playlist(&prompt(turn, "play-failed"));
+    let answer = answer(turn, Last::Answered).filter(|_| Settings(turn.data).answers());
+    answer.unwrap_or_else(|| play(fipple_model::no_fields(), apology))
+}
+
+/// Whether a prompt has the default `terminators`.
+pub(crate) fn stops_at_any_digit(step: &Node) -> bool {
+    Settings(&step.data).written_terminators().is_none()
+}
+
 /// Plays a sound as the settings of a step say, and remembers `played`.
 pub(super) fn play(data: &Fields, file: String) -> Move {
+    Move::run(playback(data, file), Last::Played)
+}
+
+pub(super) fn playback(data: &Fields, file: String) -> Application {
     let terminators = Settings(data).terminators();
     let keys: String = terminators.unwrap_or_default().filter(|key| is_key(key)).collect();
     let keys = match keys.as_str() {
@@ -95,7 +143,7 @@ pub(super) fn play(data: &Fields, file: String) -> Move {
         1 => Application::new("playback", file),
         loops => Application::new("loop_playback", format!("+{loops} {file}")),
     };
-    Move::run(application.with("playback_terminators", keys), Last::Played)
+    application.with("playback_terminators", keys)
 }
 
 /// Whether this is one key of a phone.

@@ -5,9 +5,10 @@ use fipple_model::{RecordingRule, words};
 use super::Module;
 use super::answer::answer;
 use crate::engine::{Application, Move, Turn, states};
+use crate::prompts::prompt;
 use crate::recording::script;
 use crate::schema::{Category, Preset, StepType, THEN, Unit, flag, ignored, integer, word};
-use crate::sound::{folder, playlist, prompt};
+use crate::sound::{folder, playlist};
 use crate::text::is_plain;
 
 /// A channel variable for each recording: this name and the step, with the path of the file. The

@@ -8,8 +8,8 @@ use super::answer::answer;
 use super::do_not_disturb::say;
 use super::voicemail::{folder_of, make_folder, menu, record};
 use crate::engine::{Move, Stored, Turn, states};
+use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN};
-use crate::sound::prompt;
 use crate::time::{GREGORIAN_1970_S, local_time};
 
 /// How long a greeting can be, in seconds. Callers do not listen for longer.

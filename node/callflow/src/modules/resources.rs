@@ -8,12 +8,13 @@ use crate::carriers::{NO_CREDIT, is_final};
 use crate::dial::Bridge;
 use crate::engine::{Application, Move, Turn, states, transferor};
 use crate::policy::{Actor, Call, Permit, Purpose, Verdict, ask};
+use crate::prompts::prompt;
 use crate::recording::Recording;
 use crate::schema::{
     ANY_TEXT, BranchKeys, Category, Preset, StepType, Target, UNANSWERED, Unit, flag, ignored,
     integer, list, text, word,
 };
-use crate::sound::{playlist, prompt, sound};
+use crate::sound::{playlist, sound};
 
 static RESOURCES_STEP: StepType = StepType {
     name: "resources",

@@ -3,6 +3,7 @@
 use fipple_model::{List, view, words};
 use serde_json::{Value, json};
 
+use super::answer::answer;
 use super::do_not_disturb::say;
 use super::{Module, Nature};
 use crate::engine::{Last, Move, Node, Turn};
@@ -77,10 +78,14 @@ impl Module for TemporalRoute {
             Some(Action::Reset) => ("temporal-marker_reset", Value::Null),
             None => return Move::Child(branch(turn).unwrap_or_else(|| "_".to_owned())),
         };
-        if !turn.is_first() {
+        if turn.is_in(Last::Answered) {
+            return say(turn, words, Last::Said);
+        } else if !turn.is_first() {
             return Move::next();
         }
-        Settings(turn.data).rules().fold(say(turn, words, Last::Said), |then, rule| {
+        // Unanswered, the phone would show the call as failed.
+        let first = answer(turn, Last::Answered).unwrap_or_else(|| say(turn, words, Last::Said));
+        Settings(turn.data).rules().fold(first, |then, rule| {
             then.after_writing(rule, json!({ "enabled": enabled, "enabled_until": null }))
         })
     }

@@ -3,9 +3,10 @@
 use fipple_message::{Message, message};
 use fipple_model::{is_media_id, name_meant};
 
+use crate::language::{is_prompt, language_tag};
 use crate::number::{NATIONAL_MIN, has_possible_length, normalized};
 use crate::routing::{NO_MATCH, pattern};
-use crate::sound::is_tone;
+use crate::sound::{is_tone, is_url};
 
 /// Returns what is wrong with a text, and what to do.
 pub type Advice = fn(&str) -> Option<Message>;
@@ -123,6 +124,29 @@ pub fn national_pattern(text: &str, country: &str) -> Option<Message> {
 pub fn media(text: &str) -> Option<Message> {
     (!is_media_id(text) && !is_tone(text))
         .then(|| message!("a URL or file cannot be played: upload it as media, and use its ID"))
+}
+
+/// For `play`, which also takes a URL.
+pub fn media_or_url(text: &str) -> Option<Message> {
+    (!is_url(text) && media(text).is_some())
+        .then(|| message!("a file cannot be played: upload it as media, or use an HTTP URL"))
+}
+
+/// For a language.
+pub fn language(text: &str) -> Option<Message> {
+    (text != "inherit" && language_tag(text).is_none())
+        .then(|| message!("{0} is not a language code: write it like de-de", text))
+}
+
+/// For the URL of a speech service, which everybody who reads the document sees.
+pub fn service_url(text: &str) -> Option<Message> {
+    let server = text.split('/').nth(2).unwrap_or_default();
+    server.contains('@').then(|| message!("a login in the URL is not sent: use `api_key`"))
+}
+
+/// For the prompt that a media replaces.
+pub fn prompt(text: &str) -> Option<Message> {
+    (!is_prompt(text)).then(|| message!("fipple has no prompt {0}, so this replaces none", text))
 }
 
 /// For music on hold, which cannot be a tone either.

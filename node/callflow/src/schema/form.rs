@@ -35,6 +35,8 @@ pub enum Form {
     Time,
     /// A MAC address, or nothing.
     Mac,
+    /// What fits [`Self::Url`] or [`Self::WebSocket`].
+    UrlOrWebSocket,
 }
 
 impl Form {
@@ -64,6 +66,10 @@ impl Form {
                     && !text.contains(|c: char| c.is_whitespace() || c.is_control())
             }),
             Self::WebSocket => text.is_empty() || crate::is_stream_url(text),
+            Self::UrlOrWebSocket => {
+                Self::WebSocket.fits(text)
+                    || Self::Url.fits(text) && super::advice::service_url(text).is_none()
+            }
             Self::Url => {
                 let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
                 rest.is_some_and(|rest| {
@@ -90,6 +96,9 @@ impl Form {
             Self::Mac => "a MAC address such as 80:5e:c0:12:34:56",
             Self::Url => "a URL that starts with http:// or https://",
             Self::WebSocket => "a URL that starts with ws:// or wss://, without a password",
+            Self::UrlOrWebSocket => {
+                "a URL that starts with http(s):// or ws(s)://, without a password"
+            }
             Self::Network => "an IP network such as 192.0.2.0/24",
         }
     }
@@ -110,6 +119,7 @@ impl Form {
             Self::Email => Some(r"^[^@\s]+@\S+$"),
             Self::Url => Some(r"^https?://\S+$"),
             Self::WebSocket => Some(r"^(wss?://\S+)?$"),
+            Self::UrlOrWebSocket => Some(r"^((https?|wss?)://\S+)?$"),
             _ => None,
         }
     }

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use fipple_callflow::Routing;
 use fipple_callflow::engine::{
-    Account, Application, Compiler, Cursor, Decision, Facts, Fields, Outcome, Program, Route, Then,
-    Wanted, Write, next, planned_after, uses_variables,
+    Account, Application, Compiler, Cursor, Decision, Facts, Fields, Interruption, Outcome,
+    Program, Route, Then, Wanted, Write, next, planned_after, uses_variables,
 };
+use fipple_callflow::{FLITE, Pace, Routing, SpeechRequest};
 use serde_json::{Value, json};
 
 /// One account, and the call.
@@ -134,7 +134,13 @@ impl World {
             Wanted::DefaultRoute => {
                 self.all("callflow", |one| fipple_model::Callflow(one).has_number("no_match"))
             }
-            Wanted::Speaker => Vec::new(),
+            Wanted::Speaker if self.documents.contains_key("no-flite") => Vec::new(),
+            Wanted::Speaker => vec![(FLITE.to_owned(), Fields::new())],
+            Wanted::Speech(request) => self.render(request),
+            Wanted::Download(url) => {
+                let name = url.rsplit('/').next().filter(|name| name.ends_with(".mp3"));
+                Vec::from_iter(name.map(|name| (format!("/downloads/{name}"), Fields::new())))
+            }
             // A document simulates a web server: it returns its `answer` if the request matches
             // `asked`.
             Wanted::Pivot(request) => {
@@ -156,6 +162,23 @@ impl World {
                 found.map(|id| (id.clone(), self.documents[&id].clone())).collect()
             }
         }
+    }
+
+    /// The document `engine` simulates one: its files are named by their texts. If it `is_slow`,
+    /// only the sentence that the caller waits for is ready.
+    fn render(
+        &self,
+        SpeechRequest { utterance, pace, .. }: &SpeechRequest,
+    ) -> Vec<(String, Fields)> {
+        let Some(engine) = self.documents.get("engine") else { return Vec::new() };
+        let (text, end) = match (engine.contains_key("is_slow"), pace) {
+            (true, Pace::Ahead) => return vec![Default::default()],
+            (true, Pace::Start) => utterance.sentences().remove(0),
+            _ => (utterance.clone(), utterance.text.len()),
+        };
+        let end = json!({ "end": (end < utterance.text.len()).then_some(end) });
+        let name = text.text.replace(' ', "_").replace('!', ".");
+        vec![(format!("/{}/{name}", text.language), end.as_object().unwrap().clone())]
     }
 
     /// Decides once, as a node does.
@@ -274,6 +297,12 @@ impl World {
             self.states.push(format!("{module} {:?}\n", position.memory));
             self.channel.extend(application.variables.iter().cloned());
             last = outcome(step as usize - 1, &application);
+            if application.name == "playback" && !last.digits.is_empty() {
+                self.channel.insert("playback_terminator_used".into(), last.digits.clone());
+            } else if application.name == "read" {
+                self.channel.remove("fipple_barge_in");
+            }
+            facts.interruption = Interruption::of_channel(&self.channel);
             facts.is_answered |= application.name == "answer" || last.was_answered();
             for (name, value) in &application.variables {
                 if let Some(name) = name.strip_prefix(fipple_callflow::PREFIX) {

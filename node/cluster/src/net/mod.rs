@@ -27,6 +27,7 @@ mod interfaces;
 pub mod isolated;
 mod locked;
 mod memory;
+pub mod piped;
 pub(crate) mod priority;
 #[cfg(unix)]
 pub mod process;
@@ -188,6 +189,15 @@ pub trait StoreThread: Send + Sync {
     /// # Errors
     /// As for [`StoreThread::run`].
     fn hash(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.run(job)
+    }
+
+    /// Queues a job that converts a few seconds of speech. A caller waits for it, so it waits for
+    /// no upload.
+    ///
+    /// # Errors
+    /// As for [`StoreThread::run`].
+    fn speak(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.run(job)
     }
 

@@ -236,6 +236,7 @@ struct SystemThreads {
     audio: JobThread,
     computing: JobThread,
     hashing: JobThread,
+    speaking: JobThread,
     service: SecondRuntime,
     sound: SecondRuntime,
     backup: SecondRuntime,
@@ -251,6 +252,7 @@ impl SystemThreads {
             audio: JobThread::start("fipple-files", Some(Priority::Store))?,
             computing: JobThread::start("fipple-compute", Some(Priority::Service))?,
             hashing: JobThread::start("fipple-hash", Some(Priority::Login))?,
+            speaking: JobThread::start("fipple-speech", None)?,
             service: SecondRuntime::new("fipple-service", Some(Priority::Service)),
             sound: SecondRuntime::new("fipple-sound", None),
             backup: SecondRuntime::new("fipple-backup", Some(Priority::Service)),
@@ -281,6 +283,10 @@ impl StoreThread for SystemThreads {
 
     fn hash(&self, job: StoreJob) -> Result<(), StoreJob> {
         self.hashing.run(job)
+    }
+
+    fn speak(&self, job: StoreJob) -> Result<(), StoreJob> {
+        self.speaking.run(job)
     }
 
     fn serve(&self, work: ServiceWork) {

@@ -23,6 +23,8 @@ mod messages;
 mod openapi;
 mod phones;
 mod routes;
+#[cfg(feature = "server")]
+mod speech;
 mod state;
 pub mod support;
 mod switches;

@@ -80,6 +80,7 @@ fn of_servers() -> Vec<Route> {
         super::calls::streams::routes(),
         super::accounts::allowed_addresses::routes(),
         super::messages::faxes::routes(),
+        super::speech::routes(),
         super::data::document_history::routes(),
         super::data::backup_schedule::routes(),
         super::data::erasures::routes(),

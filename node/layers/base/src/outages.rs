@@ -31,6 +31,12 @@ pub enum Kind {
     /// A program that gets a stream.
     Program,
     Pivot,
+    /// A speech service, or the local engine.
+    Speech,
+    /// The same service, when it transcribes.
+    Transcription,
+    /// The server of a URL in `play`.
+    Audio,
     /// An SMSC that is bound, and refuses what it is sent.
     Smsc,
     /// An SMSC whose PDUs are refused. Each may have been a message, so one is enough.

@@ -28,6 +28,7 @@ pub mod rates;
 pub mod records;
 pub mod routing;
 pub mod sip_health;
+pub mod speech;
 mod start;
 pub mod stream_ticket;
 pub mod tie_lines;

@@ -25,6 +25,7 @@ use super::rates::Rates;
 use super::records::Records;
 use super::routing::{Expiry, Router};
 use super::sip_health::{Health, Monitor};
+use super::speech::Speech;
 use super::tie_lines::Ties;
 use super::webhook_events::{Announcer, LiveCalls};
 
@@ -47,6 +48,7 @@ pub struct Pbx {
     pub router: Arc<Router>,
     pub routes: Routes,
     pub sounds: Sounds,
+    pub speech: Speech,
 }
 
 impl Pbx {
@@ -66,12 +68,14 @@ impl Pbx {
         let events = Events::new(host, documents.clone());
         let announcer = Announcer::new(documents.clone(), log.clone());
         let rates = Rates::new(host.clone(), documents.clone());
+        let accounts = Accounts::new(host.clone(), documents.clone(), node);
+        let speech = accounts.speech().clone();
         let router = Arc::new(Router::new(
             host.clone(),
             documents.clone(),
             carriers.clone(),
             rates.clone(),
-            sounds.clone(),
+            (sounds.clone(), speech.clone()),
             events.clone(),
             announcer.clone(),
         ));
@@ -81,7 +85,7 @@ impl Pbx {
         records.correct_with(catalog.clone(), retention.clone());
         let routes = Routes::new(catalog.clone());
         let pbx = Self {
-            accounts: Accounts::new(host.clone(), documents.clone(), node),
+            accounts,
             directory: Directory::new(documents.clone(), routes.clone()),
             provisioning: Provisioning::new(host.clone(), documents.clone()),
             outages: Default::default(),
@@ -97,6 +101,7 @@ impl Pbx {
             router,
             routes,
             sounds,
+            speech,
         };
         pbx.serve_switches(host, node);
         pbx

@@ -36,6 +36,8 @@ pub mod reachability;
 #[cfg(feature = "server")]
 pub mod sms;
 pub mod sound_nodes;
+#[cfg(feature = "server")]
+pub mod speech;
 mod standby;
 mod start;
 mod stewards;

@@ -15,6 +15,7 @@ use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, MemberState, Role};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Audio, Fields, SendRequest};
+use fipple_protocol::NodeId;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
 use fipple_store::journal::{Entry, Kind, Log};
 use ring::digest::{SHA256, digest};
@@ -31,13 +32,17 @@ const TURN_S: u64 = 600;
 /// A database and one of its documents.
 pub(crate) type DocumentId = (String, String);
 
-/// What `notify` can say, what the IDs of such documents begin with, and what becomes of them.
-const REQUESTS: [(&str, &str, Kind); 4] = [
-    ("fax", "fax-", Kind::Mail),
-    ("email", "message-", Kind::Mail),
-    ("recovery", "recovery-", Kind::Mail),
+/// What `notify` says about a message whose email is sent, and whose transcript is still missing.
+pub(crate) const TRANSCRIPT: &str = "transcript";
+
+/// What `notify` can say, what the IDs of such documents begin with, and what is sent for them.
+const REQUESTS: [(&str, &str, Option<Kind>); 5] = [
+    ("fax", "fax-", Some(Kind::Mail)),
+    ("email", "message-", Some(Kind::Mail)),
+    (TRANSCRIPT, "message-", None),
+    ("recovery", "recovery-", Some(Kind::Mail)),
     // Releases without a log write a document for each event.
-    ("webhook", "webhook-event-", Kind::Event),
+    ("webhook", "webhook-event-", Some(Kind::Event)),
 ];
 
 /// Work that comes before a document is sent.
@@ -45,6 +50,9 @@ const REQUESTS: [(&str, &str, Kind); 4] = [
 pub(crate) trait Preparation: Send + Sync {
     /// Whether nothing is left to do. Otherwise it begins the work, and changes the document later.
     async fn is_ready(&self, place: &DocumentId, fields: &Fields) -> Result<bool, Error>;
+
+    /// What `notify` is to say once the document is sent, if some of the work is left.
+    fn afterward(&self, fields: &Fields) -> Option<&'static str>;
 }
 
 /// The documents, the log, and who puts what into it.
@@ -93,16 +101,15 @@ impl Outbox {
         self.write(Write::new(database.to_owned(), document.to_owned(), Edit::Patch(change))).await
     }
 
-    async fn write(&self, write: Write) -> Result<(), Error> {
+    pub(crate) async fn write(&self, write: Write) -> Result<(), Error> {
         match self.documents.write(write).await {
             Err(Error::Documents(fipple_crdt::Error::NotFound { .. })) => Ok(()),
             written => written.map(drop),
         }
     }
 
-    /// Whether it is this node's turn. Those that live and keep the account take turns, in an order
-    /// on which all nodes agree.
-    fn is_mine(&self, (database, document): &DocumentId, fields: &Fields) -> bool {
+    /// The full members that live and keep a database, in an order on which all nodes agree.
+    pub(crate) fn order_for(&self, database: &str, document: &str) -> Vec<NodeId> {
         let keepers = self.documents.keepers(database);
         let members = self.cluster.members().borrow().clone();
         let able = members.all.values().filter(|member| {
@@ -114,6 +121,12 @@ impl Outbox {
         able.sort_by_cached_key(|node| {
             digest(&SHA256, &[document.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
         });
+        able
+    }
+
+    /// Whether it is this node's turn.
+    fn is_mine(&self, (database, document): &DocumentId, fields: &Fields) -> bool {
+        let mut able = self.order_for(database, document);
         let left_s = SendRequest(fields).timestamp();
         let now_s = self.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
         let turn = (now_s.saturating_sub(left_s) / TURN_S) as usize;
@@ -202,6 +215,12 @@ impl Outbox {
                 return Ok(false);
             }
         }
+        let Some(kind) = kind else {
+            return self
+                .change(database, document, json!({ NOTIFY_INDEX: null }))
+                .await
+                .map(|()| true);
+        };
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let content = match kind {
             Kind::Event => {
@@ -215,7 +234,8 @@ impl Outbox {
         if *kind == Kind::Event {
             self.write(Write::new(database.clone(), document.clone(), Edit::Delete)).await?;
         } else {
-            self.change(database, document, json!({ NOTIFY_INDEX: null })).await?;
+            let left = preparations.iter().find_map(|it| it.afterward(&fields));
+            self.change(database, document, json!({ NOTIFY_INDEX: left })).await?;
         }
         Ok(true)
     }

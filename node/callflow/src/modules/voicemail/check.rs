@@ -7,7 +7,7 @@ use super::super::do_not_disturb::{remember, say};
 use super::State::Done;
 use super::{TRIES, ask_for_number, listen, mailbox, named, numbered};
 use crate::engine::{Move, Turn, Wanted, states};
-use crate::sound::prompt;
+use crate::prompts::prompt;
 
 /// How long a mailbox stays closed to others than its owner's phones after too many wrong PINs, in
 /// seconds. Trying all PINs of four digits then takes five weeks.

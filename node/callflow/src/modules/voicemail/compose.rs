@@ -8,8 +8,8 @@ use super::super::do_not_disturb::say;
 use super::State::Done;
 use super::{MESSAGE, check, folder_of, make_folder, menu, named, record};
 use crate::engine::{Move, Turn, states};
-use crate::sound::prompt;
-use crate::spoken;
+use crate::language::Sentence;
+use crate::prompts::{prompt, sentence};
 
 /// How many messages a mailbox takes, as in Kazoo.
 const MESSAGES_MAX: u64 = 100;
@@ -123,13 +123,8 @@ fn greeting(turn: &Turn<'_>, mailbox: Mailbox<'_>, is_busy: bool) -> Vec<String>
     {
         return vec![greeting];
     }
-    let mut files = match own(Greeting::Name) {
-        Some(name) => vec![name],
-        None => {
-            let number = spoken::digits(mailbox.number());
-            prompt(turn, "vm-person").into_iter().chain(number).collect()
-        }
-    };
-    files.extend(prompt(turn, "vm-not_available"));
-    files
+    match own(Greeting::Name) {
+        Some(name) => [vec![name], prompt(turn, "vm-not_available")].concat(),
+        None => sentence(turn, Sentence::Absent(mailbox.number())),
+    }
 }

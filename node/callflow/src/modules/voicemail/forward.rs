@@ -5,7 +5,7 @@ use fipple_model::Mailbox;
 use super::listen::{self, PlayedMessage, play_again, play_next};
 use super::{ask_for_number, folder_of, make_folder, menu, numbered, record};
 use crate::engine::{Move, Turn, states};
-use crate::sound::prompt;
+use crate::prompts::prompt;
 
 /// How long an introduction can be, in seconds: it only says why.
 const INTRODUCTION_MAX_S: u64 = 120;

@@ -8,8 +8,10 @@ use super::State::Done;
 use super::{TRIES, forward, mailbox, menu, settings};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Stored, Turn, Wanted, fields_after, states};
-use crate::sound::{file, has_recording, prompt, recording};
-use crate::spoken;
+use crate::language::Sentence;
+use crate::prompts::{digits, prompt, sentence};
+use crate::sound::{file, has_recording, recording};
+use crate::time::{GREGORIAN_1970_S, Moment};
 
 /// The folder of a message, and what this call has done with it.
 const FOLDER: &str = "folder";
@@ -74,14 +76,12 @@ fn heard(turn: &Turn<'_>, list: Folder) -> String {
 /// Says how many messages there are.
 pub(super) fn arrive(turn: &Turn<'_>, mailbox: &str) -> Move {
     let mut files = Vec::new();
-    for list in [Folder::New, Folder::Saved] {
-        let count = messages(turn, mailbox, list).len();
-        if count > 0 {
-            files.extend(if files.is_empty() { prompt(turn, "vm-you_have") } else { Vec::new() });
-            files.extend(spoken::count(count));
-            files.extend(prompt(turn, &format!("vm-{}", list.word())));
-            files.extend(prompt(turn, if count == 1 { "vm-message" } else { "vm-messages" }));
-        }
+    let [new, saved] = [Folder::New, Folder::Saved].map(|it| messages(turn, mailbox, it).len());
+    if new > 0 {
+        files.extend(sentence(turn, Sentence::NewMessages(new as u64)));
+    }
+    if saved > 0 {
+        files.extend(sentence(turn, Sentence::SavedMessages(saved as u64)));
     }
     if files.is_empty() {
         files = prompt(turn, "vm-no_messages");
@@ -142,19 +142,27 @@ fn play(
         return main_menu(turn, mailbox_id, files, 1);
     };
     files.extend(file(turn, Message(message).introduction()));
-    let caller: Vec<_> = spoken::digits(Message(message).caller_number()).collect();
+    let caller = digits(turn, Message(message).caller_number());
     if !caller.is_empty() {
         files.extend(prompt(turn, "vm-message_from"));
         files.extend(caller);
     }
     let usual = turn.program.account.timezone.as_str();
     let timezone = mailbox(turn, mailbox_id).map_or(usual, |mailbox| mailbox.timezone(usual));
-    files.extend(spoken::received(turn, *time, timezone));
+    files.extend(received(turn, *time, timezone));
     files.extend(recording(turn, message));
     files.extend(prompt(turn, "vm-message_menu"));
     let is_deleted = Message(message).folder() == Folder::Deleted;
     let place = PlayedMessage { mailbox: mailbox_id, list, is_deleted, time: *time, message: id };
     menu(files, State::Played(place))
+}
+
+/// When a message was left, in Gregorian seconds.
+fn received(turn: &Turn<'_>, gregorian_s: u64, zone: &str) -> Vec<String> {
+    let left_ms = gregorian_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
+    let moments = Moment::new(left_ms, zone).zip(Moment::new(turn.facts.now_ms, zone));
+    let Some((left, now)) = moments.filter(|_| left_ms > 0) else { return Vec::new() };
+    sentence(turn, Sentence::Received(left.date(), left.time(), now.date()))
 }
 
 /// Plays the next older message of the list.

@@ -7,7 +7,7 @@ use super::super::do_not_disturb::say;
 use super::State::Done;
 use super::{TRIES, ask_for_number, folder_of, listen, mailbox, make_folder, record};
 use crate::engine::{Move, Turn, states};
-use crate::sound::prompt;
+use crate::prompts::prompt;
 
 /// How long a greeting can be, in seconds: callers wait for the beep.
 const GREETING_MAX_S: u64 = 120;

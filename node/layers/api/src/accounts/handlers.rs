@@ -295,7 +295,7 @@ async fn create_with_id(
     let mut fields = if id.is_some() { request.optional_fields()? } else { request.fields()? };
     derived::remove(kind, &mut fields);
     if kind.name == "media" {
-        speech::take_text(&request.state, &Map::new(), &mut fields).await?;
+        speech::take_text(request, (&Map::new(), Edit::Replace), &mut fields).await?;
     }
     let welcome = Welcome::wanted(request, kind, &mut fields).await?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
@@ -387,7 +387,7 @@ async fn change_at(
     derived::remove(place.kind, &mut fields);
     if place.kind.name == "media" {
         let before = accounts.stored(request.rights()?, place).await?;
-        speech::take_text(&request.state, &before, &mut fields).await?;
+        speech::take_text(request, (&before, edit), &mut fields).await?;
     }
     let fields = secrets::hide_unchanged(request, place, fields).await?;
     let changed = accounts.change(&requester, request.rights()?, place, edit, fields, expected);

@@ -74,6 +74,12 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
     let (account, user) =
         (Account::new(&session.account, &account), User::new(&session.subject, &user));
     let language = Party { device: None, user: Some(user), account }.language();
+    #[cfg(feature = "server")]
+    let transcribes = state.server.speech.transcribes(&session.account).await?;
+    #[cfg(not(feature = "server"))]
+    let transcribes = None;
+    let transcription =
+        json!({ "available": transcribes.is_some(), "default": transcribes == Some(true) });
     Ok(json!({
         "account_id": session.account,
         "account_name": account.name(),
@@ -86,9 +92,7 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
         "is_reseller": session.is_admin,
         "reseller_id": account.reseller_id(),
         "is_master_account": false,
-        "capabilities": {
-            "voicemail": { "transcription": { "available": false, "default": false } },
-        },
+        "capabilities": { "voicemail": { "transcription": transcription } },
     }))
 }
 

@@ -2,7 +2,8 @@
 //! keep the login, so the console's routes ask for the password. Kazoo's clients cannot send it:
 //! there, the old address is told.
 
-use fipple_model::{Fields, User};
+use fipple_callflow::language::Language;
+use fipple_model::{Fields, Party, User, no_fields};
 use fipple_pbx::accounts::types::USER;
 use fipple_pbx::accounts::{Caller, Edit, Place, Rights, Session};
 use fipple_store::documents::HIDDEN;
@@ -15,8 +16,9 @@ use crate::http::outcome::Failure;
 pub(crate) struct LoginChange<'a> {
     pub(crate) session: &'a Session,
     old_address: Option<String>,
-    /// What it changes, for the email.
+    /// What it changes, as an entry of the language files.
     what: &'static str,
+    language: &'static Language,
 }
 
 impl<'a> LoginChange<'a> {
@@ -37,23 +39,26 @@ impl<'a> LoginChange<'a> {
         let is_new_address =
             (edit == Edit::Replace || new.has_email_field()) && new.email() != old.email();
         let what = match (new.password().is_some_and(|it| it != HIDDEN), is_new_address) {
-            (true, true) => "password and email address",
+            (true, true) => "password_and_email_address",
             (true, false) => "password",
-            (false, true) => "email address",
+            (false, true) => "email_address",
             (false, false) => return Ok(None),
         };
-        Ok(Some(Self { session, old_address: old.email().map(str::to_owned), what }))
+        let account = Place::of_account(place.account);
+        let account = request.state.accounts.stored(&Rights::All, account).await?;
+        let language = Party::of(no_fields(), Some(&stored), &account).language();
+        let (old_address, language) =
+            (old.email().map(str::to_owned), Language::or_english(language));
+        Ok(Some(Self { session, old_address, what, language }))
     }
 
     /// Emails the old address, once the change is made.
     pub(super) async fn report(self, request: &AccountRequest) -> Result<(), Failure> {
-        let Self { session, old_address: Some(to), what } = self else { return Ok(()) };
-        let text = format!(
-            "Somebody who was logged in to the phone system as {} has changed that login's {what}, \
-             from the address {}.\n\nIf it was not you, tell your administrator at once.\n",
-            session.name, request.address
-        );
-        let subject = format!("New {what} for your phone system login");
+        let Self { session, old_address: Some(to), what, language } = self else { return Ok(()) };
+        let (what, address) = (language.email(what), request.address.to_string());
+        let values = [("username", &*session.name), ("what", &what), ("address", &address)];
+        let subject = language.filled("login_changed.subject", &values);
+        let text = language.filled("login_changed.text", &values);
         let content = [("to", to), ("subject", subject), ("text", text)];
         let content = Fields::from_iter(content.map(|(name, it)| (name.to_owned(), it.into())));
         let (log, now_ms) = (&request.state.log, request.state.log.now_ms());

@@ -1,28 +1,36 @@
-//! Media that have a text instead of a recording.
+//! Typed greetings: media that have a text instead of a recording.
 
 use axum::http::StatusCode;
 use fipple_model::{Fields, Media};
+use fipple_pbx::accounts::Edit;
 use serde_json::Value;
 
+use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 use crate::switches::broadcast::ask_all;
 
-/// Lets a new text in what a client sends replace the recording of the media. `before` is empty for
-/// a new one.
+/// Lets a new text in what a client sends replace the media's audio. `before` is empty for a new
+/// one.
 pub(crate) async fn take_text(
-    state: &ApiState,
-    before: &Fields,
+    request: &AccountRequest,
+    (before, edit): (&Fields, Edit),
     sent: &mut Fields,
 ) -> Result<(), Failure> {
+    #[cfg(feature = "server")]
+    if crate::speech::greetings::render(request, (before, edit), sent).await? {
+        return Ok(());
+    }
+    #[cfg(not(feature = "server"))]
+    let _ = edit;
     if Media(before).gets_new_text(Media(sent)) {
-        check_switches(state).await?;
+        check_switches(&request.state).await?;
         sent.extend(["sound", "path"].map(|name| (name.to_owned(), Value::Null)));
     }
     Ok(())
 }
 
-/// Fails if a switch cannot speak: its callers would hear silence.
+/// Without an engine on the node, each switch needs its own.
 async fn check_switches(state: &ApiState) -> Result<(), Failure> {
     let switches_that_say = async |command: &str, words: &str| -> Vec<String> {
         let answers = ask_all(state, command).await.into_iter();
@@ -34,9 +42,10 @@ async fn check_switches(state: &ApiState) -> Result<(), Failure> {
     let Some(switch) = without_flite.iter().find(|switch| without_other.contains(switch)) else {
         return Ok(());
     };
-    let message = format!(
-        "The switch {switch} cannot speak texts. Upload a recording, or ask the operator to load \
-         mod_flite there."
+    let message = fipple_base::message!(
+        "Neither this node nor switch {0} has a speech engine. Upload a recording, or ask the \
+         operator for a speech service.",
+        switch
     );
-    Err(Failure::new(StatusCode::CONFLICT, "no_speech", message))
+    Err(Failure::coded(StatusCode::CONFLICT, "no_speech", message))
 }

@@ -148,6 +148,14 @@ impl SwitchStore<'_> {
         Ok(Features(self.api(Features::QUESTION.to_owned()).await?).has(wanted))
     }
 
+    /// Whether the switch has loaded a module.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn has_module(&self, name: &str) -> Result<bool, Refusal> {
+        Ok(self.api(format!("module_exists {name}")).await?.trim() == "true")
+    }
+
     /// Whether the switch has a file or folder.
     ///
     /// # Errors
@@ -202,6 +210,10 @@ impl Link for SwitchStore<'_> {
             Response::Refused(refusal) => Err(refusal),
             other => Err(Refusal::SwitchRefused { reply: format!("{other:?}") }),
         }
+    }
+
+    fn is_urgent(&self) -> bool {
+        true
     }
 }
 

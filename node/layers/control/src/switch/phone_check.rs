@@ -19,7 +19,7 @@ use super::step_check::steps;
 use super::{SwitchConfig, mend};
 
 /// The modules that phones use, and what happens without them.
-const MODULES: [(&str, Verdict, &str); 10] = [
+const MODULES: [(&str, Verdict, &str); 9] = [
     ("mod_sofia", Verdict::Missing, "the switch speaks no SIP"),
     ("mod_dialplan_xml", Verdict::Missing, "no call gets to fipple"),
     ("mod_dptools", Verdict::Missing, "the switch cannot answer or connect calls"),
@@ -29,7 +29,6 @@ const MODULES: [(&str, Verdict, &str); 10] = [
     ("mod_valet_parking", Verdict::Advice, "callflows cannot use `park`"),
     ("mod_fifo", Verdict::Advice, "callflows cannot use queues"),
     ("mod_say_en", Verdict::Advice, "mailboxes and parking places cannot say numbers"),
-    ("mod_flite", Verdict::Advice, "text to speech does not work, unless `tts_engine` is set"),
 ];
 
 /// The switch's replies about its setup for phones.

@@ -4,11 +4,14 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_cluster::{PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT};
-use fipple_model::{CallForward, Device, Document, Fields, Queue, Trunk};
+use fipple_callflow::is_url;
+use fipple_cluster::{PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT};
+use fipple_model::{CallForward, Device, Document, Fields, Mailbox, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
+use super::types::{CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
+use crate::speech::unsupported_step;
 
 fn mac_of(device: &Fields) -> Option<String> {
     mac(Device::new("", device).mac_address()?)
@@ -38,6 +41,12 @@ fn recent_settings(kind: &str, fields: &Fields) -> Vec<&'static str> {
     all.iter().filter_map(|(field, is_set)| is_set.then_some(*field)).collect()
 }
 
+/// Older nodes only transcribe over a WebSocket.
+fn new_transcription_service(before: &Fields, after: &Fields) -> bool {
+    let [old, new] = [before, after].map(|it| Mailbox::new("", it).transcription_url());
+    new != old && new.is_some_and(is_url)
+}
+
 impl Accounts {
     /// A default in the schema would change existing trunks too.
     pub(super) fn filter_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
@@ -46,6 +55,14 @@ impl Accounts {
         {
             fields.entry("filter_headers").or_insert(true.into());
         }
+    }
+
+    /// Refuses a new use of speech while a member has none.
+    pub(super) fn check_speech_format(&self, path: &str) -> Result<(), Rejection> {
+        let behind = self.documents().members_behind(SPEECH_FORMAT);
+        let Some(node) = behind.first() else { return Ok(()) };
+        let why = message!("start or upgrade node {0} first: it would ignore this setting", node);
+        Err(Rejection::Invalid(Problems::coded(path, "invalid", why)))
     }
 
     pub(super) async fn check_effects(
@@ -82,6 +99,15 @@ impl Accounts {
             let why =
                 message!("start or upgrade node {0} first: it would ignore this setting", node);
             return refuse(field, "invalid", why);
+        }
+        let needs_speech = match place.kind.name {
+            CALLFLOW => unsupported_step(before, after),
+            SPEECH => Some("url".to_owned()).filter(|_| before.is_empty()),
+            "vmbox" => new_transcription_service(before, after).then(|| "transcription_url".into()),
+            _ => None,
+        };
+        if let Some(path) = needs_speech {
+            self.check_speech_format(&path)?;
         }
         if place.kind.name == "resource" {
             let [old, new] = [before, after].map(|fields| Trunk::new("", fields));

@@ -43,7 +43,9 @@ fn sample(kind: &Kind, number: usize) -> Value {
     match kind {
         Kind::Text { form: Form::Email, .. } => json!(format!("a{number}@example.com")),
         Kind::Text { form: Form::Url, .. } => json!(format!("https://example.com/{number}")),
-        Kind::Text { form: Form::WebSocket, .. } => json!(format!("wss://example.com/{number}")),
+        Kind::Text { form: Form::WebSocket | Form::UrlOrWebSocket, .. } => {
+            json!(format!("wss://example.com/{number}"))
+        }
         Kind::Text { min, .. } => json!(format!("{number}{}", "x".repeat(*min))),
         Kind::Word(words) => json!(words[number % words.len()]),
         Kind::Integer { min, .. } => json!(min + number as i64),

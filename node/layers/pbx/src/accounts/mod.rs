@@ -115,6 +115,7 @@ pub struct Accounts {
 struct Inner {
     host: Host,
     documents: Documents,
+    speech: crate::speech::Speech,
     keys: Mutex<credentials::Keys>,
     rates: Mutex<rate_limits::Rates>,
     feeds: Shares,
@@ -153,6 +154,7 @@ impl Accounts {
     pub fn new(host: Host, documents: Documents, node: NodeId) -> Self {
         let inner = Inner {
             host,
+            speech: crate::speech::Speech::new(documents.clone()),
             documents,
             keys: Mutex::default(),
             rates: Mutex::default(),
@@ -172,6 +174,10 @@ impl Accounts {
 
     fn documents(&self) -> &Documents {
         &self.inner.documents
+    }
+
+    pub(crate) fn speech(&self) -> &crate::speech::Speech {
+        &self.inner.speech
     }
 
     /// The Unix time in milliseconds.

@@ -79,7 +79,9 @@ fn sample(kind: &Kind) -> Value {
         Kind::Text { form: Form::Timezone, .. } => json!("Europe/Vienna"),
         Kind::Text { form: Form::Mac, .. } => json!("80:5e:c0:12:34:56"),
         Kind::Text { form: Form::Network, .. } => json!("192.0.2.0/24"),
-        Kind::Text { form: Form::WebSocket, .. } => json!("wss://speech.example"),
+        Kind::Text { form: Form::WebSocket | Form::UrlOrWebSocket, .. } => {
+            json!("wss://speech.example")
+        }
         Kind::Text { .. } => json!("24680"),
         Kind::Word(words) => json!(words.last()),
         Kind::Integer { max, .. } => json!(max),

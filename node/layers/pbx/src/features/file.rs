@@ -6,7 +6,7 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::number::normalized;
-use fipple_callflow::{Roster, hold_music, queue_name};
+use fipple_callflow::{Roster, hold_music, queue_name, switch_prompts};
 use fipple_model::{Callflow, Device, Trunk, User};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
@@ -31,13 +31,20 @@ impl Features {
     pub(super) async fn file(&self, switch: &Attached<'_>, id: &str) -> Result<File, Error> {
         let is_alone = self.routes.catalog.preference(id).order(None).len() < 2;
         let queues: Vec<_> = self.all(id, "queue").await?.into_keys().collect();
-        if is_alone && queues.is_empty() {
+        if is_alone && queues.is_empty() && self.all(id, "conference").await?.is_empty() {
             return Ok(File::default());
         }
-        let (account, devices) = (self.router.account(id).await?, self.all(id, "device").await?);
+        let account = self.router.account(id).await?;
         let mut facts = Facts { switch: switch.name.to_owned(), ..Facts::default() };
         facts.sounds.clone_from(&switch.sounds);
+        let prompts = |facts: &Facts| switch_prompts(&account, !queues.is_empty(), facts);
+        let prompts = prompt_lines(self.router.settle(&account, &mut facts, prompts).await?);
+        if is_alone && queues.is_empty() && prompts.is_empty() {
+            return Ok(File::default());
+        }
+        let devices = self.all(id, "device").await?;
         let mut lines = vec![format!("realm {}", account.realm)];
+        lines.extend(prompts);
         if !is_alone {
             lines.extend(self.switches(switch.name, &account, &devices).await?);
         }
@@ -119,6 +126,12 @@ impl Features {
 
 fn line(key: &str, words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     words.into_iter().fold(key.to_owned(), |line, word| line + " " + word.as_ref())
+}
+
+/// The prompts that are more than stock files.
+fn prompt_lines(prompts: Vec<(String, Vec<String>)>) -> Vec<String> {
+    let own = prompts.into_iter().filter(|(_, files)| files.iter().any(|it| it.starts_with('/')));
+    own.map(|(name, files)| line(&format!("prompt {name}"), files)).collect()
 }
 
 /// The devices that have logged in to a queue, or whose user may.

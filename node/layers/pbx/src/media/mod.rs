@@ -56,6 +56,7 @@ use self::disk::SoundDisk;
 pub(crate) use self::measuring::Length;
 pub use self::others::examples;
 use self::others::{Answer, Message, Question};
+pub(crate) use self::script::path_of_copy;
 pub use self::spreading::AudioCopies;
 pub use self::uploading::Refused;
 pub use self::wav::{seconds, telephone_sound};

@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 use super::placing::{PAUSE_FACTOR, Pace};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds, script};
+use crate::speech::SPOKEN;
 
 const IS_ROUTER: bool = !cfg!(feature = "server");
 
@@ -145,12 +146,15 @@ impl Sounds {
         room.map_or(BUDGET_BYTES, |room| BUDGET_BYTES.min(room.free_bytes / 4))
     }
 
-    /// All media, the shortest first, and then the site's messages, the newest first.
+    /// Media, rendered texts (each the shortest first) and the site's messages, the newest first.
     async fn files_for(&self, switch: &str, database: &str) -> Result<Vec<File>, Error> {
         let (mut files, mut messages) = (Vec::new(), BTreeSet::new());
         self.for_each(database, "media", |_, media| files.extend(File::of(database, media)))
             .await?;
         files.sort_by_key(|file| file.bytes);
+        let media = files.len();
+        self.for_each(database, SPOKEN, |_, text| files.extend(File::of(database, text))).await?;
+        files[media..].sort_by_key(|file| file.bytes);
         let remote = self.remote_mailboxes(switch, database).await?;
         self.for_each(database, "message", |_, fields| {
             let message = Message(fields);

@@ -32,6 +32,12 @@ pub(super) fn copy_of(hash: &str) -> String {
     format!("fipple-{hash}.wav")
 }
 
+/// Its path, beside the switch's folder for fipple's recordings. None if the hash is not one.
+pub(crate) fn path_of_copy(folder: &str, hash: &str) -> Option<String> {
+    let recordings = folder.strip_suffix("fipple")?;
+    super::SoundId::new("", hash).map(|_| format!("{recordings}{}", copy_of(hash)))
+}
+
 /// The name under which the script finds a recording: the account, the mailbox and the file. None
 /// if the path cannot be part of a command.
 pub(super) fn name_of(path: &str) -> Option<String> {

@@ -1,9 +1,10 @@
 //! Takes the sound files that people upload.
 
-use fipple_base::Error;
-use fipple_base::fair_share::Who;
+use fipple_base::fair_share::{Share, Who};
 use fipple_base::hex::to_hex;
 use fipple_base::message::Message;
+use fipple_base::{Error, message};
+use fipple_cluster::net::{StoreJob, StoreThread};
 use fipple_model::{Account, Audio};
 use fipple_store::documents::{SOUND_INDEX, database_of};
 use ring::digest::{SHA256, digest};
@@ -13,7 +14,7 @@ use tokio::sync::oneshot;
 use super::Sounds;
 
 /// The kinds of documents that have recordings.
-const KINDS: [&str; 4] = ["message", "media", "recording", "fax"];
+const KINDS: [&str; 5] = ["message", "media", "recording", "fax", crate::speech::SPOKEN];
 
 const BYTES_IN_MB: u64 = 1_000_000;
 
@@ -28,6 +29,17 @@ pub enum Refused {
     Failed(Error),
 }
 
+impl Refused {
+    /// The reason, for where no client gets it as a response.
+    pub fn message(&self) -> Message {
+        match self {
+            Self::Unreadable(why) => message!("the node cannot use the sound file: {0}", why),
+            Self::Full(limit) => message!("the account has used its {0} MB for audio", limit),
+            Self::Failed(error) => error.message(),
+        }
+    }
+}
+
 impl From<Error> for Refused {
     fn from(error: Error) -> Self {
         Self::Failed(error)
@@ -36,15 +48,29 @@ impl From<Error> for Refused {
 
 impl Sounds {
     /// Converts a file on a thread of its own. Accounts take turns.
-    async fn converted(&self, account: &str, file: Vec<u8>) -> Result<Vec<u8>, Refused> {
+    pub async fn converted(&self, account: &str, file: Vec<u8>) -> Result<Vec<u8>, Refused> {
         let turn = self.inner.converting.turn(Who::Account(account.to_owned())).await;
+        self.convert_on(StoreThread::compute, file, Some(turn)).await
+    }
+
+    /// Converts a few seconds of speech, for which a caller waits.
+    pub async fn converted_at_once(&self, file: Vec<u8>) -> Result<Vec<u8>, Refused> {
+        self.convert_on(StoreThread::speak, file, None).await
+    }
+
+    async fn convert_on(
+        &self,
+        queue: fn(&(dyn StoreThread + 'static), StoreJob) -> Result<(), StoreJob>,
+        file: Vec<u8>,
+        turn: Option<Share>,
+    ) -> Result<Vec<u8>, Refused> {
         let (done, converted) = oneshot::channel();
         let job = Box::new(move || {
             // The client may have gone.
             let _ = done.send(convert(file));
             drop(turn);
         });
-        self.inner.host.store_thread.compute(job).map_err(|_| Error::StoreBusy)?;
+        queue(&*self.inner.host.store_thread, job).map_err(|_| Error::StoreBusy)?;
         // The decoder may panic at a file that is made for it.
         let converted = converted.await.unwrap_or_else(|_| Err("it is damaged".into()));
         converted.map_err(Refused::Unreadable)

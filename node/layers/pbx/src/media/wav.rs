@@ -72,13 +72,20 @@ impl<'a> Layout<'a> {
 
 /// The same recording with half as many bytes, for the way to a switch: as on the telephone. Files
 /// with anything but one channel of 16-bit samples stay as they are.
-pub(super) fn compressed(file: Vec<u8>) -> Vec<u8> {
+pub fn compressed(file: Vec<u8>) -> Vec<u8> {
     let Some((rate, samples)) = samples(&file) else { return file };
     let sound: Vec<u8> = samples
         .chunks_exact(2)
         .map(|sample| mulaw(i16::from_le_bytes([sample[0], sample[1]])))
         .collect();
     write(MULAW, 1, rate, &sound)
+}
+
+/// A file of 16-bit samples with silence at its end.
+pub fn padded(file: Vec<u8>, silence_ms: u32) -> Vec<u8> {
+    let Some((rate, samples)) = samples(&file) else { return file };
+    let silence = vec![0; (rate / 1_000 * silence_ms) as usize * 2];
+    write(PCM, 2, rate, &[samples, &silence].concat())
 }
 
 /// A file with one channel of these samples, so many a second.

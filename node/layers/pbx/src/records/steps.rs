@@ -121,6 +121,10 @@ pub(crate) enum Step {
     PivotFailed { url: String, reason: String, codes: Codes },
     /// The steps that it sent have a fault.
     Warning { path: String, text: String, codes: Codes },
+    /// The preferred engine did not render a text, or one of fipple's prompts.
+    SpeechFailed { reason: String, codes: Codes, is_prompt: bool, has_fallback: bool },
+    /// The audio of a `play` step could not be fetched. The URL has neither a login nor a query.
+    DownloadFailed { url: String, reason: String, codes: Codes },
     /// Another node went on with it.
     Takeover { node: String, former: String },
     /// No node controlled it, so the switch sent it to the fallback.

@@ -126,8 +126,10 @@ impl Router {
                     for one in wanted {
                         let found = match &one {
                             Wanted::Pivot(_) => return Ok(run.waiting_in("pivot")),
-                            // Without a ticket, a stream would take its failure branch.
-                            Wanted::Ticket(_) => vec![Default::default()],
+                            // Without these, a step would take its failure branch.
+                            Wanted::Ticket(_) | Wanted::Speech(_) | Wanted::Download(_) => {
+                                vec![("-".to_owned(), Default::default())]
+                            }
                             one => self.look(account, one, None).await?,
                         };
                         facts.live.insert(one, found);

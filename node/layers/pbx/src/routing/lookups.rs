@@ -19,13 +19,18 @@ use crate::media::SoundId;
 use crate::rates::Found;
 use crate::stream_ticket::seal;
 
-/// How long phones wait to ring while new hold music is copied to their switch. The copying then
-/// continues for later calls.
-const HOLD_MUSIC_WAIT: Duration = Duration::from_millis(500);
+/// How long phones wait to ring while new hold music or a prompt is copied to their switch. The
+/// copying then continues for later calls.
+pub(super) const BEFORE_RINGING_WAIT: Duration = Duration::from_millis(500);
 
 impl Router {
     /// The path of a recording's copy on a switch, if there is one.
-    async fn copy_of(&self, account: &Account, hash: &str, switch: &str) -> Vec<(String, Fields)> {
+    pub(super) async fn copy_of(
+        &self,
+        account: &Account,
+        hash: &str,
+        switch: &str,
+    ) -> Vec<(String, Fields)> {
         let Some(sound) = SoundId::new(&database_of(&account.id), hash) else { return Vec::new() };
         let path = self.sounds.place(switch, &sound).await;
         path.map(|path| (path, Fields::new())).into_iter().collect()
@@ -50,6 +55,9 @@ impl Router {
             for one in wanted {
                 let found = match &one {
                     Wanted::Sound(hash) => self.copy_of(account, hash, &facts.switch).await,
+                    Wanted::Speech(text) => {
+                        self.stored_speech(account, text, &facts.sounds).await?
+                    }
                     _ => self.look(account, &one, None).await?,
                 };
                 facts.live.insert(one, found);
@@ -86,7 +94,7 @@ impl Router {
             Wanted::Sound(hash) => self.copy_of(account, hash, &call.channel.switch).await,
             Wanted::HoldMusic(hash) => {
                 let copy = self.copy_of(account, hash, &call.channel.switch);
-                timeout(HOLD_MUSIC_WAIT, copy).await.unwrap_or_default()
+                timeout(BEFORE_RINGING_WAIT, copy).await.unwrap_or_default()
             }
             Wanted::Variable(name) if name == Privacy::VARIABLE => {
                 let all = call.switch.variables("").await?;
@@ -102,11 +110,7 @@ impl Router {
                 ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
             }
             Wanted::Speaker => {
-                let switch = &call.switch;
-                let speaker = match switch.global("tts_engine").await? {
-                    engine if engine.is_empty() || engine.starts_with("-ERR") => None,
-                    engine => Some(format!("{engine}|{}", switch.global("tts_voice").await?)),
-                };
+                let speaker = super::speaking::speaker(call).await?;
                 speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
             }
             #[cfg(not(feature = "server"))]
@@ -163,6 +167,8 @@ impl Router {
             | Wanted::Variable(_)
             | Wanted::Ticket(_)
             | Wanted::Speaker
+            | Wanted::Speech(_)
+            | Wanted::Download(_)
             | Wanted::Pivot(_) => {
                 let Some(call) = call else { return Ok(Vec::new()) };
                 return self.look_at_call(account, wanted, call).await;

@@ -2,8 +2,8 @@
 //!
 //! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
 //! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
-//! `pivot` asks web servers. The decision itself is made by [`fipple_callflow::engine`], also for a
-//! `dry_run`.
+//! `pivot` asks web servers, and `speaking` finds the audio for texts. The decision itself is made
+//! by [`fipple_callflow::engine`], also for a `dry_run`.
 
 mod arrival;
 mod blacklists;
@@ -22,6 +22,7 @@ mod planted;
 mod programs;
 mod selection;
 mod skipped;
+mod speaking;
 mod voices;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,11 +36,11 @@ pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
 use fipple_callflow::engine::{
-    Account, Application, Cursor, Decision, Facts, Fields, Node, Outcome, Program, Route, Then,
-    Write, explain, planned_after, uses_variables,
+    Account, Application, Cursor, Decision, Facts, Fields, Interruption, Node, Outcome, Program,
+    Route, Then, Write, explain, is_mid_speech, planned_after, uses_variables,
 };
 use fipple_callflow::policy::Verdict;
-use fipple_callflow::{PREFIX, Routing, user_of};
+use fipple_callflow::{PREFIX, Routing, texts_after, user_of};
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
 use fipple_crdt::Error::{Storage, WritesRefused};
@@ -63,6 +64,7 @@ use crate::events::Events;
 use crate::media::Sounds;
 use crate::rates::Rates;
 use crate::records::steps::{NOTE_VARIABLE, Note, USER};
+use crate::speech::Speech;
 use crate::webhook_events::Announcer;
 
 /// How often a decision may ask for more documents. A step needs two or three rounds: a group, its
@@ -82,6 +84,7 @@ pub struct Router {
     pub chains: Chains,
     rates: Rates,
     sounds: Sounds,
+    speech: Speech,
     events: Events,
     announcer: Announcer,
     host: Host,
@@ -104,7 +107,7 @@ impl Router {
         documents: Documents,
         carriers: Carriers,
         rates: Rates,
-        sounds: Sounds,
+        (sounds, speech): (Sounds, Speech),
         events: Events,
         announcer: Announcer,
     ) -> Self {
@@ -117,6 +120,7 @@ impl Router {
             carriers,
             rates,
             sounds,
+            speech,
             events,
             announcer,
             programs,
@@ -228,6 +232,7 @@ impl Router {
         };
         let mut result = result_of(&program, &cursor, &outcome);
         let mut facts = self.facts(call, &program, &cursor).await?;
+        let mut is_pivots = false;
         for _ in 0..LOOKS_MAX {
             let decision = decide(&program, &cursor, &outcome, &facts);
             let Some((Decision { writes, then, passed }, verdicts)) = decision else { break };
@@ -255,6 +260,10 @@ impl Router {
                         .filter(|step| !skipped::is_among(&result.remarks, step))
                         .map_or("", Node::id)
                         .to_owned();
+                    // Only now, because the engine has to render the caller's first text first.
+                    if let Some(renderer) = self.speech.renderer().filter(|_| is_pivots) {
+                        renderer.prepare(&program.account.id, texts_after(&program, next.node));
+                    }
                     let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
@@ -281,7 +290,7 @@ impl Router {
                         Some(position) => position,
                         None => break,
                     };
-                    outcome = Outcome::default();
+                    (outcome, is_pivots) = (Outcome::default(), true);
                 }
                 Then::Look(wanted) => {
                     for one in wanted {
@@ -294,7 +303,12 @@ impl Router {
                             facts.live.insert(one, Vec::from_iter(found));
                             continue;
                         }
-                        let found = self.look(&program.account, &one, Some(call)).await?;
+                        let (found, remark) = match self.audio(&program.account, &one, call).await?
+                        {
+                            Some(audio) => audio,
+                            None => (self.look(&program.account, &one, Some(call)).await?, None),
+                        };
+                        result.remarks.extend(remark.filter(|it| !result.remarks.contains(it)));
                         facts.live.insert(one, found);
                     }
                 }
@@ -323,7 +337,7 @@ impl Router {
         let may_have_forms = !call.origin.actor.is_empty()
             && call.origin.device.is_empty()
             && !number.starts_with('+');
-        let all = match uses_variables || may_have_forms {
+        let all = match uses_variables || may_have_forms || is_mid_speech(program, cursor) {
             true => call.switch.variables("").await?,
             false => BTreeMap::new(),
         };
@@ -333,6 +347,7 @@ impl Router {
                 Some(e164) => (e164.to_owned(), Some(number)),
                 None => (number, None),
             };
+        let interruption = Interruption::of_channel(&all);
         let variables = all
             .into_iter()
             .filter(|_| uses_variables)
@@ -349,6 +364,7 @@ impl Router {
             actor: Some(call.origin.actor.clone()).filter(|device| !device.is_empty()),
             is_answered: channel.answered_at_ms.is_some() || channel.state == "active",
             variables,
+            interruption,
             switch: channel.switch.clone(),
             sounds: self.folder(call).await?,
             context: PHONE_CONTEXT.to_owned(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
 use fipple_base::message;
 use fipple_base::message::Message;
@@ -22,10 +23,8 @@ use tokio::time::{Instant, timeout};
 use super::Router;
 use crate::records::steps::Step as Remark;
 
-/// How many warnings about an answer the timeline gets, and how many characters of a URL. They
-/// travel in a channel variable.
+/// How many warnings about an answer the timeline gets. They travel in a channel variable.
 const WARNINGS_MAX: usize = 3;
-const URL_MAX: usize = 200;
 
 /// How long an answer is kept after its request began: longer than any server may take.
 const KEPT_FOR: Duration = Duration::from_secs(15);
@@ -182,14 +181,6 @@ fn warnings(step: &Fields) -> Vec<Remark> {
     let found = if step.is_empty() { Vec::new() } else { flow_findings(step) };
     let first = found.into_iter().take(WARNINGS_MAX).map(|it| (it.path, it.message));
     first.map(|(path, it)| Remark::Warning { path, text: it.value, codes: it.codes }).collect()
-}
-
-/// Leaves out the login, and the query, which often has a token.
-fn without_credentials(url: &str) -> String {
-    let url = url.split(['?', '#']).next().unwrap_or_default();
-    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
-    let rest = rest.rsplit('@').next().unwrap_or_default();
-    scheme.chars().chain(rest.chars()).take(URL_MAX).collect()
 }
 
 /// Reads an answer. An empty one has no step, and ends the call.

@@ -45,7 +45,7 @@ impl Router {
                 return Some(Skip::MissingDocument);
             }
         }
-        ["play", "tts"].contains(&declared.name).then_some(Skip::NoAudio)
+        ["play", "say", "tts"].contains(&declared.name).then_some(Skip::NoAudio)
     }
 }
 

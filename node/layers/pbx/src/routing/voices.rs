@@ -1,7 +1,7 @@
 //! The languages in which a switch can speak to callers.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
@@ -25,60 +25,105 @@ const OFFERED: [(&str, &str); 9] = [
 /// How long a node remembers which sounds a switch has. People install them once.
 const REMEMBERED: Duration = Duration::from_secs(600);
 
-/// Accounts can name any language. Real ones name a few.
-const REMEMBERED_MAX: usize = 1_000;
+/// Accounts can name any language. Real ones name a few, and a pack has some 150 files in use.
+const REMEMBERED_MAX: usize = 2_000;
 
-/// A switch, its run and a language.
+/// A switch, its run, and a language or a file.
 type Key = (String, Option<u64>, String);
 
-/// The folders with the sounds of each language, as far as somebody has asked.
+/// Ends the folder of the switch's own language, which no call has to set.
+const OWN_LANGUAGE: &str = "/.";
+
+/// Where mod_sndfile looks for a file. Packs have a directory for each sample rate.
+const RATES: [&str; 5] = ["8000/", "", "16000/", "32000/", "48000/"];
+
+/// The folders with the sounds of each language and their files, as far as somebody has asked.
 #[derive(Debug, Default)]
 pub(super) struct Voices(Mutex<BTreeMap<Key, (Instant, Option<String>)>>);
 
 impl Voices {
-    /// The folder with the sounds of a language on the call's switch. None if the switch has none:
-    /// then callers hear the switch's own language.
+    /// The folder with the sounds of a language on the call's switch. None if the switch has none,
+    /// or speaks that language anyway.
     pub(super) async fn folder(
         &self,
         switch: &str,
         store: &SwitchStore<'_>,
         language: &str,
     ) -> Result<Option<String>, Refusal> {
+        let pack = self.pack(switch, store, language).await?;
+        Ok(pack.filter(|folder| !folder.ends_with(OWN_LANGUAGE)))
+    }
+
+    /// Whether the switch has all of these stock files in a language.
+    pub(super) async fn has_all(
+        &self,
+        switch: &str,
+        store: &SwitchStore<'_>,
+        language: &str,
+        files: &[String],
+    ) -> Result<bool, Refusal> {
+        let Some(pack) = self.pack(switch, store, language).await? else { return Ok(false) };
+        for (kind, name) in files.iter().filter_map(|file| file.split_once('/')) {
+            let find = async {
+                for path in RATES.map(|rate| format!("{pack}/{kind}/{rate}{name}")) {
+                    if store.has_file(&path).await? {
+                        return Ok(Some(path));
+                    }
+                }
+                Ok(None)
+            };
+            let key = (switch.to_owned(), store.run(), format!("{pack}/{kind}/{name}"));
+            if self.remembered(key, find).await?.is_none() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    async fn pack(
+        &self,
+        switch: &str,
+        store: &SwitchStore<'_>,
+        language: &str,
+    ) -> Result<Option<String>, Refusal> {
         let folders = folders(language);
-        if folders.is_empty() {
-            return Ok(None);
-        }
-        let key = (switch.to_owned(), store.run(), folders[0].clone());
-        let known = self.known().get(&key).cloned();
-        if let Some((_, folder)) = known.filter(|(since, _)| since.elapsed() < REMEMBERED) {
-            return Ok(folder);
-        }
-        let sounds = store.global("sounds_dir").await?;
-        let usual = store.global("sound_prefix").await?.to_ascii_lowercase();
-        let mut found = None;
-        for folder in folders {
-            let folder = format!("{sounds}/{folder}");
-            // The switch speaks the language already, with the voice that its operator has chosen.
-            if folder.rsplit_once('/').is_some_and(|(language, _)| {
-                usual.starts_with(&format!("{}/", language.to_ascii_lowercase()))
-            }) {
-                break;
+        let Some(first) = folders.first() else { return Ok(None) };
+        let find = async {
+            let sounds = store.global("sounds_dir").await?;
+            let usual = store.global("sound_prefix").await?;
+            for folder in folders.iter().map(|folder| format!("{sounds}/{folder}")) {
+                // The switch speaks the language already, with the voice that its operator chose.
+                if folder.rsplit_once('/').is_some_and(|(language, _)| {
+                    let language = format!("{}/", language.to_ascii_lowercase());
+                    usual.to_ascii_lowercase().starts_with(&language)
+                }) {
+                    return Ok(Some(usual + OWN_LANGUAGE));
+                }
+                if store.has_file(&format!("{folder}/voicemail")).await? {
+                    return Ok(Some(folder));
+                }
             }
-            if store.has_file(&format!("{folder}/voicemail")).await? {
-                found = Some(folder);
-                break;
-            }
+            Ok(None)
+        };
+        self.remembered((switch.to_owned(), store.run(), first.clone()), find).await
+    }
+
+    async fn remembered(
+        &self,
+        key: Key,
+        find: impl Future<Output = Result<Option<String>, Refusal>>,
+    ) -> Result<Option<String>, Refusal> {
+        let known = self.0.locked().get(&key).cloned();
+        if let Some((_, path)) = known.filter(|(since, _)| since.elapsed() < REMEMBERED) {
+            return Ok(path);
         }
-        let mut known = self.known();
+        let found = find.await?;
+        let mut known = self.0.locked();
         if known.len() >= REMEMBERED_MAX {
             known.clear();
         }
         known.insert(key, (Instant::now(), found.clone()));
         Ok(found)
-    }
-
-    fn known(&self) -> MutexGuard<'_, BTreeMap<Key, (Instant, Option<String>)>> {
-        self.0.locked()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Puts the legs and the steps of a call into the order in which things happened.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::message;
 use fipple_base::message::{Coded, Codes, Message};
@@ -211,6 +211,24 @@ fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Optio
             let text = message!("The pivot request to {0} fails: {1}", url, reason);
             ("pivot_failed", text, json!({ "url": url }))
         }
+        Step::SpeechFailed { reason, codes, is_prompt, has_fallback } => {
+            let reason = Message { value: reason, codes };
+            let text = match (has_fallback, is_prompt) {
+                (true, _) => {
+                    message!("The speech service fails, so the local engine speaks: {0}", reason)
+                }
+                (false, true) => {
+                    message!("A prompt cannot be rendered, so stock files play: {0}", reason)
+                }
+                (false, false) => message!("A text cannot be rendered: {0}", reason),
+            };
+            ("speech_failed", text, json!({}))
+        }
+        Step::DownloadFailed { url, reason, codes } => {
+            let reason = Message { value: reason, codes };
+            let text = message!("The audio at {0} cannot be played: {1}", url, reason);
+            ("download_failed", text, json!({ "url": url }))
+        }
         Step::Warning { path, text, codes } => {
             let text = Message { value: text, codes };
             let text = message!("The pivot's response has a mistake at {0}: {1}", path, text);
@@ -249,6 +267,12 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
         let own = own.filter(|step| !is_merge(call, step));
         moments.extend(own.filter_map(|step| of_step(step.clone(), &name, names)));
     }
+    // A step is decided again after it has answered, and a dialog has many prompts.
+    let mut failures = BTreeSet::new();
+    moments.retain(|it| {
+        let is_failure = ["speech_failed", "download_failed"].contains(&it.kind.as_str());
+        !is_failure || failures.insert(it.text.clone())
+    });
     let called = others.iter().filter(|other| other.leg.is_outbound());
     let called: Vec<_> = called.flat_map(|other| other.called(&moments)).collect();
     // A leg says better than the next step why nobody was reached, but not every attempt has one.

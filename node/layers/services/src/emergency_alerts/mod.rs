@@ -130,11 +130,10 @@ impl Alerts {
             let content = content.as_object().cloned().unwrap_or_default();
             Entry::new(&account, kind, id, self.log.now_ms(), content)
         };
-        let (name, timezone) = (office.account().name(), office.account().timezone());
         let emails: Vec<_> = recipients
             .iter()
             .map(|to| {
-                let email = alert::email(&alert, to, name, timezone);
+                let email = alert::email(&alert, to, office.account());
                 entry(Kind::Mail, format!("alert-{id}-{to}"), email)
             })
             .collect();

@@ -33,6 +33,28 @@ fn notice((Service { kind, account, name }, problem): (Service, Message)) -> Not
             "Its calls go on without its answer.",
             "Repair the server, or correct its URL in the callflow.",
         ),
+        Kind::Speech => Notice::new(
+            key("speech"),
+            match name.as_str() {
+                "" => message!("Texts cannot be rendered: {0}", problem),
+                name => message!("The speech engine {0} fails: {1}", name, problem),
+            },
+            "Rendered texts still play. For others, callers hear the local engine, English prompts \
+             or an apology.",
+            "Start the speech service, or correct its settings on the Speech page.",
+        ),
+        Kind::Transcription => Notice::new(
+            key("transcription"),
+            message!("The transcription service {0} fails: {1}", name, problem),
+            "Voicemail is emailed without its text. Each message is tried again for a day.",
+            "Start the speech service, or correct its settings on the Speech page.",
+        ),
+        Kind::Audio => Notice::new(
+            key("audio_url"),
+            message!("The audio at {0} cannot be played: {1}", name, problem),
+            "Its callers take the branch `failed`, or hear an apology.",
+            "Repair the server, or correct its URL in the callflow.",
+        ),
         Kind::Smsc => Notice::new(
             key("smsc_refusing"),
             message!("The SMSC of {0} refuses messages: {1}", name, problem),

@@ -2,23 +2,17 @@
 
 use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
-use fipple_callflow::local_time;
+use fipple_callflow::language::{Language, fill};
 use fipple_model::{Account, Audio, Folder, Mailbox as VoicemailBox, Message as Voicemail, User};
 use fipple_pbx::media::{SoundId, Sounds, seconds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use lettre::message::Mailbox;
 
-use super::letter::{File, Letter};
+use super::letter::{File, Letter, language_of};
 use super::mailer::Letters;
-use super::template::fill;
 use crate::outbox::Outbox;
 
-/// What an email says unless the account has its own words in `voicemail_email`.
-const SUBJECT: &str = "New message from {caller}";
-const TEXT: &str = "{caller} has left a message of {seconds} seconds in mailbox {mailbox} on \
-                    {time}.\n\nThe recording is attached.\n";
-
-/// What follows that text if the message has a transcript.
+/// What follows the usual text if the message has a transcript.
 const TRANSCRIPT: &str = "\n{transcript}\n";
 
 /// The emails about a new message, one for each receiver. None if nobody wants them.
@@ -44,7 +38,8 @@ pub(super) async fn letters(
         Some(id) => Some(sounds.read(&id).await?.ok_or_else(no_sound)?),
         None => None,
     };
-    let words = Words { account: Account::new(account_id, &account), mailbox, message };
+    let language = language_of(&account, &owner);
+    let words = Words { account: Account::new(account_id, &account), language, mailbox, message };
     let letters = receivers.into_iter().map(|to| words.email(to, sound.clone())).collect();
     let afterwards = mailbox.deletes_after_email().then(|| Folder::Deleted.patch().into());
     let shown_in = Some(mailbox.id.to_owned());
@@ -71,6 +66,7 @@ fn receivers(mailbox: VoicemailBox<'_>, owner: User<'_>) -> (Vec<Mailbox>, Vec<S
 /// What an email is about.
 struct Words<'a> {
     account: Account<'a>,
+    language: &'a Language,
     mailbox: VoicemailBox<'a>,
     message: Voicemail<'a>,
 }
@@ -79,9 +75,10 @@ impl Words<'_> {
     fn email(&self, receiver: Mailbox, sound: Option<Vec<u8>>) -> Letter {
         let own = self.account.voicemail_email();
         let length = sound.as_deref().and_then(seconds).unwrap_or(0);
-        let subject = self.fill(own.subject().unwrap_or(SUBJECT), length);
-        let usual =
-            [TEXT, if self.message.transcript().is_empty() { "" } else { TRANSCRIPT }].concat();
+        let [subject, usual] =
+            ["voicemail.subject", "voicemail.text"].map(|it| self.language.email(it));
+        let subject = self.fill(own.subject().unwrap_or(&subject), length);
+        let usual = usual + if self.message.transcript().is_empty() { "" } else { TRANSCRIPT };
         let text = self.fill(own.text().unwrap_or(&usual), length);
         let file =
             sound.map(|bytes| File { name: "message.wav", content_type: "audio/wav", bytes });
@@ -92,7 +89,7 @@ impl Words<'_> {
     fn fill(&self, template: &str, length_s: usize) -> String {
         let (name, number) = (self.message.caller_name(), self.message.caller_number());
         let caller = match (name, number) {
-            ("", "") => "Somebody".to_owned(),
+            ("", "") => self.language.email("somebody"),
             ("", one) | (one, "") => one.to_owned(),
             (name, number) if name == number => number.to_owned(),
             (name, number) => format!("{name} ({number})"),
@@ -102,9 +99,10 @@ impl Words<'_> {
             "caller" => Some(caller.clone()),
             "caller_name" => Some(name.to_owned()),
             "caller_number" => Some(number.to_owned()),
+            "length" => Some(self.language.counted("seconds", length_s as u64)),
             "mailbox" => Some(self.mailbox.number().to_owned()),
             "seconds" => Some(length_s.to_string()),
-            "time" => Some(local_time(self.message.timestamp(), zone)),
+            "time" => Some(self.language.written_time(self.message.timestamp(), zone)),
             "transcript" => Some(self.message.transcript().to_owned()),
             _ => None,
         })
@@ -131,11 +129,15 @@ mod tests {
         }));
         let words = Words {
             account: Account::new("", &account),
+            language: Language::or_english(None),
             mailbox: VoicemailBox::new("", &mailbox),
             message: Voicemail(&message),
         };
-        assert_eq!(words.fill(SUBJECT, 7), "New message from Ann {mailbox} (101)");
-        let text = words.fill(TEXT, 7);
+        assert_eq!(
+            words.fill(&words.language.email("voicemail.subject"), 7),
+            "New message from Ann {mailbox} (101)"
+        );
+        let text = words.fill(&words.language.email("voicemail.text"), 7);
         assert!(text.contains("of 7 seconds in mailbox 102 on 2024-11-28 09:00"), "{text}");
         assert_eq!(words.fill("{what} {caller_number", 7), "{what} {caller_number");
     }

@@ -2,31 +2,28 @@
 
 use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
-use fipple_callflow::local_time;
+use fipple_callflow::language::Language;
 use fipple_model::{Account, Audio, Fax, FaxStatus, User};
 use fipple_pbx::media::{SoundId, Sounds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 
-use super::letter::{File, Letter};
+use super::letter::{File, Letter, language_of};
 use super::mailer::Letters;
 use crate::outbox::Outbox;
 
 /// The subject and the text.
-fn words(fax: Fax<'_>, timezone: &str) -> (String, String) {
-    let (from, to) = (fax.from_number(), fax.to_number());
-    let pages = match fax.pages() {
-        1 => "1 page".to_owned(),
-        count => format!("{count} pages"),
-    };
-    let time = local_time(fax.timestamp(), timezone);
-    let body = format!("{from} has sent a fax of {pages} to {to} on {time}.\n");
-    match fax.status() {
-        Some(FaxStatus::Completed) => (format!("Fax from {from}"), body),
-        _ => {
-            let warning = format!("\nIt broke off, so pages may be missing: {}\n", fax.error());
-            (format!("Incomplete fax from {from}"), body + &warning)
-        }
-    }
+fn words(fax: Fax<'_>, language: &Language, timezone: &str) -> [String; 2] {
+    let pages = language.counted("pages", fax.pages());
+    let time = language.written_time(fax.timestamp(), timezone);
+    let values = [
+        ("from", fax.from_number()),
+        ("to", fax.to_number()),
+        ("pages", &pages),
+        ("time", &time),
+        ("error", fax.error()),
+    ];
+    let name = if fax.status() == Some(FaxStatus::Completed) { "fax" } else { "broken_fax" };
+    ["subject", "text"].map(|part| language.filled(&format!("{name}.{part}"), &values))
 }
 
 /// The emails about a fax, one for each receiver. None if nobody wants them.
@@ -51,7 +48,8 @@ pub(super) async fn letters(
         .await?;
     let pages = pages.ok_or_else(|| Problem::Later("no reachable node has the fax".into()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
-    let (subject, text) = words(fax, Account::new("", &account).timezone());
+    let [subject, text] =
+        words(fax, language_of(&account, &owner), Account::new("", &account).timezone());
     let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });
     let mut letters = Letters { shown_in: Some(document.to_owned()), ..Letters::default() };
     for address in all {

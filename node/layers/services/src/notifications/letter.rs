@@ -2,9 +2,16 @@
 
 use fipple_base::external::Problem;
 use fipple_base::message;
+use fipple_callflow::language::Language;
+use fipple_model::{Fields, Party, no_fields};
 use lettre::Message;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Attachment, Mailbox, MultiPart, SinglePart};
+
+/// The language of a user's emails: their own, or else the account's.
+pub(super) fn language_of(account: &Fields, user: &Fields) -> &'static Language {
+    Language::or_english(Party::of(no_fields(), Some(user), account).language())
+}
 
 pub(super) struct Letter {
     pub(super) receiver: Mailbox,

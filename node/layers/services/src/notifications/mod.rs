@@ -7,6 +7,5 @@ mod letter;
 mod mailer;
 mod recovery;
 mod smtp;
-mod template;
 
 pub use mailer::Mailer;

@@ -1,32 +1,15 @@
 //! Sends links for new passwords to new users, and to people who have forgotten theirs.
 
 use fipple_base::external::Problem;
+use fipple_callflow::language::fill;
 use fipple_model::{Account, PasswordReset, User};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use lettre::message::Mailbox;
 use serde_json::json;
 
-use super::letter::Letter;
+use super::letter::{Letter, language_of};
 use super::mailer::Letters;
-use super::template::fill;
 use crate::outbox::Outbox;
-
-/// What an email says unless the account has its own words in `recovery_email`.
-const SUBJECT: &str = "Your new password";
-const TEXT: &str = "Somebody has asked for a new password for {username} in {account}. To choose \
-                    one, open this link within an hour:\n\n{link}\n\nIf it was not you, do \
-                    nothing. Your password stays as it is.\n";
-
-/// What a new user gets.
-const WELCOME_SUBJECT: &str = "Your login for {account}";
-const WELCOME_TEXT: &str = "Your username in {account} is {username}. To choose a password, open \
-                            this link within an hour:\n\n{link}\n\nAfter that, ask for a new link \
-                            on the login page.\n";
-
-const INVITATION_TEXT: &str = "You have a login for the phone system of {account}. Your username \
-                               is {username}. To choose a password, open this link within three \
-                               days:\n\n{link}\n\nAfter that, choose \"Forgot your password?\" on \
-                               the login page.\n";
 
 /// The email with a link. None if the user has opened it already, or has no address.
 pub(super) async fn letters(
@@ -71,12 +54,14 @@ fn email(
         "username" => Some(user.username().unwrap_or_default().to_owned()),
         _ => None,
     };
-    let templates = match request.is_welcome() {
-        true if request.is_invitation() => [WELCOME_SUBJECT, INVITATION_TEXT],
-        true => [WELCOME_SUBJECT, WELCOME_TEXT],
-        false => [own.subject().unwrap_or(SUBJECT), own.text().unwrap_or(TEXT)],
+    let (name, subject, text) = match request.is_welcome() {
+        true if request.is_invitation() => ("invitation", None, None),
+        true => ("welcome", None, None),
+        false => ("recovery", own.subject(), own.text()),
     };
-    let [subject, text] = templates.map(|template| fill(template, value));
+    let language = language_of(account.fields, user.fields);
+    let [subject, text] = [("subject", subject), ("text", text)]
+        .map(|(part, own)| fill(own.unwrap_or(&language.email(&format!("{name}.{part}"))), value));
     Letter { receiver, subject, text, file: None }
 }
 

@@ -30,8 +30,9 @@ use crate::probes::Probes;
 use crate::purge::Purge;
 use crate::reachability::{self, Reachability};
 use crate::sms::{Inbox, Sms};
+use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
 use crate::stewards::{Bells, Stewards};
-use crate::streams::{Endpoint, Port, Transcriber};
+use crate::streams::{Endpoint, Port};
 use crate::trunk_certificates::TrunkCertificates;
 use crate::webhooks::WebClient;
 use crate::what_if::{CopyReporter, Failover};
@@ -40,6 +41,7 @@ use crate::what_if::{CopyReporter, Failover};
 #[derive(Default)]
 pub struct Machine {
     pub files: Paths,
+    pub speech_command: Option<SpeechCommand>,
     #[cfg(unix)]
     pub managed: Option<Managed>,
 }
@@ -58,6 +60,7 @@ pub struct Prepared {
     sms: Inbox,
     machines: Machines,
     stream_port: Option<Port>,
+    speech_command: Option<SpeechCommand>,
     ports: reachability::Inbox,
     #[cfg(unix)]
     remote_switches: RemoteSwitches,
@@ -111,6 +114,7 @@ impl Machine {
             sms: inboxes.subscribe(Topic::Texts, Inbox::default(), Inbox::receive),
             machines: inboxes.subscribe(Topic::Backup, machines, Machines::receive),
             stream_port,
+            speech_command: self.speech_command,
             #[cfg(unix)]
             remote_switches,
             #[cfg(unix)]
@@ -133,6 +137,7 @@ pub struct Server {
     pub purge: Purge,
     pub reachability: Reachability,
     pub sms: Sms,
+    pub speech: Synthesizer,
     #[cfg(unix)]
     pub local_switch: Option<LocalSwitch>,
     #[cfg(unix)]
@@ -172,6 +177,7 @@ impl Startup<'_> {
         let probes = self.probes(&stewards);
         Server {
             faxes: self.faxes(&outbox, &stewards),
+            speech: self.speech(&outbox, prepared.speech_command),
             fraud: self.fraud(&stewards),
             failover: self.failover(notices, copies, &credit, &probes, &reachability),
             sms,
@@ -256,6 +262,14 @@ impl Startup<'_> {
         tasks.start("outbox", (outbox.clone(), preparations), |(outbox, first)| outbox.run(first));
         self.check(pbx.router.outages().clone());
         outbox
+    }
+
+    fn speech(&self, outbox: &Outbox, command: Option<SpeechCommand>) -> Synthesizer {
+        let for_calls = Synthesizer::new(outbox.clone(), self.pbx.sounds.clone(), command);
+        let synthesizer = for_calls.for_background();
+        self.pbx.speech.render_by(Box::new(for_calls));
+        self.tasks.start("speech", synthesizer.clone(), Synthesizer::keep_storing);
+        synthesizer
     }
 
     fn streams(&mut self, port: Port, outbox: &Outbox) {

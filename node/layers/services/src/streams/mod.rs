@@ -15,4 +15,4 @@ mod stream;
 mod voicemail;
 
 pub(crate) use endpoint::{Endpoint, Port};
-pub(crate) use voicemail::Transcriber;
+pub(crate) use voicemail::transcribe_by_stream;

@@ -11,9 +11,9 @@ use fipple_cluster::net::Locked;
 use fipple_model::{Fields, Webhook};
 use fipple_pbx::routing::pivot::PivotClient;
 use fipple_store::documents::database_of;
-use hyper::StatusCode;
 use hyper::body::Bytes;
 use hyper::header::RETRY_AFTER;
+use hyper::{HeaderMap, StatusCode};
 use tokio::time::{Instant, timeout};
 
 use super::address::{Purpose, connect};
@@ -33,16 +33,24 @@ const KEPT_MAX: usize = 256;
 /// How much of other responses is read so that their connections can be kept.
 const READ_MAX_BYTES: usize = 64 * 1024;
 
-/// An account and its server. Another account may not be allowed to use the same connection.
-type Server = (String, Target);
+/// An account and its server, or one of the operator's. Another account may not be allowed to use
+/// the same connection.
+type Server = (Option<String>, Target);
 
 /// What a server answers.
-struct ServerResponse {
-    status: StatusCode,
-    /// How long it wants to be left alone.
-    pause: Option<Duration>,
+pub(crate) struct ServerResponse {
+    pub(crate) status: StatusCode,
+    pub(crate) headers: HeaderMap,
     /// None if it is too long, or breaks off.
-    body: Option<Bytes>,
+    pub(crate) body: Option<Bytes>,
+}
+
+/// How long a server wants to be left alone.
+fn pause(status: StatusCode, headers: &HeaderMap) -> Option<Duration> {
+    let asks_to_wait =
+        matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
+    let pause = headers.get(RETRY_AFTER).filter(|_| asks_to_wait)?;
+    pause.to_str().ok()?.parse().ok().map(Duration::from_secs)
 }
 
 /// Tells the servers of webhooks what has happened.
@@ -55,6 +63,10 @@ pub struct WebClient {
 impl WebClient {
     pub fn new(outbox: Outbox) -> Self {
         Self { outbox, idle: Mutex::default() }
+    }
+
+    pub(crate) fn outbox(&self) -> &Outbox {
+        &self.outbox
     }
 
     /// Sends an event to a webhook of an account.
@@ -80,10 +92,12 @@ impl WebClient {
             }
         }
         let max_bytes = if is_tax { tax_answer::ANSWER_MAX_BYTES } else { READ_MAX_BYTES };
-        let answer =
-            timeout(SEND_TIMEOUT, self.exchange((account.to_owned(), target), request, max_bytes))
-                .await;
-        let ServerResponse { status, pause, body } = answer.map_err(|_| Problem::TimedOut)??;
+        let answer = timeout(
+            SEND_TIMEOUT,
+            self.exchange((Some(account.to_owned()), target), request, max_bytes),
+        )
+        .await;
+        let ServerResponse { status, headers, body } = answer.map_err(|_| Problem::TimedOut)??;
         // A redirect could lead anywhere.
         if status.is_success() {
             if is_tax {
@@ -94,11 +108,11 @@ impl WebClient {
             }
             return Ok(());
         }
-        Err(Problem::Answered(status, pause))
+        Err(Problem::Answered(status, pause(status, &headers)))
     }
 
     /// Sends a request over a connection that was kept, or over a new one.
-    async fn exchange(
+    pub(crate) async fn exchange(
         &self,
         server: Server,
         mut request: Request,
@@ -124,20 +138,17 @@ impl WebClient {
         answer: Response,
         max_bytes: usize,
     ) -> ServerResponse {
-        let status = answer.status();
-        let asks_to_wait =
-            matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
-        let pause = answer.headers().get(RETRY_AFTER).filter(|_| asks_to_wait);
-        let pause = pause.and_then(|pause| pause.to_str().ok()?.parse().ok());
-        let body = answer.into_body().read(max_bytes).await.ok();
+        let (head, body) = answer.into_parts();
+        let body = body.read(max_bytes).await.ok();
         if body.is_some() {
             self.keep(server, connection);
         }
-        ServerResponse { status, pause: pause.map(Duration::from_secs), body }
+        ServerResponse { status: head.status, headers: head.headers, body }
     }
 
     async fn connect(&self, (account, target): &Server) -> Result<Connection, Problem> {
-        let mut stream = connect(&self.outbox, Purpose::Server(account), &target.address).await?;
+        let purpose = account.as_deref().map_or(Purpose::Operator, Purpose::Server);
+        let mut stream = connect(&self.outbox, purpose, &target.address).await?;
         if let Some(name) = &target.tls_name {
             stream = encrypt(stream, name).await?;
         }
@@ -185,7 +196,7 @@ impl PivotClient for WebClient {
         let server = Webhook(server);
         let (target, uri) = target(server.uri())?;
         let request = request(server, &Secrets::default(), &uri, id, fields)?;
-        let server = (account.to_owned(), target);
+        let server = (Some(account.to_owned()), target);
         let ServerResponse { status, body, .. } =
             self.exchange(server, request, READ_MAX_BYTES).await?;
         if !status.is_success() {

@@ -7,4 +7,5 @@ mod tax_answer;
 
 pub use address::{Purpose, allow, allowed, permitted};
 pub(crate) use address::{connect, is_loopback_open};
+pub(crate) use delivery::ServerResponse;
 pub use delivery::WebClient;

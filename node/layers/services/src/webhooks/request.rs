@@ -8,6 +8,7 @@ use fipple_base::http_client::Body;
 use fipple_base::percent::encoded;
 use fipple_model::{Fields, HttpVerb, Webhook};
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, USER_AGENT};
+use hyper::http::request::Builder;
 use hyper::{Method, Request, Uri};
 use percent_encoding::percent_decode_str;
 use ring::hmac::{HMAC_SHA256, Key, sign};
@@ -57,6 +58,24 @@ pub fn target(url: &str) -> Result<(Target, Uri), Problem> {
     Ok((Target { address: format!("{host}:{port}"), tls_name }, uri))
 }
 
+/// What every request to a URL has.
+pub(crate) fn head(method: Method, uri: &Uri) -> Builder {
+    let path = uri.path_and_query().map_or("/", |path| path.as_str());
+    let host = uri.authority().and_then(|it| it.as_str().rsplit('@').next()).unwrap_or_default();
+    let request = Request::builder().method(method).uri(path);
+    request.header(USER_AGENT, AGENT).header(ACCEPT, "*/*").header(HOST, host)
+}
+
+/// Adds the login in a URL, whose password may be kept apart.
+pub(crate) fn with_login(request: Builder, uri: &Uri, password: Option<&str>) -> Builder {
+    let login = uri.authority().and_then(|it| Some(it.as_str().rsplit_once('@')?.0));
+    let Some(login) = login.filter(|login| !login.is_empty()) else { return request };
+    let (user, written) = login.split_once(':').unwrap_or((login, ""));
+    let login = format!("{user}:{}", password.unwrap_or(written));
+    let login = STANDARD.encode(percent_decode_str(&login).collect::<Vec<_>>());
+    request.header(AUTHORIZATION, format!("Basic {login}"))
+}
+
 /// The request about an event, in the format that the webhook wants.
 pub fn request(
     webhook: Webhook<'_>,
@@ -86,18 +105,8 @@ pub fn request(
             (method, path.to_owned(), body, kind)
         }
     };
-    let mut request = Request::builder().method(method).uri(path).header(ID, id);
-    request = request.header(USER_AGENT, AGENT).header(ACCEPT, "*/*");
-    if let Some(authority) = uri.authority() {
-        let (login, host) = authority.as_str().rsplit_once('@').unwrap_or(("", authority.as_str()));
-        request = request.header(HOST, host);
-        if !login.is_empty() {
-            let (user, password) = login.split_once(':').unwrap_or((login, ""));
-            let login = format!("{user}:{}", secrets.password.as_deref().unwrap_or(password));
-            let login = STANDARD.encode(percent_decode_str(&login).collect::<Vec<_>>());
-            request = request.header(AUTHORIZATION, format!("Basic {login}"));
-        }
-    }
+    let request = head(method, uri).uri(path).header(ID, id);
+    let mut request = with_login(request, uri, secrets.password.as_deref());
     if !kind.is_empty() {
         request = request.header(CONTENT_TYPE, kind);
     }

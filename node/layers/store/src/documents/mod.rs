@@ -59,8 +59,8 @@ use replication::Incoming;
 pub use replication::examples;
 pub use schema::{
     ACCOUNT_DATABASE, BROWSER_DEVICE, CLUSTER_DATABASE, MAIL_SERVER, MAILBOX_INDEX, NOTIFY_INDEX,
-    OPERATORS_DATABASE, PAYMENT_DOCUMENT, SCHEMA, SOUND_INDEX, TYPE_INDEX, UNCOLLECTED_INDEX,
-    database_of,
+    OPERATORS_DATABASE, PAYMENT_DOCUMENT, SCHEMA, SOUND_INDEX, SPEECH_SERVICE, TYPE_INDEX,
+    UNCOLLECTED_INDEX, database_of,
 };
 pub use scope::{Kept, document_of, subject_of};
 use scope::{Said, Scope};

@@ -17,8 +17,8 @@ use tokio::sync::Notify;
 use super::{ACCOUNT_DATABASE, Documents, TYPE_INDEX};
 
 /// The types of documents that only this program writes, for its own bookkeeping.
-const BOOKKEEPING_TYPES: [&str; 6] =
-    ["audit", "former_extension", "pot", "recovery", "session", "webhook_event"];
+const BOOKKEEPING_TYPES: [&str; 7] =
+    ["audit", "former_extension", "pot", "recovery", "session", "spoken", "webhook_event"];
 
 /// This program's bookkeeping fields, by the type of their documents.
 const BOOKKEEPING_FIELDS: [(&str, &[&str]); 7] = [

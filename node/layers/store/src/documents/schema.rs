@@ -19,6 +19,9 @@ pub const OPERATORS_DATABASE: &str = "cluster.operators";
 /// The document in the cluster's database with the SMTP server for emails.
 pub const MAIL_SERVER: &str = "email";
 
+/// The document with a speech service, in the cluster's database or in an account's.
+pub const SPEECH_SERVICE: &str = "speech";
+
 /// The name prefix of all documents about an account's prepaid credit. No edge may write them.
 pub const PAYMENT_DOCUMENT: &str = "payment-";
 

@@ -7,14 +7,17 @@ use fipple_callflow::engine::{Account, Compiler, program_finding};
 use fipple_callflow::schema::check::{ADVISED_MAX, FINDINGS_MAX};
 use fipple_callflow::schema::{Finding, advice, references};
 use fipple_crdt::Edit;
-use fipple_model::{Callflow, Cycle, Document, Fields, TimeRule};
-use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
+use fipple_model::{Callflow, Cycle, Document, Fields, SpeechService, TimeRule, no_fields};
+use fipple_store::documents::{
+    ACCOUNT_DATABASE, CLUSTER_DATABASE, SPEECH_SERVICE, database_of, redacted,
+};
 
 use super::calls::{FORWARD_PATH, forward_of};
-use super::{Scrutiny, findings};
+use super::{Scrutiny, findings, validate};
 use crate::accounts::reviews::Named;
-use crate::accounts::types::{CALLFLOW, TYPES, Type};
-use crate::accounts::{Accounts, PRIVATE, Place, is_id};
+use crate::accounts::types::{CALLFLOW, SERVICE_FIELDS, SPEECH, TYPES, Type};
+use crate::accounts::{Accounts, PRIVATE, Place, Rejection, is_id};
+use crate::speech::service_findings;
 
 /// What a client has sent that is not stored.
 pub fn discarded(sent: &Fields, id: &str) -> Vec<Finding> {
@@ -62,6 +65,9 @@ impl Accounts {
             (findings(place.kind.fields, fields), place.kind.name == CALLFLOW);
         if place.kind.name == "temporal_rule" {
             found.extend(dayless(TimeRule(fields)));
+        }
+        if place.kind.name == SPEECH {
+            found.extend(service_findings(fields));
         }
         let mut named = references(place.kind.fields, fields);
         // The document itself may not be stored yet.
@@ -118,6 +124,10 @@ impl Accounts {
             return Ok(());
         }
         found.extend(Box::pin(self.findings(place, after)).await?);
+        let written = (place.account, place.kind.name);
+        found.extend(
+            Box::pin(self.speech().findings(written, before.unwrap_or(no_fields()), after)).await,
+        );
         let mut had = match before.filter(|_| scrutiny.is_strict && !found.is_empty()) {
             Some(before) => Box::pin(self.findings(place, before)).await?,
             None => Vec::new(),
@@ -170,6 +180,9 @@ impl Accounts {
         (database, id): (&str, &str),
         edit: &Edit,
     ) -> Result<(), Error> {
+        if (database, id) == (CLUSTER_DATABASE, SPEECH_SERVICE) {
+            return self.judge_speech_service(scrutiny, edit).await;
+        }
         let Some(account) = database.strip_prefix(ACCOUNT_DATABASE) else { return Ok(()) };
         let before = self.documents().get(database, id).await.ok().flatten();
         let before = before.map(|entry| entry.fields()).unwrap_or_default();
@@ -184,5 +197,25 @@ impl Accounts {
         };
         // This is how a damaged account gets repaired.
         if scrutiny.is_strict { judged } else { Ok(()) }
+    }
+
+    /// No release has accepted errors in the cluster's speech service, so they refuse the write.
+    async fn judge_speech_service(&self, scrutiny: &Scrutiny, edit: &Edit) -> Result<(), Error> {
+        let before = self.documents().get(CLUSTER_DATABASE, SPEECH_SERVICE).await?;
+        let before = before.map(|entry| entry.fields()).unwrap_or_default();
+        let Some(after) = edit.target(&before) else { return Ok(()) };
+        if before.is_empty() {
+            self.check_speech_format("url")?;
+        }
+        let shown = after.iter().map(|(name, value)| (name.clone(), redacted(value.clone())));
+        let mut problems = validate(&SERVICE_FIELDS, &shown.collect());
+        if SpeechService(&after).url().is_none() {
+            problems.add_coded("url", "required", "this field is required".into(), None);
+        }
+        if let Some(problems) = problems.or_none() {
+            return Err(Rejection::Invalid(problems).into());
+        }
+        let found = [findings(&SERVICE_FIELDS, &after), service_findings(&after)].concat();
+        Ok(scrutiny.judge(found, &[])?)
     }
 }

@@ -11,6 +11,9 @@ use crate::accounts::{Problems, Rejection, Requester};
 /// The most warnings in a response. Nobody reads more before fixing the first ones.
 const WARNINGS_MAX: usize = 100;
 
+/// The rules of warnings that no edit can fix, because an engine or a sound pack is missing.
+const ADVISORY: [&str; 2] = ["incomplete", "not_rendered"];
+
 /// Clones share their warnings. The default is for writes that nobody is told about.
 #[derive(Clone, Debug, Default)]
 pub struct Scrutiny {
@@ -41,7 +44,8 @@ impl Scrutiny {
         let is_new = |finding: &&Finding| {
             had.iter().position(|old| old.is_like(finding)).map(|old| had.remove(old)).is_none()
         };
-        for new in found.iter().filter(|_| self.is_strict).filter(is_new).take(WARNINGS_MAX) {
+        let is_refused = |finding: &&Finding| self.is_strict && !ADVISORY.contains(&finding.rule);
+        for new in found.iter().filter(is_refused).filter(is_new).take(WARNINGS_MAX) {
             problems.add_coded(&new.path, new.rule, new.message.clone(), None);
         }
         if let Some(problems) = problems.or_none() {

@@ -122,7 +122,8 @@ static MEDIA_FIELDS: [Field; 9] = [
         .or(Preset::Word("upload")),
     text("content_type", "MIME type", "The MIME type, such as audio/wav").written_by(Writer::Node),
     LANGUAGE,
-    text_of("prompt_id", "Replaces the prompt", "The ID of the prompt that it replaces", 0, 128),
+    text_of("prompt_id", "Replaces the prompt", "The ID of the prompt that it replaces", 0, 128)
+        .advised(advice::prompt),
     flag("streamable", "Streamable", "Whether it can be streamed").stored_only(),
     object(
         "tts",

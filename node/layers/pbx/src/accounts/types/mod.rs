@@ -15,6 +15,7 @@ mod programs;
 mod schema_tests;
 mod schemas;
 mod shared;
+mod speech;
 mod tenants;
 #[cfg(test)]
 mod view_tests;
@@ -25,6 +26,7 @@ use fipple_callflow::schema::{Field, Writer};
 pub(crate) use programs::HOOK_NAMES;
 pub(super) use programs::webhook_problem;
 pub use schemas::schema_named;
+pub(crate) use speech::SERVICE_FIELDS;
 
 /// A kind of document, such as devices.
 #[derive(Clone, Copy, Debug)]
@@ -94,6 +96,8 @@ pub const RATEDECK: &str = "ratedeck";
 pub const RECORDING: &str = "recording";
 /// The kind for numbers that have replied STOP.
 pub const SMS_OPT_OUT: &str = "sms_opt_out";
+/// The kind for an account's speech settings.
+pub const SPEECH: &str = fipple_store::documents::SPEECH_SERVICE;
 /// The kind for entries of the audit log.
 pub const AUDIT: &str = "audit";
 
@@ -119,7 +123,7 @@ const fn kind(
 }
 
 /// All kinds.
-pub static TYPES: [Type; 33] = [
+pub static TYPES: [Type; 34] = [
     tenants::ACCOUNTS,
     people::USERS,
     people::DEVICES,
@@ -153,6 +157,7 @@ pub static TYPES: [Type; 33] = [
     programs::SMS_OPT_OUTS,
     tenants::AUDIT_LOG,
     people::CONTACTS,
+    speech::SPEECH_SETTINGS,
 ];
 
 /// Finds a kind by its name in paths.
@@ -191,8 +196,8 @@ mod tests {
     #[test]
     fn names_of_kinds_and_fields_are_unique() {
         let names: BTreeSet<_> = TYPES.iter().flat_map(|one| [one.name, one.collection]).collect();
-        // Six have the same name as their collections, such as media.
-        assert_eq!(names.len(), 2 * TYPES.len() - 6);
+        // Seven have the same name as their collections, such as media.
+        assert_eq!(names.len(), 2 * TYPES.len() - 7);
         for one in &TYPES {
             let fields: BTreeSet<_> = one.fields.iter().map(|field| field.name).collect();
             assert_eq!(fields.len(), one.fields.len(), "{}", one.name);

@@ -415,7 +415,7 @@ pub(super) const GROUPS: Type = kind(
 );
 
 static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
-static MAILBOX_FIELDS: [Field; 17] = [
+static MAILBOX_FIELDS: [Field; 18] = [
     name("The name").self_service(),
     text_of("mailbox", "Mailbox number", "The mailbox number, unique in the account", 1, 30)
         .required(),
@@ -444,13 +444,19 @@ static MAILBOX_FIELDS: [Field; 17] = [
         &ADDRESS,
     )
     .self_service(),
+    flag(
+        "transcribe",
+        "Transcribe messages",
+        "Whether the speech service gets each new message. By default as in its settings",
+    )
+    .lenient(),
     formed(
         "transcription_url",
-        "Transcription service",
-        "The program that transcribes messages",
+        "Other transcription service",
+        "A WebSocket application or an OpenAI-compatible service that transcribes every message",
         0,
         500,
-        Form::WebSocket,
+        Form::UrlOrWebSocket,
     ),
     text(
         "email_problem",

@@ -120,7 +120,8 @@ pub(super) const TIMEZONE: Field = formed(
     Form::Timezone,
 );
 pub(super) const LANGUAGE: Field =
-    text_of("language", "Language", "The language of prompts, such as en-us", 2, 35);
+    text_of("language", "Language", "The language of prompts, such as en-us", 2, 35)
+        .advised(fipple_callflow::schema::advice::language);
 pub(super) const fn name(about: &'static str) -> Field {
     text_of("name", "Name", about, 1, 128).required()
 }

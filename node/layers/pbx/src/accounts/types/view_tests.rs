@@ -40,9 +40,11 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::RecordingRule::ACCESSORS, "users.call_recording.any.any"),
     (model::Settings::ACCESSORS, "devices users accounts"),
     (model::Smpp::ACCESSORS, "resources.smpp"),
+    (model::SpeechService::ACCESSORS, "speech"),
     (model::TimeRule::ACCESSORS, "temporal_rules temporal_rules_sets"),
     (model::Trunk::ACCESSORS, "resources"),
     (model::User::ACCESSORS, "users"),
+    (model::Voices::ACCESSORS, "speech"),
     (model::Webhook::ACCESSORS, "webhooks"),
 ];
 

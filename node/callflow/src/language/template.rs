@@ -1,7 +1,7 @@
-//! Fills in the words that accounts write into their own emails.
+//! Fills in the values of an email, whose text may be an account's own.
 
 /// Replaces `{word}` and `{{word}}`. Words that do not exist stay as they are.
-pub(super) fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
+pub fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
     // One pass, so that a caller's name cannot contain another word in braces.
     let mut filled = String::new();
     let mut rest = template;

@@ -1,0 +1,126 @@
+//! Previews texts, tests speech services, and says how far an account's texts are.
+
+pub(crate) mod greetings;
+
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use fipple_base::message;
+use fipple_base::message::{Coded, Codes};
+use fipple_callflow::language::language_tag;
+use fipple_callflow::{SPEECH_MAX, Utterance, sample_utterance};
+use fipple_model::{Account, Engine};
+use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
+use fipple_services::speech::{Audio, Progress, Trial};
+use serde::Deserialize;
+use serde_json::json;
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::{AccountAdmin, Operator};
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+/// English has no prompt that needs an engine.
+const SAMPLE: &str = "Thank you for calling.";
+
+pub(crate) fn routes() -> Vec<Route> {
+    let below = |name: &str| format!("/v2/accounts/{{account_id}}/speech/{name}");
+    let test_route = |path: &str, access, summary| {
+        account_route(Method::POST, path, access, test, summary)
+            .describe("The service renders a sentence, and then transcribes its own audio.")
+            .returns(Data("SpeechTestResult"))
+            .errors(&[409])
+    };
+    vec![
+        account_route(Method::POST, &below("preview"), AccountAdmin, preview, "Render a text")
+            .describe("Nothing is stored.")
+            .takes("SpeechText")
+            .returns(Data("SpeechPreview"))
+            .errors(&[400, 409]),
+        account_route(Method::GET, &below("status"), AccountAdmin, status, "Count rendered texts")
+            .returns(Data("SpeechStatus")),
+        test_route(&below("test"), AccountAdmin, "Test the account's speech service"),
+        test_route("/v2/speech/test", Operator, "Test the cluster's speech service"),
+    ]
+}
+
+/// The language of the request's account.
+async fn language_of(request: &AccountRequest) -> Result<Option<String>, Failure> {
+    let id = request.account();
+    let fields = request.state.accounts.stored(&Rights::All, Place::of_account(id)).await?;
+    Ok(Account::new(id, &fields).settings().language().and_then(language_tag))
+}
+
+/// `POST /v2/accounts/{account_id}/speech/preview`
+async fn preview(request: AccountRequest) -> Result<Response, Failure> {
+    #[derive(Deserialize)]
+    struct SpeechText {
+        text: String,
+        voice: Option<String>,
+        language: Option<String>,
+    }
+    let SpeechText { text, voice, language } = request.data()?;
+    let invalid = |field, why| Rejection::Invalid(Problems::coded(field, "invalid", why));
+    let language = language.filter(|it| !it.is_empty());
+    if let Some(why) = language.as_deref().and_then(fipple_callflow::schema::advice::language) {
+        return Err(invalid("language", why).into());
+    }
+    let (voice, usual) = (voice.unwrap_or_default(), language_of(&request).await?);
+    let utterance = Utterance::new(&text, &voice, language.as_deref(), usual.as_deref());
+    let utterance = utterance.filter(|_| text.chars().count() <= SPEECH_MAX).ok_or_else(|| {
+        invalid("text", message!("must have words, and at most {0} characters", SPEECH_MAX))
+    })?;
+    let audio = Box::pin(request.state.server.speech.audio(request.account(), &utterance)).await;
+    let Audio { wav, engine, problem, .. } = audio.map_err(|why| {
+        let message = message!("The text cannot be rendered: {0}", why);
+        Failure::coded(StatusCode::CONFLICT, "no_speech", message)
+    })?;
+    let mut codes = Codes::default();
+    let problem = problem.map(|it| it.into_part(&mut codes));
+    let value =
+        json!({ "audio": STANDARD.encode(wav), "engine": engine.word(), "problem": problem });
+    Ok(Success::coded(Coded { value, codes })?.into_response())
+}
+
+/// `GET /v2/accounts/{account_id}/speech/status`
+async fn status(request: AccountRequest) -> Result<Response, Failure> {
+    let (speech, account) = (&request.state.server.speech, request.account());
+    let transcribes = speech.transcribes(account).await? == Some(true);
+    let progress = Box::pin(speech.progress(account)).await?;
+    let (Progress { engine, texts, rendered, problem }, mut codes) = (progress, Codes::default());
+    let (engine, problem) = (engine.map(Engine::word), problem.map(|it| it.into_part(&mut codes)));
+    let value = json!({
+        "engine": engine,
+        "texts": texts,
+        "rendered": rendered,
+        "problem": problem,
+        "transcribes": transcribes,
+    });
+    Ok(Success::coded(Coded { value, codes })?.into_response())
+}
+
+/// `POST /v2/speech/test`, and the same below an account.
+async fn test(request: AccountRequest) -> Result<Response, Failure> {
+    let is_clusters = request.path.first().is_some_and(|part| part == "speech");
+    let (account, language) =
+        if is_clusters { ("", None) } else { (request.account(), language_of(&request).await?) };
+    let text = language.as_deref().and_then(sample_utterance);
+    let text = text.or_else(|| Utterance::new(SAMPLE, "", None, None)).unwrap_or_default();
+    let trial = Box::pin(request.state.server.speech.try_service(account, &text)).await?;
+    let Trial { speech, transcript } = trial.ok_or_else(|| {
+        Failure::coded(StatusCode::CONFLICT, "no_speech", message!("No speech service is named."))
+    })?;
+    let mut codes = Codes::default();
+    let speech = speech.map_err(|it| it.into_part(&mut codes));
+    let transcript = transcript.map(|it| it.map_err(|it| it.into_part(&mut codes)));
+    let value = json!({
+        "text": text.text,
+        "speech_ms": speech.as_ref().ok().map(|took| took.as_millis() as u64),
+        "speech_problem": speech.err(),
+        "transcript": transcript.clone().and_then(Result::ok),
+        "transcription_problem": transcript.and_then(Result::err),
+    });
+    Ok(Success::coded(Coded { value, codes })?.into_response())
+}

@@ -1,0 +1,139 @@
+//! Tells whoever saves a language, a text or a speech service what will be missing.
+
+use fipple_base::message;
+use fipple_base::message::Message;
+use fipple_callflow::language::{Language, language_tag};
+use fipple_callflow::schema::Finding;
+use fipple_callflow::{is_url, sample_utterance};
+use fipple_model::{Account, Callflow, Engine, Fields, SpeechService, Step, Voices};
+
+use super::Speech;
+use crate::accounts::types::CALLFLOW;
+
+/// The path and the step of each of a callflow's steps.
+fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
+    let first = Callflow(callflow).first_step().map(|step| ("flow".to_owned(), step));
+    let (mut open, mut all) = (Vec::from_iter(first), Vec::new());
+    while let Some((path, step)) = open.pop() {
+        open.extend(step.children().map(|(key, child)| (format!("{path}.children.{key}"), child)));
+        all.push((path, step));
+    }
+    all
+}
+
+/// The path of a new step that a node without speech would skip.
+pub(crate) fn unsupported_step(before: &Fields, after: &Fields) -> Option<String> {
+    let recent = |callflow| {
+        let mut all = steps(callflow);
+        all.retain(|(_, it)| {
+            it.module() == "say" || it.module() == "play" && is_url(it.data().id())
+        });
+        all
+    };
+    let had = recent(before);
+    let is_new = |step: &Step<'_>| had.iter().all(|(_, old)| old.data().0 != step.data().0);
+    recent(after).into_iter().find(|(_, step)| is_new(step)).map(|(path, _)| path)
+}
+
+/// The speech settings that have no effect. Some only count beside a URL.
+pub(crate) fn service_findings(fields: &Fields) -> Vec<Finding> {
+    let service = SpeechService(fields);
+    let has_model = |voices: Voices<'_>| voices.model().is_some();
+    let own = [
+        ("api_key", service.api_key().is_some()),
+        ("model", has_model(Voices(fields))),
+        ("languages", service.languages().any(|(_, voices)| has_model(voices))),
+        ("timeout_ms", service.timeout_ms() != SpeechService::default().timeout_ms()),
+        (
+            "transcription_model",
+            service.transcription_model() != SpeechService::default().transcription_model(),
+        ),
+    ];
+    let why = message!("has no effect without `url`: the operator chooses it for their service");
+    let unused = own.into_iter().filter(|(_, is_set)| *is_set && service.url().is_none());
+    let commands = fields.keys().filter(|name| name.ends_with("command")).map(|name| {
+        let why = message!("has no effect: only `speech_command` in fipple.toml names a command");
+        Finding::new(name, "no_effect", why)
+    });
+    unused.map(|(path, _)| Finding::new(path, "no_effect", why.clone())).chain(commands).collect()
+}
+
+impl Speech {
+    /// What is missing for a language that a write chooses, or for the texts that it adds.
+    pub(crate) async fn findings(
+        &self,
+        (account, kind): (&str, &str),
+        before: &Fields,
+        after: &Fields,
+    ) -> Vec<Finding> {
+        // A router does not know what full members can render.
+        if self.renderer().is_none() {
+            return Vec::new();
+        }
+        if kind == CALLFLOW {
+            let texts = |callflow| steps(callflow).into_iter().filter(|it| it.1.module() == "tts");
+            let new = texts(after).nth(texts(before).count()).map(|(path, _)| path);
+            let Some(path) = new else { return Vec::new() };
+            let why = message!(
+                "no speech engine is set up, so only a switch with its own can say this: ask the \
+                 operator for a speech service"
+            );
+            let finding = Finding::new(&format!("{path}.data.text"), "incomplete", why);
+            return Vec::from_iter(self.engine(account).await.is_none().then_some(finding));
+        }
+        let language = |fields| Account::new("", fields).settings().language();
+        let chosen = language(after).filter(|it| Some(*it) != language(before));
+        let chosen = chosen.filter(|_| ["account", "device", "user"].contains(&kind));
+        let Some(tag) = chosen.and_then(language_tag) else { return Vec::new() };
+        let missing = self.missing_for(account, &tag).await;
+        Vec::from_iter(missing.map(|why| Finding::new("language", "incomplete", why)))
+    }
+
+    async fn missing_for(&self, account: &str, tag: &str) -> Option<Message> {
+        if Language::of(tag).is_none() {
+            return Some(message!(
+                "there are no texts in {0}: prompts play in English unless the switch has a sound \
+                 pack for it, and emails are in English",
+                tag
+            ));
+        }
+        let sample = sample_utterance(tag)?;
+        let Some(engine) = self.engine(account).await else {
+            return Some(message!(
+                "no speech engine is set up, so prompts play in English unless the switch has a \
+                 sound pack for {0}: ask the operator for a speech service",
+                tag
+            ));
+        };
+        match self.renderer()?.problem(account, &sample).await {
+            Some(problem) => Some(message!("prompts cannot be rendered in {0}: {1}", tag, problem)),
+            None => (engine == Engine::Espeak).then(|| {
+                message!(
+                    "prompts are spoken by espeak-ng, which sounds robotic: ask the operator for a \
+                     speech service"
+                )
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn only_a_new_step_waits_for_older_members() {
+        let flow = |last: Value| {
+            let first = json!({ "module": "play", "data": { "id": "https://a.example/1.mp3" } });
+            let mut flow = json!({ "flow": first });
+            flow["flow"]["children"] = json!({ "_": last });
+            flow.as_object().cloned().unwrap()
+        };
+        let (old, new) = (flow(json!({ "module": "tts" })), flow(json!({ "module": "say" })));
+        assert_eq!(unsupported_step(&Fields::new(), &old).as_deref(), Some("flow"));
+        assert_eq!(unsupported_step(&old, &new).as_deref(), Some("flow.children._"));
+        assert_eq!(unsupported_step(&new, &old), None);
+    }
+}

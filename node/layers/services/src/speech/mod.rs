@@ -1,0 +1,80 @@
+//! Text to speech, transcription, and the audio of URLs.
+//!
+//! `service` talks to an OpenAI-compatible service, and `engines` tries that and the local command.
+//! `storing` renders an account's fixed texts ahead of calls. What a call needs beyond those stays
+//! in the `cache`, and `live` puts it on the switch. It can contain codes, so no node's disk gets it.
+
+mod allowance;
+mod cache;
+mod download;
+mod engines;
+mod live;
+mod service;
+mod storing;
+mod transcribing;
+mod trying;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use fipple_base::fair_share::Shares;
+use fipple_base::message::Message;
+use fipple_pbx::media::Sounds;
+use tokio::time::Instant;
+
+use self::allowance::Allowance;
+use self::cache::Cache;
+pub use self::engines::{Audio, SpeechCommand};
+pub use self::storing::Progress;
+pub(crate) use self::transcribing::{TRANSCRIPT_MAX, Transcriber};
+pub use self::trying::Trial;
+use crate::outbox::Outbox;
+use crate::webhooks::WebClient;
+
+/// How many requests a node has open at speech services. A local one renders one at a time anyway.
+const REQUESTS_MAX: usize = 32;
+
+/// How many commands run at a time. Each takes a processor.
+const COMMANDS_MAX: usize = 4;
+
+/// How many URLs are downloaded at a time. Each can take 32 MB.
+const DOWNLOADS_MAX: usize = 8;
+
+/// A node's speech engines. Cloning is cheap.
+#[derive(Clone)]
+pub struct Synthesizer {
+    outbox: Outbox,
+    sounds: Sounds,
+    /// For calls only: a connection belongs to the thread that has opened it.
+    web: Arc<WebClient>,
+    command: Option<Arc<SpeechCommand>>,
+    cache: Cache,
+    allowance: Allowance,
+    /// The services that callers do not wait for, until when, and why.
+    skipped: Arc<Mutex<BTreeMap<service::ServiceId, (Instant, Message)>>>,
+    requests: Shares,
+    commands: Shares,
+    downloads: Shares,
+}
+
+impl Synthesizer {
+    pub(crate) fn new(outbox: Outbox, sounds: Sounds, command: Option<SpeechCommand>) -> Self {
+        Self {
+            web: Arc::new(WebClient::new(outbox.clone())),
+            outbox,
+            sounds,
+            command: command.map(Arc::new),
+            cache: Cache::default(),
+            allowance: Allowance::default(),
+            skipped: Arc::default(),
+            requests: Shares::new("speech", REQUESTS_MAX, 0),
+            commands: Shares::new("speech commands", COMMANDS_MAX, 0),
+            downloads: Shares::new("downloads", DOWNLOADS_MAX, 0),
+        }
+    }
+
+    /// The same for work on another thread than that of the calls.
+    pub(crate) fn for_background(&self) -> Self {
+        Self { web: Arc::new(WebClient::new(self.outbox.clone())), ..self.clone() }
+    }
+}

@@ -1,0 +1,237 @@
+//! Transcribes new messages, and stores the text in them.
+//!
+//! A message's email waits for the first attempt. Later ones only complete the message. If the node
+//! dies, the next node in line starts over.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use fipple_base::Error;
+use fipple_base::address::without_credentials;
+use fipple_base::external::Problem;
+use fipple_base::fair_share::{Shares, Who};
+use fipple_base::outages::Kind;
+use fipple_callflow::language::language_tag;
+use fipple_callflow::{GREGORIAN_1970_S, is_url};
+use fipple_cluster::net::Locked;
+use fipple_model::{Audio, Fields, Folder, Mailbox, Message, Party, SendRequest, no_fields};
+use fipple_pbx::media::{SoundId, Sounds};
+use fipple_store::documents::ACCOUNT_DATABASE;
+use serde_json::json;
+use tokio::time::{Instant, timeout};
+
+use super::Synthesizer;
+use super::service::Service;
+use crate::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
+use crate::streams::transcribe_by_stream;
+use crate::webhooks::WebClient;
+
+/// How long an email waits for the transcript, including the wait for a slot.
+const FIRST_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Enough for the longest message on a slow processor.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(900);
+
+/// For how long after a message was left it is tried again.
+const RETRIED_FOR: Duration = Duration::from_secs(24 * 3_600);
+
+/// The pause before the next attempt is a quarter of the message's age, within these limits.
+const PAUSE_MIN: Duration = Duration::from_secs(30);
+const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+
+/// How many messages a node sends at a time, and how many wait for that. Others wait their turn in
+/// the outbox.
+const SENDING_MAX: usize = 16;
+const WAITING_MAX: usize = 1_000;
+
+/// The longest transcript, in characters: a quarter of an hour of speech.
+pub(crate) const TRANSCRIPT_MAX: usize = 12_000;
+
+/// What transcribes a mailbox's messages.
+enum Recognizer {
+    Service(Service),
+    /// An application at this WebSocket.
+    Stream(String),
+}
+
+/// Cloning is cheap.
+#[derive(Clone)]
+pub(crate) struct Transcriber {
+    outbox: Outbox,
+    sounds: Sounds,
+    shares: Shares,
+    /// When each message may be tried again; none while it is being tried.
+    attempts: Arc<Mutex<BTreeMap<DocumentId, Option<Instant>>>>,
+}
+
+fn account_of((database, _): &DocumentId) -> &str {
+    database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default()
+}
+
+#[async_trait]
+impl Preparation for Transcriber {
+    async fn is_ready(&self, place: &DocumentId, fields: &Fields) -> Result<bool, Error> {
+        let (message, is_retry) = (Message(fields), SendRequest(fields).pending() == TRANSCRIPT);
+        let is_open =
+            if is_retry { message.awaits_transcript() } else { message.transcription().is_none() };
+        if message.mailbox_id().is_empty() || !is_open {
+            return Ok(true);
+        }
+        let mailbox = self.outbox.fields(&place.0, message.mailbox_id()).await?.unwrap_or_default();
+        let recognizer = self.recognizer(account_of(place), Mailbox::new("", &mailbox)).await?;
+        let Some(recognizer) =
+            recognizer.filter(|_| !is_retry || message.folder() != Folder::Deleted)
+        else {
+            if is_retry {
+                let change = json!({ "transcription": { "retrying": null } });
+                self.outbox.change(&place.0, &place.1, change).await?;
+            }
+            return Ok(true);
+        };
+        let is_full = {
+            let mut attempts = self.attempts.locked();
+            attempts.retain(|_, next| next.is_none_or(|next| next > Instant::now()));
+            if attempts.contains_key(place) {
+                return Ok(false);
+            }
+            let is_full = attempts.values().filter(|next| next.is_none()).count() >= WAITING_MAX;
+            attempts.extend((!is_full).then(|| (place.clone(), None)));
+            is_full
+        };
+        if is_full {
+            let busy = Problem::Later("too many messages are waiting".into());
+            self.finish(place, message, Err(busy)).await;
+        } else {
+            let limit = if is_retry { RETRY_TIMEOUT } else { FIRST_TIMEOUT };
+            let attempt =
+                self.clone().attempt(place.clone(), fields.clone(), (mailbox, recognizer), limit);
+            fipple_cluster::spawn(attempt);
+        }
+        Ok(false)
+    }
+
+    fn afterward(&self, fields: &Fields) -> Option<&'static str> {
+        Message(fields).awaits_transcript().then_some(TRANSCRIPT)
+    }
+}
+
+impl Synthesizer {
+    /// Whether an account's service gets the messages of mailboxes that do not say. None if it has
+    /// no service.
+    ///
+    /// # Errors
+    /// If the documents cannot be read.
+    pub async fn transcribes(&self, account: &str) -> Result<Option<bool>, Error> {
+        Ok(Service::of(&self.outbox, account).await?.map(|service| service.transcribes()))
+    }
+}
+
+impl Transcriber {
+    pub(crate) fn new(outbox: Outbox, sounds: Sounds) -> Self {
+        let shares = Shares::new("transcripts", SENDING_MAX, 0);
+        Self { outbox, sounds, shares, attempts: Arc::default() }
+    }
+
+    async fn recognizer(
+        &self,
+        account: &str,
+        mailbox: Mailbox<'_>,
+    ) -> Result<Option<Recognizer>, Error> {
+        Ok(match mailbox.transcription_url() {
+            Some(url) if is_url(url) => Some(Recognizer::Service(Service::at(account, url))),
+            Some(url) => Some(Recognizer::Stream(url.to_owned())),
+            None => {
+                let service = Service::of(&self.outbox, account).await?;
+                let is_wanted = |it: &Service| mailbox.transcribes().unwrap_or(it.transcribes());
+                service.filter(is_wanted).map(Recognizer::Service)
+            }
+        })
+    }
+
+    async fn attempt(
+        self,
+        place: DocumentId,
+        message: Fields,
+        (mailbox, recognizer): (Fields, Recognizer),
+        limit: Duration,
+    ) {
+        let asked = Box::pin(self.ask(&place, &message, Mailbox::new("", &mailbox), &recognizer));
+        let asked = timeout(limit, asked).await.unwrap_or(Err(Problem::TimedOut));
+        let outage = match &recognizer {
+            Recognizer::Service(service) => service.outage(Kind::Transcription, None),
+            Recognizer::Stream(url) => {
+                Kind::Program.of(account_of(&place), &without_credentials(url))
+            }
+        };
+        self.outbox.outages.note_coded(outage, asked.as_ref().err().map(Problem::message));
+        self.finish(&place, Message(&message), asked).await;
+    }
+
+    async fn finish(
+        &self,
+        place: &DocumentId,
+        message: Message<'_>,
+        asked: Result<String, Problem>,
+    ) {
+        let (database, document) = place;
+        let now_s = self.outbox.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
+        let age = Duration::from_secs(now_s.saturating_sub(message.timestamp()));
+        let result = match asked {
+            Ok(text) => {
+                let text = String::from_iter(text.chars().take(TRANSCRIPT_MAX));
+                Some(
+                    json!({ "result": "success", "text": text, "problem": null, "retrying": null }),
+                )
+            }
+            Err(problem) => {
+                tracing::warn!(database, document, %problem, "a message has no transcript");
+                let retries = age < RETRIED_FOR && !matches!(problem, Problem::Final(_));
+                let (problem, retrying) = (problem.to_string(), retries.then_some(true));
+                let is_known = retries && problem == message.transcription_problem();
+                (!is_known)
+                    .then(|| json!({ "result": "error", "problem": problem, "retrying": retrying }))
+            }
+        };
+        if let Some(result) = result
+            && let Err(error) =
+                self.outbox.change(database, document, json!({ "transcription": result })).await
+        {
+            tracing::warn!(database, document, %error, "cannot store a transcript yet");
+        }
+        let next = Instant::now() + (age / 4).clamp(PAUSE_MIN, PAUSE_MAX);
+        self.attempts.locked().insert(place.clone(), Some(next));
+    }
+
+    async fn ask(
+        &self,
+        place: &DocumentId,
+        message: &Fields,
+        mailbox: Mailbox<'_>,
+        recognizer: &Recognizer,
+    ) -> Result<String, Problem> {
+        let ((database, document), account) = (place, account_of(place));
+        let _share = self.shares.turn(Who::Account(account.to_owned())).await;
+        let id = Audio(message).hash().and_then(|hash| SoundId::new(database, hash));
+        let id = id.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
+        let file = self.sounds.read(&id).await?;
+        let file =
+            file.ok_or_else(|| Problem::Later("no reachable node has the recording".into()))?;
+        match recognizer {
+            Recognizer::Stream(url) => {
+                let message = (document.as_str(), Message(message));
+                transcribe_by_stream(&self.outbox, (account, url), message, &file).await
+            }
+            Recognizer::Service(service) => {
+                let own = self.outbox.fields(database, account).await?.unwrap_or_default();
+                let owner =
+                    self.outbox.fields(database, mailbox.owner_id().unwrap_or(account)).await?;
+                let language = Party::of(no_fields(), owner.as_ref(), &own).language();
+                let language = language.and_then(language_tag);
+                let web = WebClient::new(self.outbox.clone());
+                service.transcribe(&web, &file, language.as_deref()).await
+            }
+        }
+    }
+}

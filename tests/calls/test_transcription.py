@@ -1,0 +1,87 @@
+"""A voicemail's text in its email and in REST, also when the service or the node fails."""
+
+import json
+import time
+
+import pytest
+
+from rig.hearing import hears
+from rig.mail import MailServer, use_mail_server
+from rig.tenant import step
+from rig.tone_speech import TRANSCRIPT, ToneSpeech
+from rig.waiting import eventually
+
+SETTINGS = "speech_command = []\n"
+ADDRESS = "ann@office.example"
+
+
+@pytest.fixture
+def service(provider):
+    service = ToneSpeech()
+    provider.cluster.run("docs", "put", "cluster", "speech", json.dumps({"url": service.url}))
+    return service
+
+
+@pytest.fixture
+def mail(provider):
+    server = MailServer()
+    use_mail_server(provider.cluster, server.address)
+    return server
+
+
+def leave_message(office, **settings):
+    """Returns what reads the message's `transcription`."""
+    brief = dict.fromkeys(["skip_greeting", "skip_instructions"], True)
+    box = office.add("vmboxes", mailbox="7", notify_email_addresses=[ADDRESS], **brief, **settings)
+    call = office.call("customer", office.flow(step("voicemail", id=box)))
+    hears(call, "beep", 0.2)
+    time.sleep(3)
+    call.hang_up()
+    path = f"vmboxes/{box}/messages"
+    return lambda: next((it.get("transcription", {}) for it in office.rest("GET", path)), {})
+
+
+def uploads(service):
+    return [it.body for it in service.requests if it.path.endswith("/transcriptions")]
+
+
+def body(mail):
+    (email,) = eventually("the email arrives", lambda: mail.to(ADDRESS))
+    return email.get_body().get_content()
+
+
+def test_no_message_leaves_the_cluster_unless_somebody_has_asked(tenant, service, mail):
+    transcription = leave_message(tenant())
+    assert "has left a message" in body(mail)
+    assert not transcription() and not uploads(service)
+
+
+def test_the_email_has_the_text_and_the_accounts_language(tenant, service, mail):
+    office = tenant(language="de-de")
+    office.rest("POST", "speech", {"transcribe": True})
+    transcription = leave_message(office)
+    assert TRANSCRIPT in body(mail) and "hinterlassen" in body(mail)
+    assert transcription() == {"result": "success", "text": TRANSCRIPT}
+    (upload,) = uploads(service)
+    assert b'name="language"\r\n\r\nde\r\n' in upload and b"RIFF" in upload
+
+
+def test_the_email_does_not_wait_for_retries_which_outlive_the_nodes(tenant, service, mail):
+    office, service.status = tenant(), 503
+    transcription = leave_message(office, transcribe=True)
+    assert TRANSCRIPT not in body(mail)
+    assert transcription()["retrying"] and "out of order" in transcription()["problem"]
+    # A node that dies before it has noted an email as sent sends it again.
+    time.sleep(3)
+    office.cluster.stop()
+    service.status = 200
+    office.cluster.settle()
+    eventually("it has its text", lambda: transcription().get("text") == TRANSCRIPT)
+    assert "problem" not in transcription() and len(mail.to(ADDRESS)) == 1
+
+
+def test_a_recording_that_the_service_refuses_is_not_sent_again(tenant, service, mail):
+    service.status = 415
+    transcription = leave_message(tenant(), transcribe=True)
+    body(mail)
+    assert transcription()["result"] == "error" and "retrying" not in transcription()

@@ -1,0 +1,199 @@
+"""Naming a speech service, typing greetings and choosing a language, without a switch."""
+
+import base64
+import json
+import re
+
+import pytest
+
+from rig.media import STUDIO
+from rig.node import form
+from rig.rest import Failed, envelope
+from rig.tone_speech import TRANSCRIPT, ToneSpeech, rendered
+from rig.waiting import eventually
+from services.conftest import Office
+
+KEY = "the-operators-key"
+GREETING = {"name": "Closed", "media_source": "tts", "tts": {"text": "We are closed."}}
+
+
+def with_command(node, *words):
+    node.dir.mkdir(exist_ok=True)
+    (node.dir / "fipple.toml").write_text(f"speech_command = {json.dumps(words)}\n")
+    return node
+
+
+@pytest.fixture
+def node(machines):
+    return with_command(machines.node("a")).found()
+
+
+@pytest.fixture
+def service(node):
+    """The cluster's."""
+    service = ToneSpeech()
+    node.run("docs", "put", "cluster", "speech", json.dumps({"url": service.url, "api_key": KEY}))
+    return service
+
+
+def warnings(office, method, path, data):
+    reply = office.node.fetch(method, f"/v2/accounts/{office.id}/{path}", envelope(data))
+    return str(json.loads(reply).get("warnings", ""))
+
+
+def audio(office, media):
+    return office.node.fetch("GET", f"/v2/accounts/{office.id}/media/{media}/raw")
+
+
+def stored_texts(office):
+    documents = office.node.text("docs", "list", f"account.{office.id}")
+    return len(set(re.findall(r"spoken-\w+", documents)))
+
+
+def with_stock_prompts(office):
+    """Waits for the few English ones that an engine words better, and returns their number."""
+    eventually("the prompts are rendered", lambda: rendered(office.ask))
+    return stored_texts(office)
+
+
+def test_an_accounts_url_passes_the_guard_and_never_gets_the_clusters_key(office, service):
+    office.ask("POST", "speech/preview", {"text": "One."})
+    assert service.requests[0].headers["Authorization"] == f"Bearer {KEY}"
+    assert KEY not in office.node.text("docs", "get", "cluster", "speech")
+
+    for own in (ToneSpeech(), service):
+        own.requests.clear()
+        office.ask("POST", "speech", {"url": own.url})
+        with pytest.raises(Failed, match="account allow"):
+            office.ask("POST", "speech/preview", {"text": "Two."})
+        assert not own.requests
+        office.node.run("account", "allow", office.id, own.address)
+        office.ask("POST", "speech/preview", {"text": "Two."})
+        assert "Authorization" not in own.requests[0].headers
+
+
+def test_no_document_can_name_a_command(office, tmp_path):
+    command = ["touch", str(tmp_path / "ran")]
+    for field in ("command", "speech_command"):
+        settings = json.dumps({"url": "http://127.0.0.1:9/v1", field: command})
+        done = office.node.cli("docs", "put", "cluster", "speech", settings)
+        assert field in done.stderr
+        assert field in warnings(office, "POST", "speech", {field: command})
+    with pytest.raises(Failed, match="cannot be rendered"):
+        office.ask("POST", "speech/preview", {"text": "Hello."})
+    assert not (tmp_path / "ran").exists()
+
+
+def test_a_command_gets_the_text_as_its_input_only(machines, tmp_path):
+    (tmp_path / "de.wav").write_bytes(STUDIO.file("music", 1))
+    script = f"cat > {tmp_path}/text; cat {tmp_path}/$0.wav"
+    office = Office(with_command(machines.node("a"), "sh", "-c", script, "{language}").found())
+    text = f"Grüße $(touch {tmp_path}/ran)"
+    preview = office.ask("POST", "speech/preview", {"text": text, "language": "de-at"})
+    assert preview["engine"] == "command" and base64.b64decode(preview["audio"])[:4] == b"RIFF"
+    assert (tmp_path / "text").read_text() == text + "\n" and not (tmp_path / "ran").exists()
+    with pytest.raises(Failed, match="sh fails"):
+        office.ask("POST", "speech/preview", {"text": "Hello.", "language": "fr"})
+
+
+def test_a_greeting_is_rendered_when_saved_and_keeps_its_audio_until_the_next(office, service):
+    prompts = with_stock_prompts(office)
+    media = office.ask("PUT", "media", GREETING)["id"]
+    first = audio(office, media)
+    assert first.startswith(b"RIFF") and service.texts.count("We are closed.") == 1
+
+    service.status = 503
+    change = {"tts": {"text": "Here is music."}}
+    assert "not rendered yet" in warnings(office, "PATCH", f"media/{media}", change)
+    assert audio(office, media) == first
+    assert "out of order" in office.ask("GET", "speech/status")["problem"]
+    service.status = 200
+    eventually("it is rendered", lambda: audio(office, media) != first)
+
+    eventually("the old text is deleted", lambda: stored_texts(office) == prompts + 1)
+    office.ask("DELETE", f"media/{media}")
+    eventually("so is the new one", lambda: stored_texts(office) == prompts)
+
+
+def test_a_service_that_keeps_failing_raises_a_notice_until_it_works(office, service):
+    service.status = 401
+    office.ask("PUT", "media", GREETING)
+    (title,) = eventually("a notice", lambda: office.notices("speech"), 200)
+    assert service.url in title and "check the API key" in title
+    service.status = 200
+    assert office.node.ask("POST", "/v2/speech/test", {})["transcript"] == TRANSCRIPT
+    eventually("it clears", lambda: not office.notices("speech"))
+
+
+def test_a_recording_replaces_a_typed_greeting_for_good(office, service):
+    media = office.ask("PUT", "media", GREETING)["id"]
+    path = f"/v2/accounts/{office.id}/media/{media}/raw"
+    office.node.fetch("POST", path, STUDIO.file("music", 3), "audio/wav")
+    recording = audio(office, media)
+    office.ask("POST", "speech", {"voice": "nova"})
+    office.ask("PATCH", f"media/{media}", {"name": "Renamed"})
+    office.ask("PUT", "media", GREETING | {"name": "Other", "tts": {"text": "Other."}})
+    eventually("all is rendered", lambda: rendered(office.ask))
+    assert audio(office, media) == recording and len(recording) > 3 * 8000
+
+
+def test_a_new_voice_renders_all_texts_again(office, service):
+    media = office.ask("PUT", "media", GREETING)["id"]
+    before, service.tones = audio(office, media), {"closed": "music"}
+    office.ask("POST", "speech", {"voice": "nova"})
+    eventually("it has the new voice", lambda: audio(office, media) != before)
+    assert json.loads(service.requests[-1].body)["voice"] == "nova"
+
+
+def test_a_cluster_renders_each_text_once_and_every_member_gets_it(machines):
+    nodes, service = form([with_command(machines.node(name)) for name in "abc"]), ToneSpeech()
+    nodes[0].run("docs", "put", "cluster", "speech", json.dumps({"url": service.url}))
+    office = Office(nodes[0])
+    office.ask("PATCH", "", {"language": "es-es"})
+    eventually("they are rendered", lambda: stored_texts(office) > 90)
+    # Choosing the language has tried one.
+    assert len(service.texts) - len(set(service.texts)) <= 1, service.texts
+    media = office.ask("PUT", "media", GREETING)["id"]
+    for office.node in nodes[::-1]:
+        eventually("it has them", lambda: rendered(office.ask) and audio(office, media))
+
+
+def test_typed_greetings_move_with_their_account(office, service, machines, tmp_path):
+    media = office.ask("PUT", "media", GREETING)["id"]
+    expected = audio(office, media), with_stock_prompts(office)
+    office.node.run("export", office.id, tmp_path / "office.jsonl")
+    office.node = with_command(machines.node("b")).found()
+    done = office.node.cli("import", tmp_path / "office.jsonl")
+    assert done.returncode == 0 and "warning" not in done.stderr, done.stderr
+    assert (audio(office, media), stored_texts(office)) == expected
+
+
+def test_choosing_a_language_says_what_is_missing(office):
+    def choose(language):
+        return warnings(office, "PATCH", "?strict=true", {"language": language})
+
+    assert "no speech engine is set up" in choose("de-de")
+    assert "no texts in nl-nl" in choose("nl-nl")
+    assert not choose("en-us")
+    service = ToneSpeech()
+    office.node.run("docs", "put", "cluster", "speech", json.dumps({"url": service.url}))
+    assert not choose("de-de")
+    service.status = 400
+    assert "cannot be rendered in fr-fr" in choose("fr-fr")
+
+
+def test_a_text_that_nothing_can_speak_gets_a_warning(office):
+    flow = {"module": "tts", "data": {"text": "Hello."}, "children": {}}
+    found = warnings(office, "PUT", "callflows", {"numbers": ["200"], "flow": flow})
+    assert "no speech engine is set up" in found
+
+
+def test_an_account_cannot_spend_more_than_its_hours_characters(office, service):
+    with_stock_prompts(office)
+    limit = sum(map(len, service.texts)) + 25
+    settings = json.dumps({"characters_per_hour": limit})
+    office.node.run("docs", "put", "cluster", "speech", "--merge", settings)
+    office.ask("POST", "speech/preview", {"text": "This has 20 letters."})
+    with pytest.raises(Failed, match=f"its {limit} characters"):
+        office.ask("POST", "speech/preview", {"text": "And so has this one."})
+    assert service.texts[-1] == "This has 20 letters."
