@@ -78,6 +78,14 @@ function rules.withheld(mode, name, number)
   return channel.fipple_party_name, channel.fipple_party_number
 end
 
+function rules.positions(position)
+  local names = {}
+  for name in dofile(path_of("prompts")).position({}, tonumber(position)):gmatch("digits/(%w+)") do
+    names[#names + 1] = name
+  end
+  return table.concat(names, " ")
+end
+
 function rules.failover_causes(cause)
   return dofile(path_of("dial")).is_final("[fipple_final=404]", cause) and "final" or "next"
 end

@@ -1,4 +1,4 @@
-"""Piper reads out random order numbers, and Whisper recognizes them in what the caller has heard."""
+"""Piper reads out random order numbers, and Whisper recognizes them in the caller's audio."""
 
 import json
 import random
@@ -112,7 +112,7 @@ def test_the_call_goes_on_when_the_engine_and_then_the_node_is_killed(office, pi
     wait_for("another node asks for the next steps", lambda: len(app.answers) == 3)
     since = time.monotonic()
     hears(call, OTHER, 3, within=15, since=since)
-    wait_for("the question is over", lambda: call.sound.seconds(SILENCE, time.monotonic() - 1.5) > 1)
+    wait_for("the text is over", lambda: call.sound.seconds(SILENCE, time.monotonic() - 1.5) > 1)
     after = samples(call, since)
     call.sound.press("1")
     talk(call, office.phones["102"].gets_call())

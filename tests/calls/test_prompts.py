@@ -96,7 +96,8 @@ def test_a_text_is_refused_or_has_a_branch_if_nothing_can_speak(tenant, provider
     office = tenant()
     with pytest.raises(Failed, match="has a speech engine"):
         office.add("media", media_source="tts", tts={"text": "We are closed."})
-    flow = step("tts", text="Hello.") | {"children": {"failed": step("user", id=office.users["102"])}}
+    flow = step("tts", text="Hello.")
+    flow["children"]["failed"] = step("user", id=office.users["102"])
     talk(office.call("101", office.flow(flow)), office.phones["102"].gets_call())
 
 

@@ -181,7 +181,7 @@ def test_a_url_plays_after_a_redirect_and_is_fetched_once(office, service):
 
 @pytest.mark.parametrize(
     ("path", "reason"),
-    [("gone", "404"), ("page", "audio"), ("huge", "exceeds"), ("to/{other}", "not a public address")],
+    [("gone", "404"), ("page", "audio"), ("huge", "exceeds"), ("to/{other}", "not a public")],
 )
 def test_a_url_that_cannot_be_played_takes_the_branch_failed(office, service, path, reason):
     other = ToneSpeech()
@@ -206,6 +206,17 @@ def test_voicemail_speaks_german_while_the_service_is_down(office, service):
     in_order(call := office.call("customer", number), "ambulance", "music")
     hears(call, "beep", 0.2)
     assert call.sound.seconds(OTHER) < 0.5, "English has played too"
+
+
+def test_a_parking_slot_is_read_out_in_the_accounts_language(office, service):
+    call = office.call("101", "*3")
+    wait_for("it is parked", call.is_up)
+    since = time.monotonic()
+    hears(call, OTHER, 0.2, 4, since)
+    call.hang_up()
+    service.tones = {"eins": "ambulance"}
+    speak_german(office)
+    hears(office.call("101", "*3"), "ambulance", 0.6)
 
 
 def test_prompts_stay_in_english_until_they_are_rendered(office, service):

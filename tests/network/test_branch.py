@@ -16,12 +16,15 @@ from network.lab.office import Office
 from network.lab.pbx import Managed
 from network.lab.phone import Phone
 from network.lab.ties import wait_for_line
+from rig.media import SOUNDS
+from rig.tone_speech import ToneSpeech
 from rig.waiting import wait_for
 
 CUT_SECONDS = int(os.environ.get("LAB_CUT_SECONDS", 600))
 
 # Its tone is above those of all phones.
 GREETING = SimpleNamespace(name="the greeting", tone=2600)
+TYPED = SimpleNamespace(name="the typed greeting", tone=SOUNDS["music"][0])
 
 
 @pytest.fixture(scope="module")
@@ -179,6 +182,17 @@ def test_greetings_and_voicemail_are_copied_ahead(it):
     wait_for("the branch has these too", lambda: it.copies() == 3)
 
 
+def test_a_typed_greeting_is_copied_ahead(it):
+    with it.hq.host.inside():
+        service = ToneSpeech()
+    service.seconds, before = 5, it.copies()
+    it.hq.fipple(f"docs put cluster speech '{json.dumps({'url': service.url})}'")
+    typed = {"name": "Typed", "media_source": "tts", "tts": {"text": "Here is music."}}
+    it.route("603", "play", it.office.rest("PUT", "media", typed)["id"])
+    # The service renders all other texts as one file.
+    wait_for("the branch has its audio", lambda: it.copies() == before + 2)
+
+
 def test_a_branch_works_alone_after_a_reboot(it):
     it.router.cut()
     it.cut_at = time.monotonic()
@@ -190,6 +204,8 @@ def test_a_branch_works_alone_after_a_reboot(it):
     call(it.ben, it.ada, seconds=5)
     with dialing(it.ben, "600") as hear:
         hear(GREETING, seconds=4)
+    with dialing(it.ben, "603") as hear:
+        hear(TYPED, seconds=4)
     play_message(it.ada, it.hal)
     leave_message(it.ada, "602")
     wait_for("Ben has it", lambda: it.at_branch("GET", f"vmboxes/{it.mailbox(it.ben)}/messages"))

@@ -10,7 +10,7 @@
 --   sites <switch>...           the others that have its phones
 --   music <file>                its music on hold
 --   prompt <name> <file>...     what plays instead of stock files: the account's recording, or its
---                               language. The name of a position in a queue is its number
+--                               language. A position in a queue is named 7, and a digit digit-7
 --   permits <Unix seconds>      until when agents may be forwarded to the PSTN
 --   address <switch> <address>  for a switch without a tie line
 --   trunk <gateway> <switch>... where to carry this gateway's calls

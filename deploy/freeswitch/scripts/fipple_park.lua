@@ -10,6 +10,8 @@
 --          Keeps a caller whom a phone has connected with the place where it was itself.
 --   Application: lua fipple_park.lua take <lot> <place>
 --          Connects a phone that was reminded with the caller, if the call is still parked.
+--   Application: lua fipple_park.lua announce <place>
+--          Reads it out. A managed switch runs this when valet_park has chosen the place.
 --   API: lua fipple_park.lua watch <uuid> <lot> <seconds> <rings> <phone> [own]
 --          Finds the place of a caller who has just been parked.
 --   API: lua fipple_park.lua remind <uuid> <lot> <place> <seconds> <rings> <phone> [own]
@@ -218,8 +220,19 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
   remind_later(uuid, lot, place, seconds, rings, phone, own)
 end
 
-local actions =
-  { keep = keep, connected = connected, take = take, watch = watch, remind = remind }
+local function announce(place)
+  local Prompts = Common.script("fipple_prompts.lua")
+  local features = Common.script("fipple_account.lua").read(Common.variable("fipple_account"))
+  for digit in place:gmatch("%d") do
+    local file = Prompts.own(features, "digit-" .. digit) or "digits/" .. digit .. ".wav"
+    session:execute("playback", Prompts.complete(file, Common.variable("sound_prefix")))
+  end
+end
+
+local actions = {
+  keep = keep, connected = connected, take = take, announce = announce, watch = watch,
+  remind = remind,
+}
 if argv[1] == "version" then
   stream:write("+OK " .. VERSION .. "\n")
 elseif actions[argv[1]] then

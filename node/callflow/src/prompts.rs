@@ -111,7 +111,7 @@ impl<'t, 'a> Prompter<'t, 'a> {
 }
 
 /// What the switch plays without a node, in the account's language: each prompt's name and files.
-/// A queue's positions are named by their numbers.
+/// A queue's positions are named by their numbers, and a parking slot's digits like `digit-7`.
 ///
 /// # Errors
 /// What to add to [`Facts::live`] before asking again.
@@ -124,6 +124,8 @@ pub fn switch_prompts(
         let prompter = Prompter::without_delay(turn, turn.party(None));
         let named = |name: &str| (name.to_owned(), prompter.files(Sentence::Prompt(name)));
         let mut all = Vec::from_iter(PLAYED_BY_SWITCH.map(named));
+        let digit = |it: &str| (format!("digit-{it}"), prompter.files(Sentence::Characters(it)));
+        all.extend("0123456789".split_inclusive(|_| true).map(digit));
         if has_queues {
             let position = |it: u64| (it.to_string(), prompter.files(Sentence::Position(it)));
             all.extend((1..=POSITIONS_MAX).map(position).chain([named("queue-far_back")]));

@@ -193,8 +193,7 @@ fn transcript(code: &str) -> String {
         }
         text += "\n";
     }
-    text +=
-        "== Queue positions, conference rooms and recordings: what the switch plays by itself\n";
+    text += "== What the switch plays by itself: recordings, conference rooms, parking, queues\n";
     let (world, mut facts) = (world(code), Facts::default());
     let prompts = loop {
         match switch_prompts(&world.account(), true, &facts) {
@@ -203,7 +202,8 @@ fn transcript(code: &str) -> String {
         }
     };
     for (name, files) in prompts {
-        if name.parse().map_or(true, |position| [1, 2, 10, 12, 20].contains(&position)) {
+        let number = name.trim_start_matches("digit-").parse();
+        if number.map_or(true, |number| [1, 2, 10, 12, 20].contains(&number)) {
             wrapped(&words(&files.join("!"), code, &stock), &mut text);
         }
     }

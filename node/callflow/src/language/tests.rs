@@ -4,6 +4,9 @@ use jiff::civil::{date, time};
 
 use super::*;
 
+#[path = "../../../../tests/fixtures/rules/mod.rs"]
+mod vectors;
+
 fn all() -> impl Iterator<Item = &'static Language> {
     LANGUAGES.iter().map(|language| &**language)
 }
@@ -95,8 +98,17 @@ fn stock_files_say_numbers_and_dates() {
     assert_eq!(files(Sentence::Date(date(1905, 12, 20))), "day-3 mon-11 h-20 19 oh 5");
     assert_eq!(files(Sentence::Time(time(0, 5, 0, 0))), "12 oh 5 a-m");
     assert_eq!(files(Sentence::Time(time(12, 0, 0, 0))), "12 oclock p-m");
-    assert!(files(Sentence::Position(10)).contains(" 10 "));
     assert!(Language::english().prompts().all(|name| !files(Sentence::Prompt(name)).is_empty()));
+}
+
+#[test]
+fn positions_match_the_shared_vectors() {
+    for [position, expected] in vectors::cases("positions") {
+        let phrase =
+            Language::english().phrase(Sentence::Position(position.parse().unwrap()), &|_| None);
+        let digits = phrase.files.iter().filter_map(|it| it.strip_prefix("digits/"));
+        assert_eq!(Vec::from_iter(digits).join(" ").replace(".wav", ""), expected);
+    }
 }
 
 #[test]

@@ -78,7 +78,7 @@ fn main_file(machine: &Machine, plan: &Plan) -> String {
     let (modules, music) = (&core.installation.modules, core.installation.music.as_ref());
     let modules = modules.iter().filter(|name| music.is_some() || *name != "mod_local_stream");
     let languages = modules.clone().filter_map(|name| name.strip_prefix("mod_say_"));
-    let languages = lines(languages, |name| {
+    let languages = lines(languages.filter(|name| *name != "en"), |name| {
         format!(r#"<language name="{name}"><phrases><macros/></phrases></language>"#)
     });
     // The neighbors of a public address can be NAT routers, and mod_sofia detects no NAT in a local

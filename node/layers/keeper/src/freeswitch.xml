@@ -167,6 +167,12 @@
     <X-PRE-PROCESS cmd="include" data="directory/*.xml"/>
   </section>
   <section name="languages">
+    <language name="en"><phrases><macros>
+      <!-- mod_valet_parking plays this once it has chosen a slot. -->
+      <macro name="valet_announce_ext"><input pattern=":(\d+)$"><match>
+        <action function="execute" data="lua(fipple_park.lua announce $1)"/>
+      </match></input></macro>
+    </macros></phrases></language>
 {{languages}}
   </section>
   <!-- Refuses a transfer to a call that the switch does not know. It would call the server that the

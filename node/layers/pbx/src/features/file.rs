@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
+use fipple_callflow::language::Language;
 use fipple_callflow::number::normalized;
 use fipple_callflow::{Roster, hold_music, queue_name, switch_prompts};
 use fipple_model::{Callflow, Device, Trunk, User};
@@ -31,10 +32,12 @@ impl Features {
     pub(super) async fn file(&self, switch: &Attached<'_>, id: &str) -> Result<File, Error> {
         let is_alone = self.routes.catalog.preference(id).order(None).len() < 2;
         let queues: Vec<_> = self.all(id, "queue").await?.into_keys().collect();
-        if is_alone && queues.is_empty() && self.all(id, "conference").await?.is_empty() {
+        let account = self.router.account(id).await?;
+        let is_plain = Language::or_english(account.view().settings().language()).is_english()
+            && self.all(id, "conference").await?.is_empty();
+        if is_alone && queues.is_empty() && is_plain {
             return Ok(File::default());
         }
-        let account = self.router.account(id).await?;
         let mut facts = Facts { switch: switch.name.to_owned(), ..Facts::default() };
         facts.sounds.clone_from(&switch.sounds);
         let prompts = |facts: &Facts| switch_prompts(&account, !queues.is_empty(), facts);

@@ -134,7 +134,8 @@ impl Synthesizer {
         let (begun, wav) = (Instant::now(), rendered.await);
         let outage = service.outage(Kind::Speech, Some(&utterance.language));
         self.outbox.outages.note_coded(outage, wav.as_ref().err().map(Problem::message));
-        if wav.is_ok() && begun.elapsed() <= Duration::from_millis(service.settings().timeout_ms()) {
+        if wav.is_ok() && begun.elapsed() <= Duration::from_millis(service.settings().timeout_ms())
+        {
             self.skipped.locked().remove(&service.id);
             self.outbox.outages.note(service.outage(Kind::Speech, None), None);
         }

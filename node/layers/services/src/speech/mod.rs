@@ -2,7 +2,7 @@
 //!
 //! `service` talks to an OpenAI-compatible service, and `engines` tries that and the local command.
 //! `storing` renders an account's fixed texts ahead of calls. What a call needs beyond those stays
-//! in the `cache`, and `live` puts it on the switch. It can contain codes, so no node's disk gets it.
+//! in the `cache`, and `live` puts it on the switch. It can contain codes, so no node stores it.
 
 mod allowance;
 mod cache;
