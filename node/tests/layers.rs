@@ -141,7 +141,7 @@ const NATIVE_REPLIES: &[&str] = &[
     "keeper/src/changes.rs",
     "keeper/src/freeswitch.rs",
     "pbx/src/directory/guessing/suspects.rs",
-    "pbx/src/routing/lookups.rs",
+    "pbx/src/routing/speaking.rs",
 ];
 
 /// The code of each file outside the scripts' client, without tests and comments.

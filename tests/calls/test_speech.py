@@ -11,7 +11,7 @@ import pytest
 
 from calls.applications import Applications
 from rig.hearing import hears, talk
-from rig.media import OTHER, STUDIO
+from rig.media import OTHER, SILENCE, STUDIO
 from rig.peer import RINGS, Answer
 from rig.tenant import step, texts
 from rig.tone_speech import ToneSpeech, rendered
@@ -211,19 +211,20 @@ def test_voicemail_speaks_german_while_the_service_is_down(office, service):
 def test_a_parking_slot_is_read_out_in_the_accounts_language(office, service):
     call = office.call("101", "*3")
     wait_for("it is parked", call.is_up)
-    since = time.monotonic()
-    hears(call, OTHER, 0.2, 4, since)
+    wait_for("it is read out", lambda: set(call.sound.heard(call.answered)) - {SILENCE}, 3)
     call.hang_up()
     service.tones = {"eins": "ambulance"}
     speak_german(office)
     hears(office.call("101", "*3"), "ambulance", 0.6)
 
 
-def test_prompts_stay_in_english_until_they_are_rendered(office, service):
-    service.status = 500
+@pytest.mark.parametrize(("fault", "value"), [("status", 500), ("delay_s", 8)])
+def test_prompts_stay_in_english_until_they_are_rendered(office, service, fault, value):
+    office.rest("PATCH", "speech", {"timeout_ms": 10_000})
+    setattr(service, fault, value)
     office.change("", language="fr-fr")
     call = office.call("101", office.flow(step("voicemail", action="check")))
-    hears(call, OTHER, 2)
+    hears(call, OTHER, 1, within=7)
     call.hang_up()
     assert "stock files play" in texts(office.timeline(), "speech_failed")[0]
 

@@ -63,7 +63,7 @@ def test_the_email_has_the_text_and_the_accounts_language(tenant, service, mail)
     assert TRANSCRIPT in body(mail) and "hinterlassen" in body(mail)
     assert transcription() == {"result": "success", "text": TRANSCRIPT}
     (upload,) = uploads(service)
-    assert b'name="language"\r\n\r\nde\r\n' in upload and b"RIFF" in upload
+    assert b"RIFF" in upload and b'name="language"' not in upload, "callers speak any language"
 
 
 def test_the_email_does_not_wait_for_retries_which_outlive_the_nodes(tenant, service, mail):

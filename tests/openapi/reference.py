@@ -76,7 +76,8 @@ def values(field):
     if field.get("maxLength", TEXT_MAX) < TEXT_MAX:
         return f"up to {field['maxLength']:,} characters"
     if "items" in field:
-        return f"list of {values(field['items'])}" + "s" * ("enum" not in field["items"])
+        items = values(field["items"])
+        return f"list of {items}" + "s" * ("enum" not in field["items"] and items[-1] != "s")
     if field.get("maximum", 1e9) < 1e9:
         return f"{field['minimum']:,} to {field['maximum']:,} {field.get('x-unit', '')}".strip()
     return field.get("x-unit") or field.get("type", "any")

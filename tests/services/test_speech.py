@@ -115,13 +115,17 @@ def test_a_greeting_is_rendered_when_saved_and_keeps_its_audio_until_the_next(of
     eventually("so is the new one", lambda: stored_texts(office) == prompts)
 
 
-def test_a_service_that_keeps_failing_raises_a_notice_until_it_works(office, service):
+@pytest.mark.parametrize("is_removed", [False, True])
+def test_a_service_that_keeps_failing_raises_a_notice(office, service, is_removed):
     service.status = 401
     office.ask("PUT", "media", GREETING)
     (title,) = eventually("a notice", lambda: office.notices("speech"), 200)
     assert service.url in title and "check the API key" in title
-    service.status = 200
-    assert office.node.ask("POST", "/v2/speech/test", {})["transcript"] == TRANSCRIPT
+    if is_removed:
+        office.node.run("docs", "delete", "cluster", "speech")
+    else:
+        service.status = 200
+        assert office.node.ask("POST", "/v2/speech/test", {})["transcript"] == TRANSCRIPT
     eventually("it clears", lambda: not office.notices("speech"))
 
 
@@ -180,6 +184,14 @@ def test_choosing_a_language_says_what_is_missing(office):
     assert not choose("de-de")
     service.status = 400
     assert "cannot be rendered in fr-fr" in choose("fr-fr")
+    assert "not a language code" in warnings(office, "PATCH", "", {"language": "fe-fr"})
+
+
+def test_a_new_language_warns_of_the_texts_that_would_follow_it(office, service):
+    office.ask("PUT", "media", GREETING)
+    office.ask("PUT", "media", GREETING | {"name": "Own", "language": "en-us"})
+    assert not warnings(office, "PATCH", "", {"language": "en-gb"})
+    assert "their own (1) will be read as de" in warnings(office, "PATCH", "", {"language": "de"})
 
 
 def test_a_text_that_nothing_can_speak_gets_a_warning(office):

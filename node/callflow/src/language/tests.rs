@@ -3,9 +3,7 @@ use std::collections::BTreeSet;
 use jiff::civil::{date, time};
 
 use super::*;
-
-#[path = "../../../../tests/fixtures/rules/mod.rs"]
-mod vectors;
+use crate::vectors;
 
 fn all() -> impl Iterator<Item = &'static Language> {
     LANGUAGES.iter().map(|language| &**language)

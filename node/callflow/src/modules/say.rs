@@ -3,9 +3,10 @@
 use fipple_message::message;
 use fipple_model::{Fields, view, words};
 use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::TimeZone;
 
 use super::answer::answer;
-use super::play::{FAILED, OR_FAILED, TERMINATORS, play};
+use super::play::{OR_FAILED, TERMINATORS, fail, play};
 use super::set_variables::wrong_name;
 use super::{Module, Problem};
 use crate::engine::{Last, Move, Node, Turn};
@@ -75,17 +76,17 @@ impl Module for Say {
             Some(name) => turn.facts.variables.get(name).cloned().unwrap_or_default(),
             None => settings.text(),
         };
-        let files = match read(settings.kind(), &text) {
+        let files = match read(settings.kind(), &text, &turn.program.account.timezone) {
             Some(Sentence::Characters(text)) => one_by_one(turn, text),
             Some(whole) => sentence(turn, whole),
-            None => return Move::Child(FAILED.to_owned()),
+            None => return fail(turn),
         };
         answer(turn, Last::Answered).unwrap_or_else(|| play(turn.data, playlist(&files)))
     }
 
     fn problem(&self, node: &Node) -> Option<Problem> {
         let settings = Settings(&node.data);
-        if settings.variable().is_some() || read(settings.kind(), &settings.text()).is_some() {
+        if settings.variable().is_some() || read(settings.kind(), &settings.text(), "").is_some() {
             return None;
         }
         let why = match settings.kind() {
@@ -111,8 +112,8 @@ fn one_by_one(turn: &Turn<'_>, text: &str) -> Vec<String> {
     Vec::from_iter(groups).join(&PAUSE.to_owned())
 }
 
-/// None if the text is not of that kind.
-fn read(kind: Kind, text: &str) -> Option<Sentence<'_>> {
+/// None if the text is not of that kind. A time with an offset is read in this time zone.
+fn read<'a>(kind: Kind, text: &'a str, timezone: &str) -> Option<Sentence<'a>> {
     let text = Some(text.trim()).filter(|text| text.len() <= LENGTH_MAX)?;
     let is_digits = |text: &str| text.bytes().all(|it| it.is_ascii_digit());
     match kind {
@@ -127,8 +128,11 @@ fn read(kind: Kind, text: &str) -> Option<Sentence<'_>> {
             let whole = whole.parse().ok().filter(|it| *it <= NUMBER_MAX && is_digits(fraction))?;
             Some(Sentence::Number { is_negative: amount != text, whole, fraction })
         }
-        // An offset would be dropped, and the caller told the wrong hour.
-        Kind::Date if text.contains(['+', 'Z', 'z', '[']) || text.matches('-').count() > 2 => None,
+        Kind::Date if has_offset(text) => {
+            let zone = TimeZone::get(timezone).unwrap_or(TimeZone::UTC);
+            let local = zone.to_datetime(text.parse().ok()?);
+            Some(Sentence::DateAndTime(local.date(), local.time()))
+        }
         Kind::Date => match (text.contains('-'), text.contains(':')) {
             (true, true) => {
                 let both: DateTime = text.parse().ok()?;
@@ -141,11 +145,16 @@ fn read(kind: Kind, text: &str) -> Option<Sentence<'_>> {
     }
 }
 
+fn has_offset(text: &str) -> bool {
+    text.contains(['+', 'Z', 'z', '[']) || text.matches('-').count() > 2
+}
+
 /// What an engine is to say for a step's fixed number or date, in the `usual` language.
 pub(super) fn of_settings(data: &Fields, usual: Option<&str>) -> Option<Utterance> {
     let settings = Settings(data);
-    let is_fixed = settings.variable().is_none() && settings.kind() != Kind::Digits;
-    utterance(read(settings.kind(), &settings.text()).filter(|_| is_fixed)?, usual?)
+    let (kind, text) = (settings.kind(), settings.text());
+    let is_fixed = settings.variable().is_none() && kind != Kind::Digits && !has_offset(&text);
+    utterance(read(kind, &text, "").filter(|_| is_fixed)?, usual?)
 }
 
 #[cfg(test)]
@@ -157,15 +166,22 @@ mod tests {
         for (kind, texts) in [
             (Kind::Digits, &["", " - ", "12ü", "4711!"][..]),
             (Kind::Number, &["", "1,000", "1.000.000", "1000000000", "--1", "1e3", ".5", "$5"]),
-            (Kind::Date, &["31.01.2027", "2027-02-30", "25:00", "20270131", "2027-01-31T14:30Z"]),
-            (Kind::Date, &["2027-01-31T14:30-05:00", "2027-01-31T14:30+01:00", "2 pm"]),
+            (Kind::Date, &["31.01.2027", "2027-02-30", "25:00", "20270131", "14:30Z", "2 pm"]),
         ] {
             for text in texts {
-                assert_eq!(read(kind, text), None, "{text}");
+                assert_eq!(read(kind, text, ""), None, "{text}");
             }
         }
         for text in ["9:05", "14:30:59", "2027-01-31 14:30", "2027-01-31T14:30:00", " 2027-01-31"] {
-            assert!(read(Kind::Date, text).is_some(), "{text}");
+            assert!(read(Kind::Date, text, "").is_some(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_timestamp_is_read_in_the_accounts_time_zone() {
+        let in_berlin = |text| read(Kind::Date, text, "Europe/Berlin");
+        for text in ["2027-01-31T23:30:00.000Z", "2027-01-31T18:30-05:00"] {
+            assert_eq!(in_berlin(text), in_berlin("2027-02-01 00:30"), "{text}");
         }
     }
 }

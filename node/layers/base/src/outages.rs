@@ -92,6 +92,11 @@ impl Outages {
         }
     }
 
+    /// Forgets an account's services of one kind, because their settings have changed.
+    pub fn forget(&self, kind: Kind, account: &str) {
+        self.0.locked().retain(|service, _| service.kind != kind || service.account != account);
+    }
+
     /// The services that keep failing, each with its latest problem.
     pub fn lasting(&self) -> Vec<(Service, Message)> {
         let mut all = self.0.locked();

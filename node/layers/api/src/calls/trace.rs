@@ -118,8 +118,9 @@ async fn tell(
     let call = call.filter(is_visible).ok_or_else(|| unknown(uuid))?;
     let mut story = Stories { log, documents, cluster }.tell(&call).await?;
     if *rights != Rights::All {
-        // A pivot's path can be its only secret.
-        story.value.moments.retain(|it| !["pivot_failed", "warning"].contains(&it.kind.as_str()));
+        // A URL's path can be its only secret.
+        let private = ["download_failed", "pivot_failed", "speech_failed", "warning"];
+        story.value.moments.retain(|it| !private.contains(&it.kind.as_str()));
     }
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
     Ok(Success::coded(story)?.gaps(gaps))

@@ -9,9 +9,9 @@ use fipple_cluster::{PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT
 use fipple_model::{CallForward, Device, Document, Fields, Mailbox, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
+use super::checker::speech::unsupported_step;
 use super::types::{CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
-use crate::speech::unsupported_step;
 
 fn mac_of(device: &Fields) -> Option<String> {
     mac(Device::new("", device).mac_address()?)

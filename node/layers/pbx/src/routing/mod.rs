@@ -40,7 +40,7 @@ use fipple_callflow::engine::{
     Route, Then, Write, explain, is_mid_speech, planned_after, uses_variables,
 };
 use fipple_callflow::policy::Verdict;
-use fipple_callflow::{PREFIX, Routing, texts_after, user_of};
+use fipple_callflow::{PREFIX, Routing, is_url, texts_after, user_of};
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
 use fipple_crdt::Error::{Storage, WritesRefused};
@@ -293,6 +293,7 @@ impl Router {
                     (outcome, is_pivots) = (Outcome::default(), true);
                 }
                 Then::Look(wanted) => {
+                    let since = tokio::time::Instant::now();
                     for one in wanted {
                         #[cfg(feature = "server")]
                         if let fipple_callflow::engine::Wanted::Pivot(request) = &one {
@@ -303,8 +304,8 @@ impl Router {
                             facts.live.insert(one, Vec::from_iter(found));
                             continue;
                         }
-                        let (found, remark) = match self.audio(&program.account, &one, call).await?
-                        {
+                        let audio = self.audio(&program.account, &one, call, since).await?;
+                        let (found, remark) = match audio {
                             Some(audio) => audio,
                             None => (self.look(&program.account, &one, Some(call)).await?, None),
                         };
@@ -522,7 +523,11 @@ fn for_switch(
     // After a skipped last step, the hangup has that step's position.
     let at = program.nodes.get(cursor.node as usize);
     let note = match at.filter(|at| name != "hangup" || !skipped::is_among(&result.remarks, at)) {
-        Some(at) => Note { module: at.module.clone(), document: at.id().to_owned(), ..result },
+        Some(at) => {
+            // A URL can have a password or a token, and employees read timelines.
+            let document = if is_url(at.id()) { "" } else { at.id() };
+            Note { module: at.module.clone(), document: document.to_owned(), ..result }
+        }
         None => result,
     };
     variables.push((NOTE_VARIABLE.to_owned(), note.to_string()));

@@ -1,5 +1,7 @@
 //! Finds the audio for a text or a URL that a step is about to play.
 
+use std::time::Duration;
+
 use fipple_base::address::without_credentials;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
@@ -8,12 +10,15 @@ use fipple_callflow::language::Language;
 use fipple_callflow::{FLITE, Pace, SpeechRequest};
 use fipple_control::calls::AccountCall;
 use fipple_model::Engine;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Router;
 use super::lookups::BEFORE_RINGING_WAIT;
 use crate::records::steps::Step as Remark;
 use crate::speech::{Destination, Rendered};
+
+/// How long a caller waits for all prompts of a step. The rest play in English.
+const PROMPTS_WAIT: Duration = Duration::from_secs(3);
 
 /// The answer for the engine, and what the timeline says.
 type Found = (Vec<(String, Fields)>, Option<Remark>);
@@ -26,18 +31,34 @@ fn no_engine() -> Message {
     message!("this node has no speech engine")
 }
 
+fn late() -> Found {
+    let why = message!("it takes more than {0} ms for a sentence", PROMPTS_WAIT.as_millis() as u64);
+    let Message { value: reason, codes } = why;
+    (Vec::new(), Some(Remark::SpeechFailed { reason, codes, is_prompt: true, has_fallback: false }))
+}
+
 impl Router {
-    /// Answers [`Wanted::Speech`] and [`Wanted::Download`]; none for any other question.
+    /// Answers [`Wanted::Speech`] and [`Wanted::Download`]; none for any other question. The
+    /// caller has waited `since` then.
     pub(super) async fn audio(
         &self,
         account: &Account,
         wanted: &Wanted,
         call: &AccountCall<'_>,
+        since: Instant,
     ) -> Result<Option<Found>, Error> {
         Ok(match wanted {
             Wanted::Speech(request) if request.pace == Pace::Stored => {
                 let speech = Box::pin(self.speech(account, request, call));
                 Some(timeout(BEFORE_RINGING_WAIT, speech).await.unwrap_or(Ok(Found::default()))?)
+            }
+            Wanted::Speech(request) if request.stock_files.is_some() => {
+                let speech = Box::pin(self.speech(account, request, call));
+                Some(
+                    timeout_at(since + PROMPTS_WAIT, speech)
+                        .await
+                        .unwrap_or_else(|_| Ok(late()))?,
+                )
             }
             Wanted::Speech(request) => Some(Box::pin(self.speech(account, request, call)).await?),
             Wanted::Download(url) => Some(Box::pin(self.download(account, url, call)).await),

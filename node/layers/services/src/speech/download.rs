@@ -85,7 +85,9 @@ fn redirected(from: &Uri, location: &str) -> String {
     let server = from.authority().map_or("", |it| it.as_str());
     let folder = from.path().rsplit_once('/').map_or("", |(folder, _)| folder);
     match location {
-        _ if location.split('/').next().is_some_and(|it| it.ends_with(':')) => location.to_owned(),
+        _ if location.split(['/', '?']).next().is_some_and(|it| it.ends_with(':')) => {
+            location.to_owned()
+        }
         _ if location.starts_with("//") => format!("{scheme}:{location}"),
         _ if location.starts_with('/') => format!("{scheme}://{server}{location}"),
         _ => format!("{scheme}://{server}{folder}/{location}"),

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::message::Message;
+use fipple_base::outages::Kind;
 use fipple_callflow::{FixedTexts, Utterance};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Audio as StoredAudio, Document, Engine, Fields, Media, Spoken};
@@ -123,6 +124,11 @@ impl Synthesizer {
         &self,
         places: Option<Vec<(String, String)>>,
     ) -> Result<Vec<(String, bool)>, Error> {
+        for (database, _) in places.iter().flatten().filter(|(_, id)| id == SPEECH_SERVICE) {
+            let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
+            self.outbox.outages.forget(Kind::Speech, account);
+            self.outbox.outages.forget(Kind::Transcription, account);
+        }
         let is_for_all = |it: &(String, String)| it.0 == CLUSTER_DATABASE && it.1 == SPEECH_SERVICE;
         let Some(places) = places.filter(|places| !places.iter().any(is_for_all)) else {
             let all = self.outbox.documents.stored_accounts().await?;

@@ -13,10 +13,9 @@ use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
 use fipple_base::fair_share::{Shares, Who};
 use fipple_base::outages::Kind;
-use fipple_callflow::language::language_tag;
 use fipple_callflow::{GREGORIAN_1970_S, is_url};
 use fipple_cluster::net::Locked;
-use fipple_model::{Audio, Fields, Folder, Mailbox, Message, Party, SendRequest, no_fields};
+use fipple_model::{Audio, Fields, Folder, Mailbox, Message, SendRequest};
 use fipple_pbx::media::{SoundId, Sounds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use serde_json::json;
@@ -105,8 +104,7 @@ impl Preparation for Transcriber {
             self.finish(place, message, Err(busy)).await;
         } else {
             let limit = if is_retry { RETRY_TIMEOUT } else { FIRST_TIMEOUT };
-            let attempt =
-                self.clone().attempt(place.clone(), fields.clone(), (mailbox, recognizer), limit);
+            let attempt = self.clone().attempt(place.clone(), fields.clone(), recognizer, limit);
             fipple_cluster::spawn(attempt);
         }
         Ok(false)
@@ -154,10 +152,10 @@ impl Transcriber {
         self,
         place: DocumentId,
         message: Fields,
-        (mailbox, recognizer): (Fields, Recognizer),
+        recognizer: Recognizer,
         limit: Duration,
     ) {
-        let asked = Box::pin(self.ask(&place, &message, Mailbox::new("", &mailbox), &recognizer));
+        let asked = Box::pin(self.ask(&place, &message, &recognizer));
         let asked = timeout(limit, asked).await.unwrap_or(Err(Problem::TimedOut));
         let outage = match &recognizer {
             Recognizer::Service(service) => service.outage(Kind::Transcription, None),
@@ -208,7 +206,6 @@ impl Transcriber {
         &self,
         place: &DocumentId,
         message: &Fields,
-        mailbox: Mailbox<'_>,
         recognizer: &Recognizer,
     ) -> Result<String, Problem> {
         let ((database, document), account) = (place, account_of(place));
@@ -223,14 +220,9 @@ impl Transcriber {
                 let message = (document.as_str(), Message(message));
                 transcribe_by_stream(&self.outbox, (account, url), message, &file).await
             }
+            // Callers do not all speak the account's language, and Whisper would translate them.
             Recognizer::Service(service) => {
-                let own = self.outbox.fields(database, account).await?.unwrap_or_default();
-                let owner =
-                    self.outbox.fields(database, mailbox.owner_id().unwrap_or(account)).await?;
-                let language = Party::of(no_fields(), owner.as_ref(), &own).language();
-                let language = language.and_then(language_tag);
-                let web = WebClient::new(self.outbox.clone());
-                service.transcribe(&web, &file, language.as_deref()).await
+                service.transcribe(&WebClient::new(self.outbox.clone()), &file, None).await
             }
         }
     }

@@ -13,11 +13,11 @@ use fipple_store::documents::{
 };
 
 use super::calls::{FORWARD_PATH, forward_of};
+use super::speech::service_findings;
 use super::{Scrutiny, findings, validate};
 use crate::accounts::reviews::Named;
 use crate::accounts::types::{CALLFLOW, SERVICE_FIELDS, SPEECH, TYPES, Type};
 use crate::accounts::{Accounts, PRIVATE, Place, Rejection, is_id};
-use crate::speech::service_findings;
 
 /// What a client has sent that is not stored.
 pub fn discarded(sent: &Fields, id: &str) -> Vec<Finding> {

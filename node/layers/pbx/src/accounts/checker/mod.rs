@@ -9,6 +9,7 @@ mod calls;
 mod importing;
 mod rehearsal;
 mod scrutiny;
+pub(super) mod speech;
 
 use fipple_base::email_address::is_address;
 use fipple_base::hex::mac;

@@ -53,6 +53,8 @@ const EXCEPTIONS: &[&str] = &[
     // Keys of a free-form map.
     "webhooks.custom_data.action is not declared",
     "webhooks.custom_data.type is not declared",
+    // Only the cluster's document has it.
+    "speech.characters_per_hour is not declared",
     // Unset is a third mode: see docs/office/queues.md.
     "queues.enter_when_empty has another default",
 ];

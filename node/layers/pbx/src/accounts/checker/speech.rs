@@ -2,13 +2,14 @@
 
 use fipple_base::message;
 use fipple_base::message::Message;
-use fipple_callflow::language::{Language, language_tag};
+use fipple_callflow::language::{DEFAULT_LANGUAGE, Language, language_tag};
 use fipple_callflow::schema::Finding;
-use fipple_callflow::{is_url, sample_utterance};
+use fipple_callflow::{FixedTexts, is_url, sample_utterance};
 use fipple_model::{Account, Callflow, Engine, Fields, SpeechService, Step, Voices};
+use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use super::Speech;
 use crate::accounts::types::CALLFLOW;
+use crate::speech::Speech;
 
 /// The path and the step of each of a callflow's steps.
 fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
@@ -22,7 +23,7 @@ fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
 }
 
 /// The path of a new step that a node without speech would skip.
-pub(crate) fn unsupported_step(before: &Fields, after: &Fields) -> Option<String> {
+pub(in crate::accounts) fn unsupported_step(before: &Fields, after: &Fields) -> Option<String> {
     let recent = |callflow| {
         let mut all = steps(callflow);
         all.retain(|(_, it)| {
@@ -36,7 +37,7 @@ pub(crate) fn unsupported_step(before: &Fields, after: &Fields) -> Option<String
 }
 
 /// The speech settings that have no effect. Some only count beside a URL.
-pub(crate) fn service_findings(fields: &Fields) -> Vec<Finding> {
+pub(super) fn service_findings(fields: &Fields) -> Vec<Finding> {
     let service = SpeechService(fields);
     let has_model = |voices: Voices<'_>| voices.model().is_some();
     let own = [
@@ -60,7 +61,7 @@ pub(crate) fn service_findings(fields: &Fields) -> Vec<Finding> {
 
 impl Speech {
     /// What is missing for a language that a write chooses, or for the texts that it adds.
-    pub(crate) async fn findings(
+    pub(super) async fn findings(
         &self,
         (account, kind): (&str, &str),
         before: &Fields,
@@ -86,7 +87,36 @@ impl Speech {
         let chosen = chosen.filter(|_| ["account", "device", "user"].contains(&kind));
         let Some(tag) = chosen.and_then(language_tag) else { return Vec::new() };
         let missing = self.missing_for(account, &tag).await;
-        Vec::from_iter(missing.map(|why| Finding::new("language", "incomplete", why)))
+        let code = |tag: &str| tag.split('-').next().map(str::to_owned);
+        let old = language(before).and_then(language_tag);
+        let is_other = code(old.as_deref().unwrap_or(DEFAULT_LANGUAGE)) != code(&tag);
+        let texts = match kind == "account" && is_other {
+            true => self.texts_without_language(account).await,
+            false => 0,
+        };
+        let reread = (texts > 0).then(|| {
+            message!(
+                "texts without a language of their own ({0}) will be read as {1}: translate them, \
+                 or set their language",
+                texts,
+                tag
+            )
+        });
+        let all = missing.into_iter().chain(reread);
+        all.map(|why| Finding::new("language", "incomplete", why)).collect()
+    }
+
+    /// How many typed greetings and `tts` steps follow the account's language.
+    async fn texts_without_language(&self, account: &str) -> usize {
+        // No language has this tag.
+        const PROBE: &str = "zz";
+        let mut texts = FixedTexts::new(Some(PROBE));
+        for kind in [CALLFLOW, "media"] {
+            let database = database_of(account);
+            let found = self.documents.find_all(&database, TYPE_INDEX, kind).await;
+            found.iter().flatten().for_each(|entry| texts.add(&entry.fields()));
+        }
+        texts.finish(false).iter().filter(|text| text.language == PROBE).count()
     }
 
     async fn missing_for(&self, account: &str, tag: &str) -> Option<Message> {

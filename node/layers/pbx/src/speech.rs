@@ -4,8 +4,6 @@
 //! So a router or a branch that is cut off needs no engine. A [`Renderer`] of the services layer
 //! writes these documents, and renders all other texts during the call.
 
-mod checking;
-
 use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
@@ -17,8 +15,6 @@ use fipple_control::switch::scripts::Link;
 use fipple_model::{Audio, Engine, Spoken};
 use fipple_store::documents::{Documents, database_of};
 use ring::digest::{SHA256, digest};
-
-pub(crate) use self::checking::{service_findings, unsupported_step};
 
 /// The `pvt_type` of a rendered text, and the beginning of its ID.
 pub const SPOKEN: &str = "spoken";
@@ -83,7 +79,7 @@ pub trait Renderer: Send + Sync {
 /// A node's access to speech. Clones share their renderer.
 #[derive(Clone)]
 pub struct Speech {
-    documents: Documents,
+    pub(crate) documents: Documents,
     /// None on a router, and until the node has joined its cluster.
     renderer: Arc<OnceLock<Box<dyn Renderer>>>,
 }
