@@ -3,6 +3,7 @@ its requests. It speaks in tones, so that a test can tell which text a caller he
 
 import contextlib
 import json
+import os
 import socketserver
 import threading
 import time
@@ -43,7 +44,8 @@ class Handler(BaseHTTPRequestHandler):
         elif self.path.endswith("/transcriptions"):
             self.reply(200, json.dumps({"text": TRANSCRIPT}).encode())
         else:
-            self.reply(200, STUDIO.file(server.tone_of(json.loads(body)["input"]), server.seconds))
+            file = STUDIO.file(server.tone_of(json.loads(body)["input"]), server.seconds)
+            self.reply(200, file[:-4] + os.urandom(4) if server.is_varied else file)
 
     def do_GET(self):
         """/SOUND.wav, /to/URL for a redirect, /huge, and /page for something that is no audio."""
@@ -65,6 +67,8 @@ class ToneSpeech(socketserver.ThreadingTCPServer):
     names, or else like "announcement". `status` and `delay_s` make it fail."""
 
     daemon_threads, request_queue_size = True, 128
+    # Whether each text gets a file of its own, as with a real voice.
+    is_varied = False
 
     def __init__(self, at=None):
         self.address, self.requests, self.tones = at or free_address(HOST), [], {}

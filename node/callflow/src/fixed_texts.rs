@@ -7,7 +7,7 @@ use fipple_model::{Callflow, Device, Document, Fields, Mailbox, Media, Queue};
 use crate::engine::{Node, Program};
 use crate::language::{DEFAULT_LANGUAGE, Language, Sentence, language_tag};
 use crate::modules::step_text;
-use crate::prompts::{POSITIONS_MAX, utterance};
+use crate::prompts::{switch_texts, utterance};
 use crate::speech::Utterance;
 
 /// A mailbox seldom has more new messages. Larger counts are rendered during the call.
@@ -28,6 +28,7 @@ pub struct FixedTexts {
     other_languages: BTreeSet<String>,
     own: BTreeSet<Utterance>,
     prompts: BTreeSet<Utterance>,
+    has_positions: bool,
 }
 
 impl FixedTexts {
@@ -39,7 +40,7 @@ impl FixedTexts {
         let language = language.and_then(language_tag);
         let language = language.unwrap_or_else(|| DEFAULT_LANGUAGE.to_owned());
         let (other_languages, own, prompts) = Default::default();
-        Self { language, other_languages, own, prompts }
+        Self { language, other_languages, own, prompts, has_positions: false }
     }
 
     /// Adds the texts of a document.
@@ -54,10 +55,7 @@ impl FixedTexts {
                 }
             }
             "media" => self.own.extend(Utterance::of_media(Media(document), usual)),
-            "queue" if Queue(document).announces_position() => {
-                let positions = (1..=POSITIONS_MAX).map(Sentence::Position);
-                self.prompts.extend(positions.filter_map(|it| utterance(it, &self.language)));
-            }
+            "queue" => self.has_positions |= Queue(document).announces_position(),
             "vmbox" => {
                 let absent = Sentence::Absent(Mailbox::new("", document).number());
                 self.prompts.extend(utterance(absent, &self.language));
@@ -74,6 +72,7 @@ impl FixedTexts {
     /// with a `good_voice`, because stock files say nearly the same.
     pub fn finish(self, good_voice: bool) -> Vec<Utterance> {
         let mut all = Vec::from_iter(self.own);
+        all.extend(switch_texts(Some(&self.language), self.has_positions));
         let others = self.other_languages.iter().filter(|tag| **tag != self.language);
         for tag in [&self.language].into_iter().chain(others) {
             let Some(language) = Language::of(tag).filter(|it| good_voice || !it.is_english())

@@ -59,7 +59,7 @@ pub use modules::{
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;
-pub use prompts::{sample_utterance, switch_prompts};
+pub use prompts::{sample_utterance, switch_prompts, switch_texts};
 pub use recording::queue_recording;
 pub use roster::{Roster, hold_music};
 pub use routing::{Routing, Selected, pattern};

@@ -12,7 +12,7 @@ use crate::sound::{content, has_recording};
 use crate::speech::{Pace, SpeechRequest, Utterance, rendered};
 
 /// Callers farther back in a queue hear `queue-far_back`, unless stock files say their position.
-pub(crate) const POSITIONS_MAX: u64 = 20;
+const POSITIONS_MAX: u64 = 20;
 
 /// What scripts and modules of the switch play by themselves.
 const PLAYED_BY_SWITCH: [&str; 6] =
@@ -110,8 +110,29 @@ impl<'t, 'a> Prompter<'t, 'a> {
     }
 }
 
-/// What the switch plays without a node, in the account's language: each prompt's name and files.
-/// A queue's positions are named by their numbers, and a parking slot's digits like `digit-7`.
+/// What the switch plays without a node, by name. A queue's positions are named by their numbers,
+/// and a parking slot's digits like `digit-7`.
+fn switch_sentences(has_queues: bool) -> Vec<(String, Sentence<'static>)> {
+    let named = |name: &'static str| (name.to_owned(), Sentence::Prompt(name));
+    let mut all = Vec::from_iter(PLAYED_BY_SWITCH.map(named));
+    if has_queues {
+        let position = |it: u64| (it.to_string(), Sentence::Position(it));
+        all.extend((1..=POSITIONS_MAX).map(position).chain([named("queue-far_back")]));
+    }
+    let digit = |it: &'static str| (format!("digit-{it}"), Sentence::Characters(it));
+    all.extend("0123456789".split_inclusive(|_| true).map(digit));
+    all
+}
+
+/// Their texts in an account's language. A switch cannot fetch them during a call, so they are
+/// rendered and copied before other prompts.
+pub fn switch_texts(language: Option<&str>, has_queues: bool) -> Vec<Utterance> {
+    let tag = language.and_then(language_tag).unwrap_or_default();
+    let all = switch_sentences(has_queues).into_iter();
+    all.filter_map(|(_, sentence)| utterance(sentence, &tag)).collect()
+}
+
+/// Their names and files, in the account's language.
 ///
 /// # Errors
 /// What to add to [`Facts::live`] before asking again.
@@ -122,14 +143,7 @@ pub fn switch_prompts(
 ) -> Result<Vec<(String, Vec<String>)>, Vec<Wanted>> {
     without_call(account, facts, |turn| {
         let prompter = Prompter::without_delay(turn, turn.party(None));
-        let named = |name: &str| (name.to_owned(), prompter.files(Sentence::Prompt(name)));
-        let mut all = Vec::from_iter(PLAYED_BY_SWITCH.map(named));
-        let digit = |it: &str| (format!("digit-{it}"), prompter.files(Sentence::Characters(it)));
-        all.extend("0123456789".split_inclusive(|_| true).map(digit));
-        if has_queues {
-            let position = |it: u64| (it.to_string(), prompter.files(Sentence::Position(it)));
-            all.extend((1..=POSITIONS_MAX).map(position).chain([named("queue-far_back")]));
-        }
-        all
+        let all = switch_sentences(has_queues).into_iter();
+        all.map(|(name, sentence)| (name, prompter.files(sentence))).collect()
     })
 }

@@ -8,15 +8,16 @@ use std::mem::take;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_callflow::switch_texts;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::service::SwitchApi;
-use fipple_model::{Audio, Device, Document, Fields, Folder, Mailbox, Message};
+use fipple_model::{Account, Audio, Device, Document, Fields, Folder, Mailbox, Message};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::placing::{PAUSE_FACTOR, Pace};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds, script};
-use crate::speech::SPOKEN;
+use crate::speech::{SPOKEN, spoken_id};
 
 const IS_ROUTER: bool = !cfg!(feature = "server");
 
@@ -146,15 +147,30 @@ impl Sounds {
         room.map_or(BUDGET_BYTES, |room| BUDGET_BYTES.min(room.free_bytes / 4))
     }
 
-    /// Media, rendered texts (each the shortest first) and the site's messages, the newest first.
+    /// What the switch plays by itself, and then the others, the shortest first.
+    async fn rendered_texts(&self, database: &str) -> Result<Vec<File>, Error> {
+        let (mut urgent, mut all) = (Vec::new(), Vec::new());
+        self.for_each(database, "account", |id, account| {
+            let language = Account::new(id, account).settings().language();
+            urgent.extend(switch_texts(language, true).iter().map(spoken_id));
+        })
+        .await?;
+        self.for_each(database, SPOKEN, |id, text| {
+            let rank = urgent.iter().position(|it| it == id).unwrap_or(usize::MAX);
+            all.extend(File::of(database, text).map(|file| (rank, file)));
+        })
+        .await?;
+        all.sort_by_key(|(rank, file)| (*rank, file.bytes));
+        Ok(all.into_iter().map(|(_, file)| file).collect())
+    }
+
+    /// Media (the shortest first), rendered texts, and the site's messages (the newest first).
     async fn files_for(&self, switch: &str, database: &str) -> Result<Vec<File>, Error> {
         let (mut files, mut messages) = (Vec::new(), BTreeSet::new());
         self.for_each(database, "media", |_, media| files.extend(File::of(database, media)))
             .await?;
         files.sort_by_key(|file| file.bytes);
-        let media = files.len();
-        self.for_each(database, SPOKEN, |_, text| files.extend(File::of(database, text))).await?;
-        files[media..].sort_by_key(|file| file.bytes);
+        files.extend(self.rendered_texts(database).await?);
         let remote = self.remote_mailboxes(switch, database).await?;
         self.for_each(database, "message", |_, fields| {
             let message = Message(fields);
