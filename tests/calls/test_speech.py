@@ -221,11 +221,12 @@ def test_a_queue_speaks_a_new_language_before_the_switch_has_all_prompts(office,
 
 
 def test_a_parking_slot_is_read_out_in_the_accounts_language(office, service):
+    office.add_music()
     call = office.call("101", "*3")
-    wait_for("it is parked", call.is_up)
-    wait_for("it is read out", lambda: set(call.sound.heard(call.answered)) - {SILENCE}, 3)
+    hears(call, "music")
+    assert sum(it not in (SILENCE, "music") for it in call.sound.heard()) >= 3, call.sound.story()
     call.hang_up()
-    service.tones = {"eins": "ambulance"}
+    service.tones = dict.fromkeys(["eins", "zwei"], "ambulance")
     speak_german(office)
     hears(office.call("101", "*3"), "ambulance", 0.6)
 
@@ -239,6 +240,7 @@ def test_prompts_stay_in_english_until_they_are_rendered(office, service, fault,
     hears(call, OTHER, 1, within=7)
     call.hang_up()
     assert "stock files play" in texts(office.timeline(), "speech_failed")[0]
+    service.delay_s = 0
 
 
 def test_what_the_switch_plays_by_itself_is_german_too(office, service):

@@ -12,11 +12,14 @@ from rig.tone_speech import ToneSpeech
 from rig.waiting import eventually
 
 
+@pytest.mark.needs("espeak-ng")
 def test_new_steps_wait_for_the_upgrade_and_an_old_member_gets_typed_greetings(machines, previous):
     old, new = form([machines.node("a", binary=previous), machines.node("b")])
     service = ToneSpeech()
-    new.run("docs", "put", "cluster", "speech", json.dumps({"url": service.url}))
-    office = "/v2/accounts/" + new.ask("PUT", "/v2/accounts", {"name": "O", "realm": "o.x"})["id"]
+    with pytest.raises(Failed, match="upgrade node a first"):
+        new.run("docs", "put", "cluster", "speech", json.dumps({"url": service.url}))
+    account = new.ask("PUT", "/v2/accounts", {"name": "Office", "realm": "office.example"})
+    office = f"/v2/accounts/{account['id']}"
     typed = {"name": "Closed", "media_source": "tts", "tts": {"text": "We are closed."}}
     raw = f"{office}/media/{new.ask('PUT', f'{office}/media', typed)['id']}/raw"
     eventually("the old member has it", lambda: old.fetch("GET", raw) == new.fetch("GET", raw))

@@ -26,7 +26,7 @@ use self::allowance::Allowance;
 use self::cache::Cache;
 pub use self::engines::{Audio, SpeechCommand};
 pub use self::storing::Progress;
-pub(crate) use self::transcribing::{TRANSCRIPT_MAX, Transcriber};
+pub(crate) use self::transcribing::Transcriber;
 pub use self::trying::Trial;
 use crate::outbox::Outbox;
 use crate::webhooks::WebClient;

@@ -36,6 +36,9 @@ const RETRY_MAX: Duration = Duration::from_secs(300);
 /// How many texts are rendered before the next account has its turn.
 const BATCH: usize = 20;
 
+/// A turn also ends after this long, so that one account's slow service does not hold up the rest.
+const BATCH_TIME: Duration = Duration::from_secs(5);
+
 /// The most texts of an account: some 200 MB. Further ones are rendered during calls.
 const TEXTS_MAX: usize = 2_000;
 
@@ -219,10 +222,15 @@ impl Synthesizer {
         // Callers miss a text without audio more than a better voice.
         texts.sort_by_cached_key(|text| survey.stored.contains_key(&spoken_id(text)));
         let (mut problem, mut rendered, mut failed_languages) = (None, 0, Vec::new());
+        let (begun, mut is_cut) = (Instant::now(), false);
         for text in &texts {
+            is_cut = rendered == BATCH || rendered > 0 && begun.elapsed() >= BATCH_TIME;
+            if is_cut {
+                break;
+            }
             let has_audio = survey.stored.contains_key(&spoken_id(text));
             let has_failed = failed_languages.contains(&&text.language);
-            if rendered == BATCH || has_failed && (has_audio || survey.service.is_none()) {
+            if has_failed && (has_audio || survey.service.is_none()) {
                 continue;
             }
             let audio = match has_failed {
@@ -240,8 +248,8 @@ impl Synthesizer {
         }
         self.tidy(account, &survey).await.map_err(failed)?;
         match problem {
-            Some(problem) if rendered < BATCH => Err(problem),
-            _ => Ok(rendered < BATCH),
+            Some(problem) if !is_cut => Err(problem),
+            _ => Ok(!is_cut),
         }
     }
 

@@ -24,7 +24,7 @@ use tokio::time::{Instant, timeout};
 use super::Synthesizer;
 use super::service::Service;
 use crate::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
-use crate::streams::transcribe_by_stream;
+use crate::streams::{TRANSCRIPT_MAX, transcribe_by_stream};
 use crate::webhooks::WebClient;
 
 /// How long an email waits for the transcript, including the wait for a slot.
@@ -44,9 +44,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(3_600);
 /// the outbox.
 const SENDING_MAX: usize = 16;
 const WAITING_MAX: usize = 1_000;
-
-/// The longest transcript, in characters: a quarter of an hour of speech.
-pub(crate) const TRANSCRIPT_MAX: usize = 12_000;
 
 /// What transcribes a mailbox's messages.
 enum Recognizer {

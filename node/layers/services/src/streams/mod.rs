@@ -15,4 +15,4 @@ mod stream;
 mod voicemail;
 
 pub(crate) use endpoint::{Endpoint, Port};
-pub(crate) use voicemail::transcribe_by_stream;
+pub(crate) use voicemail::{TRANSCRIPT_MAX, transcribe_by_stream};

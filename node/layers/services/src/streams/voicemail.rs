@@ -13,7 +13,9 @@ use tokio_tungstenite::tungstenite::Message;
 
 use super::program::{Socket, open_for};
 use crate::outbox::Outbox;
-use crate::speech::TRANSCRIPT_MAX;
+
+/// The longest transcript, in characters: a quarter of an hour of speech.
+pub(crate) const TRANSCRIPT_MAX: usize = 12_000;
 
 /// Returns the application's transcript of a message with this ID and WAV file.
 pub(crate) async fn transcribe_by_stream(
