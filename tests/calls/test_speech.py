@@ -208,18 +208,6 @@ def test_voicemail_speaks_german_while_the_service_is_down(office, service):
     assert call.sound.seconds(OTHER) < 0.5, "English has played too"
 
 
-def test_a_queue_speaks_a_new_language_before_the_switch_has_all_prompts(office, service):
-    silence, positions = office.add("media"), {"position_announcements_enabled": True}
-    office.rest("POST", f"media/{silence}/raw", wav_of([0] * RATE, 2), "audio/wav")
-    queue = office.add("queues", enter_when_empty=True, moh=silence, announcements=positions)
-    number = office.flow(step("acdc_member", id=queue))
-    service.tones, service.seconds, service.is_varied = {"Platz eins in": "ambulance"}, 3, True
-    speak_german(office)
-    time.sleep(10)
-    hears(office.call("customer", number), "ambulance", 0.6)
-    office.change("", language="en-us")
-
-
 def test_a_parking_slot_is_read_out_in_the_accounts_language(office, service):
     office.add_music()
     call = office.call("101", "*3")
@@ -265,3 +253,15 @@ def test_what_the_switch_plays_by_itself_is_german_too(office, service):
         party.sound.says = lambda _: b"\xff" * 160
     called.answer(Answer(0, 200))
     hears(caller, "music", 0.6)
+
+
+def test_a_queue_speaks_a_new_language_before_the_switch_has_all_prompts(office, service):
+    """It comes last, because the switch copies its prompts for minutes, before any others."""
+    silence, positions = office.add("media"), {"position_announcements_enabled": True}
+    office.rest("POST", f"media/{silence}/raw", wav_of([0] * RATE, 2), "audio/wav")
+    queue = office.add("queues", enter_when_empty=True, moh=silence, announcements=positions)
+    number = office.flow(step("acdc_member", id=queue))
+    service.tones, service.seconds, service.is_varied = {"Platz eins in": "ambulance"}, 3, True
+    speak_german(office)
+    time.sleep(10)
+    hears(office.call("customer", number), "ambulance", 0.6)
