@@ -96,9 +96,9 @@ pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_t
 pub use identity::Identity;
 pub use identity::node_id;
 pub use members::{
-    AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, Link, Load, Member, MemberState, Members,
-    PERMANENT_AGENTS_FORMAT, REPAIR_DELAY, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
-    SwitchFact, SwitchLink, SwitchTrouble,
+    APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, Link, Load, Member,
+    MemberState, Members, PERMANENT_AGENTS_FORMAT, REPAIR_DELAY, REPAIR_FORMAT,
+    SIP_SETTINGS_FORMAT, SPEECH_FORMAT, SwitchFact, SwitchLink, SwitchTrouble,
 };
 pub use metrics::Metrics;
 pub use naming::IfTaken;
@@ -616,7 +616,7 @@ fn own_facts(
         relays: Vec::new(),
         site_address: site_address.map(|address| address.to_string()),
         call_format: Some(CALLFLOW_FORMAT),
-        document_format: Some(SPEECH_FORMAT),
+        document_format: Some(APPLICATIONS_FORMAT),
         log_format: Some(members::REPAIR_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),

@@ -29,6 +29,9 @@ pub const SIP_SETTINGS_FORMAT: u32 = 5;
 /// That of a node that also renders speech, and knows the `say` step and URLs in `play`.
 pub const SPEECH_FORMAT: u32 = 6;
 
+/// That of a node that also reads TwiML, places calls for applications, and limits API keys.
+pub const APPLICATIONS_FORMAT: u32 = 7;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 
