@@ -163,6 +163,7 @@ interface Leg {
   answered_at_ms: number | null;
   ended_at_ms: number | null;
   has_talked: boolean;
+  disposition: string;
   verstat: string | null;
   attestation: string | null;
   sound: string | null;

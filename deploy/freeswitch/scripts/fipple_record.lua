@@ -190,14 +190,28 @@ local function continue(leg, path, number, most)
   end
 end
 
+-- Nodes keep the digits of a paused leg out of the account's events. A loopback repeats them.
+local function set_paused(legs, is_paused)
+  set(legs, PAUSED, is_paused and "true" or "")
+  for _, leg in ipairs(legs) do
+    local twin = get(leg, "other_loopback_leg_uuid")
+    for _, uuid in ipairs({ leg, twin ~= "" and twin or nil }) do
+      local event = freeswitch.Event("CUSTOM", "fipple::digits")
+      event:addHeader("Unique-ID", uuid)
+      event:addHeader("Paused", tostring(is_paused))
+      event:fire()
+    end
+  end
+end
+
 local function pause(legs)
-  set(legs, PAUSED, "true")
+  set_paused(legs, true)
   stop(legs)
   stop({ Common.beyond_loopback(legs[1]), parties_of(legs[1])[2] })
 end
 
 local function resume(legs)
-  set(legs, PAUSED, "")
+  set_paused(legs, false)
   local rule = any(legs, RULE)
   -- A caller who is parked or in a menu is recorded again with the next bridge.
   if rule and (legs[2] or rule:find("^call")) then

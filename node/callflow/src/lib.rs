@@ -3,6 +3,7 @@
 //! Everything here is pure. A flow decides which application of the switch comes next; the crate
 //! `fipple` runs each step exactly once.
 
+pub mod application_vars;
 mod attempts;
 mod caller;
 mod carriers;
@@ -55,7 +56,7 @@ pub use fixed_texts::{FixedTexts, texts_after};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
-    has_conference_number, queue_name, room_name,
+    channel_variables, has_conference_number, queue_name, room_name,
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;

@@ -173,7 +173,8 @@ function PastCall({ call, isChosen, hasMessage }) {
     if (call.legs.some((leg) => leg.sound === "no_audio")) return ["missed", t`no audio`];
     if (hasMessage) return ["voicemail", t`left a message`];
     const unanswered = { abandoned: t`Abandoned`, failed: t`Failed` }[call.outcome];
-    const text = call.is_missed ? t`Missed` : unanswered;
+    const cause = { busy: t`Busy`, no_answer: t`No answer` }[caller.disposition];
+    const text = call.is_missed ? t`Missed` : (cause ?? unanswered);
     return text ? ["missed", text] : ["call", span(length)];
   };
   const [icon, result] = outcome();

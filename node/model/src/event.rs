@@ -39,6 +39,8 @@ view! {
         cause: Option<&'a str> = "cause";
         /// The DTMF digit.
         digit: Option<&'a str> = "digit";
+        /// The application's own data.
+        application_vars: Option<&'a serde_json::Value> = "custom_application_vars";
         /// The document that changed.
         document_id: &'a str = "document_id";
         /// That document's type.

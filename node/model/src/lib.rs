@@ -68,7 +68,7 @@ pub use fields::{Fields, is_enabled};
 pub use fraud::FraudLimits;
 pub use group::{Endpoint, EndpointKind, Group};
 pub use location::Location;
-pub use login::{Invitation, Principal, Role, Whitelabel};
+pub use login::{Invitation, Principal, Role, Scope, Whitelabel};
 pub use mailbox::{Greeting, Mailbox};
 pub use media::{Audio, Media, MediaSource, is_media_id};
 pub use menu::{Directory, Menu, SortBy};

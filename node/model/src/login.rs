@@ -63,7 +63,45 @@ impl Role {
     }
 }
 
+/// What a limited API key may do. The route table says which routes each one opens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// Live events, calls, channels and CDRs. The other scopes include it.
+    Events,
+    /// Places, controls and ends calls, and fetches recordings.
+    Calls,
+    /// Reads the configuration, without secrets.
+    Read,
+}
+
+impl Scope {
+    /// Each one, in the order of [`Self::NAMES`].
+    pub const ALL: [Self; 3] = [Self::Events, Self::Calls, Self::Read];
+
+    /// Their names in documents and in REST.
+    pub const NAMES: [&str; 3] = ["events", "calls", "read"];
+
+    /// Its name in documents and in REST.
+    pub fn name(self) -> &'static str {
+        Self::NAMES[self as usize]
+    }
+
+    /// Whether it opens the routes of another one.
+    pub fn includes(self, other: Self) -> bool {
+        self == other || other == Self::Events
+    }
+}
+
 impl<'a> Principal<'a> {
+    /// None for an API key with all rights. What this release cannot read opens nothing.
+    pub fn scopes(self) -> Option<Vec<Scope>> {
+        let written = self.0.get("scopes").filter(|it| !it.is_null())?;
+        let has = |scope: &Scope| {
+            written.as_array().is_some_and(|all| all.iter().any(|it| it == scope.name()))
+        };
+        Some(Scope::ALL.into_iter().filter(has).collect())
+    }
+
     /// A user's role, if any.
     pub fn role(self) -> Option<Role> {
         Role::named(self.role_name())

@@ -60,7 +60,7 @@ pub(crate) use queue::{longest_wait, wait_arguments};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
 pub(crate) use ring_group::MEMBER_TYPE;
-pub use set_variables::PREFIX;
+pub use set_variables::{PREFIX, channel_variables};
 pub(crate) use tts::is_partly_spoken;
 pub use voicemail::MESSAGE;
 

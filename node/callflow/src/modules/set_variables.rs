@@ -5,7 +5,8 @@ use fipple_message::{Message, message};
 use fipple_model::view;
 use serde_json::Value;
 
-use super::{Module, Nature};
+use super::{Module, Nature, Problem};
+use crate::application_vars::{self, MAX_BYTES};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::schema::{Category, Kind, StepType, THEN, ignored, map, text, text_of};
 use crate::text::{is_plain, value};
@@ -55,6 +56,12 @@ view! {
     }
 }
 
+impl<'a> Settings<'a> {
+    fn one(self) -> [(&'a str, String); 1] {
+        [(self.variable(), value(self.value()))]
+    }
+}
+
 pub(super) struct SetVariable;
 pub(super) struct SetVariables;
 
@@ -64,8 +71,11 @@ impl Module for SetVariable {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let (name, value) = (Settings(turn.data).variable(), Settings(turn.data).value());
-        set(turn, [(name, value.to_owned())])
+        set_and_show(turn, &Settings(turn.data).one())
+    }
+
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        Some(("value", too_long(&Settings(&node.data).one())?))
     }
 
     fn nature(&self, _: &Node) -> Nature {
@@ -79,9 +89,11 @@ impl Module for SetVariables {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let variables = Settings(turn.data).variables().into_iter().flatten();
-        let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-        set(turn, variables.map(|(name, value)| (name.as_str(), plain(value))))
+        set_and_show(turn, &plain(Settings(turn.data).variables()))
+    }
+
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        Some(("custom_application_vars", too_long(&plain(Settings(&node.data).variables()))?))
     }
 
     fn nature(&self, _: &Node) -> Nature {
@@ -89,20 +101,57 @@ impl Module for SetVariables {
     }
 }
 
-/// Sets variables, and continues.
+/// The channel variables that give a new call an application's own data.
+///
+/// # Errors
+/// If a name is invalid, or events and CDRs could not show it all.
+pub fn channel_variables(variables: &Fields) -> Result<Vec<(String, String)>, Message> {
+    let variables = plain(Some(variables));
+    let problem = variables.iter().find_map(|(name, _)| wrong_name(name));
+    problem.or_else(|| too_long(&variables)).map_or_else(|| Ok(with_copy(&variables)), Err)
+}
+
+fn plain(variables: Option<&Fields>) -> Vec<(&str, String)> {
+    let text = |any: &Value| any.as_str().map_or_else(|| value(&any.to_string()), value);
+    variables.into_iter().flatten().map(|(name, any)| (name.as_str(), text(any))).collect()
+}
+
+fn too_long(variables: &[(&str, String)]) -> Option<Message> {
+    let bytes: usize = variables.iter().map(|(name, text)| name.len() + text.len()).sum();
+    (bytes > MAX_BYTES)
+        .then(|| message!("events and CDRs show up to {0} bytes of names and values", MAX_BYTES))
+}
+
+/// The channel variables for steps, and the copy for events and CDRs.
+fn with_copy(variables: &[(&str, String)]) -> Vec<(String, String)> {
+    let valid = variables.iter().filter(|(name, _)| is_name(name));
+    // An empty value removes the earlier copy of one that is too long to be shown.
+    let copy = application_vars::write(valid.clone().map(|(name, text)| {
+        (*name, if name.len() + text.len() > MAX_BYTES { "" } else { text.as_str() })
+    }));
+    let copy = (!copy.is_empty()).then(|| (application_vars::VARIABLE.to_owned(), copy));
+    valid.map(|(name, text)| (format!("{PREFIX}{name}"), text.clone())).chain(copy).collect()
+}
+
+fn set_and_show(turn: &Turn<'_>, variables: &[(&str, String)]) -> Move {
+    assign(turn, with_copy(variables))
+}
+
+/// Sets variables that only steps read, and continues.
 pub(super) fn set<'a>(
     turn: &Turn<'_>,
     variables: impl IntoIterator<Item = (&'a str, String)>,
 ) -> Move {
+    let all = variables.into_iter().map(|(name, text)| (format!("{PREFIX}{name}"), value(&text)));
+    assign(turn, all.collect())
+}
+
+fn assign(turn: &Turn<'_>, variables: Vec<(String, String)>) -> Move {
     if !turn.is_first() {
         return Move::next();
     }
     // `eval` does nothing by itself.
-    let mut application = Application::new("eval", "");
-    for (name, text) in variables.into_iter().filter(|(name, _)| is_name(name)) {
-        application = application.with(&format!("{PREFIX}{name}"), value(&text));
-    }
-    Move::run(application, Last::Set)
+    Move::run(Application { variables, ..Application::new("eval", "") }, Last::Set)
 }
 
 pub(super) fn wrong_name(text: &str) -> Option<Message> {

@@ -88,3 +88,21 @@ fn of_servers() -> Vec<Route> {
     ];
     declared.into_iter().flatten().collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use axum::http::Method;
+    use fipple_model::Scope;
+
+    #[test]
+    fn no_scope_opens_credentials_and_only_calls_changes_anything() {
+        for route in super::all() {
+            let (Some(scope), path) = (route.scope, &route.path) else { continue };
+            let secret = ["api_keys", "user_auth", "password", "session", "webhooks", "callflows"];
+            assert!(!secret.iter().any(|word| path.contains(word)), "{path}");
+            let acts = route.method != Method::GET
+                || ["quickcall", "connect"].iter().any(|word| path.contains(word));
+            assert!(!acts || scope == Scope::Calls || path == "/v2/token_auth", "{path}");
+        }
+    }
+}

@@ -20,6 +20,7 @@ pub mod emergency_numbers;
 pub mod events;
 mod features;
 pub mod history;
+mod live_legs;
 pub mod location;
 pub mod media;
 pub mod phone_profiles;

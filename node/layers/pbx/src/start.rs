@@ -19,6 +19,7 @@ use super::directory::{Absences, Directory, Locations, Routes, Suspects};
 use super::directory_lookups::{LookupInbox, Lookups};
 use super::events::Events;
 use super::features::Features;
+use super::live_legs::LiveLegs;
 use super::media::Sounds;
 use super::provisioning::Provisioning;
 use super::rates::Rates;
@@ -117,7 +118,9 @@ impl Pbx {
         calls.add_service(Arc::new(Expiry(self.store.documents.clone())));
         calls.add_service(Arc::new(self.records.clone()));
         calls.add_service(Arc::new(Locations::new(directory.clone())));
-        calls.add_service(Arc::new(LiveCalls::new(self.announcer.clone(), host.clock.clone())));
+        let webhooks = LiveCalls::new(self.announcer.clone(), host.clock.clone());
+        calls.add_service(Arc::new(LiveLegs::new(self.events.clone(), webhooks.clone())));
+        calls.add_service(Arc::new(webhooks));
         calls.add_service(Arc::new(self.events.clone()));
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));

@@ -4,7 +4,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Account, Device, Document};
+use fipple_model::{Account, Device, Document, Scope};
 use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
 use serde_json::{Map, json};
@@ -55,6 +55,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .takes("accounts")
             .creates("accounts"),
         account_route(Method::GET, ACCOUNT, AccountUser, read_account, "Get an account")
+            .in_scope(Scope::Read)
             .returns(Data("accounts")),
         account_route(Method::PUT, ACCOUNT, AccountAdmin, create_child, "Create an account below")
             .with_dry_run()
@@ -90,6 +91,7 @@ pub(crate) fn routes() -> Vec<Route> {
             children,
             "List the accounts directly below",
         )
+        .in_scope(Scope::Read)
         .parameters(LIST)
         .returns(List("accounts")),
         account_route(
@@ -99,6 +101,7 @@ pub(crate) fn routes() -> Vec<Route> {
             descendants,
             "List all accounts below",
         )
+        .in_scope(Scope::Read)
         .parameters(LIST)
         .returns(List("accounts")),
         account_route(

@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::Response;
+use fipple_model::Scope;
 use fipple_pbx::accounts::types::{CONTACT, Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
 
 use super::handlers;
@@ -11,6 +12,26 @@ use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::{Data, DataOrUnset, List};
 use crate::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
+
+/// The collections that the scope `read` opens. Others have secrets that are not masked, such as a
+/// conference's PINs, or a token in the URL of a webhook or pivot.
+const READABLE: [&str; 15] = [
+    "blacklists",
+    "contacts",
+    "devices",
+    "directories",
+    "groups",
+    "limits",
+    "lists",
+    "media",
+    "menus",
+    "phone_numbers",
+    "queues",
+    "temporal_rules",
+    "temporal_rules_sets",
+    "users",
+    "vmboxes",
+];
 
 pub(crate) fn routes() -> Vec<Route> {
     TYPES.iter().filter(|kind| kind.collection != "accounts").flat_map(of_kind).collect()
@@ -93,5 +114,13 @@ where
     let route =
         account_route(method, path, AccountUser, move |request| handler(request, kind), summary)
             .also_for(roles);
-    if route.method == Method::GET { route } else { route.with_dry_run() }
+    if route.method != Method::GET {
+        route.with_dry_run()
+    } else if kind.name == RECORDING {
+        route.in_scope(Scope::Calls)
+    } else if READABLE.contains(&kind.collection) {
+        route.in_scope(Scope::Read)
+    } else {
+        route
+    }
 }

@@ -2,7 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Account, Party, User};
+use fipple_model::{Account, Party, Scope, User};
 use fipple_pbx::accounts::{Caller, Login, Session, UserLogin};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
@@ -26,8 +26,10 @@ pub(crate) fn routes() -> Vec<Route> {
             .takes("KeyLogin")
             .creates("Session"),
         account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
+            .in_scope(Scope::Events)
             .returns(Data("Session")),
         account_route(Method::DELETE, "/v2/token_auth", LoggedIn, log_out, "Log out on all nodes")
+            .in_scope(Scope::Events)
             .returns(Data("Empty")),
     ]
 }
@@ -85,6 +87,7 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
         "account_name": account.name(),
         "owner_id": session.subject,
         "is_admin": session.is_admin,
+        "scopes": scopes(session),
         "expires_at_s": session.expires_s,
         "language": language.unwrap_or("en-US"),
         "apps": [],
@@ -96,6 +99,10 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
     }))
 }
 
+fn scopes(session: &Session) -> Option<Vec<&'static str>> {
+    Some(session.scopes.as_ref()?.iter().map(|scope| scope.name()).collect())
+}
+
 /// `GET /v2/token_auth`
 async fn session(request: AccountRequest) -> Result<Response, Failure> {
     let data = match request.caller()? {
@@ -103,7 +110,8 @@ async fn session(request: AccountRequest) -> Result<Response, Failure> {
         Caller::Member(session) => json!({
             "account_id": session.account,
             "owner_id": session.subject,
-            "is_admin": session.is_admin,
+            "is_admin": session.is_admin && session.scopes.is_none(),
+            "scopes": scopes(session),
             "expires_at_s": session.expires_s,
         }),
     };

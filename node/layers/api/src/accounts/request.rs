@@ -71,6 +71,8 @@ pub(crate) struct AccountRequest {
     pub(crate) address: String,
     is_encrypted: bool,
     pub(crate) slot: Slot,
+    /// The scope that opens its route to limited API keys.
+    pub(crate) scope: Option<fipple_model::Scope>,
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
     /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
@@ -154,6 +156,7 @@ impl AccountRequest {
             address,
             is_encrypted,
             slot,
+            scope: None,
             caller: None,
             rights: None,
         })
@@ -162,14 +165,15 @@ impl AccountRequest {
     /// Finds out who sends the request. From then on it counts for the caller's account.
     pub(crate) async fn authenticate(&mut self) -> Result<(), Failure> {
         let accounts = &self.state.accounts;
-        self.caller = Some(match (basic_login(&self.headers), self.credential()) {
+        let caller = match (basic_login(&self.headers), self.credential()) {
             (Some((account, credentials)), _) => {
                 accounts.authenticate_basic(&account, &credentials, &self.address).await?
             }
             (None, None) => return Err(Rejection::NotAuthenticated.into()),
             (None, Some(key)) if self.state.admin_key.matches(key.as_bytes()) => Caller::Operator,
             (None, Some(token)) => accounts.authenticate(token).await?,
-        });
+        };
+        self.caller = Some(caller.within(self.scope).map_err(|_| out_of_scope(self.scope))?);
         if !self.slot.pass_to(self.who()) {
             self.slot.hold(wait(&self.state.places.requests, self.who(), API_TURN_TIMEOUT).await?);
         }
@@ -383,6 +387,14 @@ impl AccountRequest {
         }
         Ok(success.into_response())
     }
+}
+
+fn out_of_scope(needed: Option<fipple_model::Scope>) -> Failure {
+    let message = match needed {
+        Some(scope) => format!("This API key lacks the scope {}.", scope.name()),
+        None => "This needs an API key without scopes.".to_owned(),
+    };
+    Failure::new(StatusCode::FORBIDDEN, "forbidden", message)
 }
 
 /// The account's ID and the credentials, for clients that send them with each request.

@@ -99,6 +99,7 @@ pub(crate) async fn as_in_kazoo(
         "authorizing_id": own.device_id(),
         "hangup_cause": own.cause(),
         "dtmf_digit": own.digit(),
+        "custom_application_vars": own.application_vars(),
         "switch_hostname": own.switch(),
         "timestamp": timestamp,
     });

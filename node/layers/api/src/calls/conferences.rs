@@ -5,6 +5,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::room_name;
 use fipple_control::calls::Calls;
+use fipple_model::Scope;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection};
 use futures_util::future::try_join_all;
@@ -27,6 +28,7 @@ pub(crate) fn routes() -> Vec<Route> {
             participants,
             "List the participants of a conference",
         )
+        .in_scope(Scope::Events)
         .returns(List("Participant"))
         .errors(&[503]),
         account_route(
@@ -36,6 +38,7 @@ pub(crate) fn routes() -> Vec<Route> {
             participant,
             "Get a participant of a conference",
         )
+        .in_scope(Scope::Events)
         .returns(Data("Participant"))
         .errors(&[503]),
         account_route(
@@ -45,6 +48,7 @@ pub(crate) fn routes() -> Vec<Route> {
             control_participants,
             "Mute or remove all participants of a conference",
         )
+        .in_scope(Scope::Calls)
         .takes("ParticipantAction")
         .returns(Data("Empty"))
         .errors(&[503]),
@@ -55,6 +59,7 @@ pub(crate) fn routes() -> Vec<Route> {
             control_participants,
             "Mute or remove a participant of a conference",
         )
+        .in_scope(Scope::Calls)
         .takes("ParticipantAction")
         .returns(Data("Empty"))
         .errors(&[503]),

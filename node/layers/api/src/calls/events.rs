@@ -7,6 +7,7 @@ use axum::http::Method;
 use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
+use fipple_model::Scope;
 use fipple_pbx::accounts::{Caller, Problems, Rejection, Rights};
 use fipple_pbx::events::{EventId, Filter, Listening, LiveEvent};
 use futures_util::stream;
@@ -30,6 +31,7 @@ pub(crate) fn routes() -> Vec<Route> {
             listen,
             "Stream live events of calls and phones",
         )
+        .in_scope(Scope::Events)
         .describe(
             "Sends server-sent events, or lines of JSON with `format=lines`. Needs the admin key, \
              or the token of an admin of the account.",

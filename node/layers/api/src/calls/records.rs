@@ -9,6 +9,7 @@ use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_model::Scope;
 use fipple_pbx::accounts::filters::LIST_ROWS_DEFAULT;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{History, Owners, Query, user_of};
@@ -80,6 +81,7 @@ pub(crate) fn routes() -> Vec<Route> {
             of_account,
             "List the account's call records",
         )
+        .in_scope(Scope::Events)
         .describe("Sends CSV if the request accepts `text/csv`.")
         .parameters(CDRS)
         .returns(List("Cdr")),
@@ -90,6 +92,7 @@ pub(crate) fn routes() -> Vec<Route> {
             interactions,
             "List the account's calls, each once",
         )
+        .in_scope(Scope::Events)
         .parameters(CDRS)
         .returns(List("Cdr")),
         account_route(
@@ -99,6 +102,7 @@ pub(crate) fn routes() -> Vec<Route> {
             legs,
             "List the legs of a call",
         )
+        .in_scope(Scope::Events)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -107,6 +111,7 @@ pub(crate) fn routes() -> Vec<Route> {
             of_user,
             "List the call records of a user",
         )
+        .in_scope(Scope::Events)
         .parameters(LIST)
         .returns(List("Cdr")),
         account_route(
@@ -116,6 +121,7 @@ pub(crate) fn routes() -> Vec<Route> {
             get,
             "Get a call record",
         )
+        .in_scope(Scope::Events)
         .returns(Data("Cdr")),
     ]
 }
@@ -386,6 +392,9 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
     });
     cdr["sip_call_id"] = json!(record.sip_call_id);
     cdr["media"] = json!(record.media);
+    if !record.custom_application_vars.is_empty() {
+        cdr["custom_application_vars"] = json!(record.custom_application_vars);
+    }
     if record.price.is_some() {
         cdr["currency"] = json!(record.currency);
         cdr["charged_seconds"] = json!(record.charged_seconds);

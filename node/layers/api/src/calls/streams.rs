@@ -134,7 +134,10 @@ async fn end_call(
     let (_, key) = basic_login(request.headers()).unwrap_or_default();
     let login = state.accounts.log_in_by_key(&key, &peer.address.ip().to_string()).await;
     let rights = match login {
-        Ok(login) => state.accounts.rights(&Caller::Member(login.session), account).await,
+        Ok(login) => match Caller::Member(login.session).within(Some(fipple_model::Scope::Calls)) {
+            Ok(caller) => state.accounts.rights(&caller, account).await,
+            Err(rejection) => Err(rejection.into()),
+        },
         Err(error) => Err(error),
     };
     match rights.map_err(Failure::from) {

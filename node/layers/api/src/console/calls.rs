@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Callflow, Device, Party, no_fields};
+use fipple_model::{Callflow, Device, Party, Scope, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
@@ -41,6 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
     vec![
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
+            .in_scope(Scope::Events)
             .describe("With `accept=csv`, the response is a spreadsheet with all calls that fit.")
             .parameters(&[
                 "PageSize",
@@ -60,6 +61,7 @@ pub(super) fn routes() -> Vec<Route> {
             live,
             "List the calls that are up",
         )
+        .in_scope(Scope::Events)
         .returns(List("Call"))
         .also_for(BOTH_ROLES),
         account_route(
@@ -69,6 +71,7 @@ pub(super) fn routes() -> Vec<Route> {
             today,
             "Count today's calls by hour",
         )
+        .in_scope(Scope::Events)
         .returns(Data("CallsToday"))
         .also_for(BOTH_ROLES),
         account_route(
@@ -78,6 +81,7 @@ pub(super) fn routes() -> Vec<Route> {
             one,
             "Get a call that has ended",
         )
+        .in_scope(Scope::Events)
         .returns(Data("Call"))
         .also_for(BOTH_ROLES),
     ]

@@ -21,6 +21,8 @@ pub(super) struct Leg {
     pub(super) ended_at_ms: Option<u64>,
     /// Whether it was connected with another party. A cell phone's voicemail only answers.
     pub(super) has_talked: bool,
+    /// As in its CDR, such as `busy`. None while it is up.
+    pub(super) disposition: Option<String>,
     /// How this party sounded to the others.
     pub(super) sound: Option<&'static str>,
     /// Whether the switch dropped it for lack of an ACK.
@@ -62,7 +64,7 @@ impl Leg {
     fn of(record: &Record, call: &history::Call, owners: &Owners) -> Self {
         let (name, number) = (record.party().0, record.party_number());
         let facts = record.facts.clone().unwrap_or_default();
-        Self {
+        let leg = Self {
             id: record.uuid.clone(),
             name: name.to_owned(),
             number: number.to_owned(),
@@ -72,13 +74,21 @@ impl Leg {
             answered_at_ms: record.answered_at_ms,
             ended_at_ms: Some(record.ended_at_ms),
             has_talked: call.has_talked(record),
+            disposition: Some(record.disposition.clone()).filter(|it| !it.is_empty()),
             sound: record.sound(),
             ack_timeout: record.ack_timeout,
             verstat: Some(facts.verstat).filter(|it| !it.is_empty()),
             attestation: Some(facts.attestation).filter(|it| !it.is_empty()),
             application: None,
             has_facts: record.facts.is_some(),
+        };
+        if call.application().is_none_or(|it| it.uuid != record.uuid) {
+            return leg;
         }
+        // The outbound policy may have replaced the caller ID that the application asked for.
+        let shown = call.parties().get(1).copied().unwrap_or(record);
+        let (name, number) = (shown.caller_id_name.clone(), shown.caller_id_number.clone());
+        Self { name, number, device_id: String::new(), ..leg }
     }
 }
 
@@ -91,14 +101,12 @@ impl Call {
         }
     }
 
-    /// None if a queue or an application has only rung a phone, and nobody answered.
+    /// None if a queue or a quick call has only rung a phone, and nobody answered.
     pub(super) fn of(call: &history::Call, owners: &Owners) -> Option<Self> {
         let first = call.first();
-        if first.is_outbound() && first.answered_at_ms.is_none() {
+        if first.is_outbound() && first.answered_at_ms.is_none() && call.application().is_none() {
             return None;
         }
-        let dialed =
-            if first.is_outbound() { &first.caller_id_number } else { &first.destination_number };
         let parties = call.parties().into_iter().enumerate();
         // Whoever consults already has a leg in the call.
         let parties = parties.filter(|(index, leg)| *index == 0 || !call.is_consultation(leg));
@@ -107,7 +115,7 @@ impl Call {
         Some(Self {
             id: call.id().to_owned(),
             aliases: aliases.collect(),
-            dialled: dialed.clone(),
+            dialled: call.dialed().to_owned(),
             dialled_name: String::new(),
             outcome: Some(call.outcome()),
             is_missed: call.is_missed(),

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::{AgentChange, GREGORIAN_1970_S};
 use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
-use fipple_model::{Account, AgentStatus, Device, Fields, Queue, User};
+use fipple_model::{Account, AgentStatus, Device, Fields, Queue, Scope, User};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
@@ -50,6 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
     };
     vec![
         account_route(GET, &below("agents"), AccountAdmin, list, "List the agents of all queues")
+            .in_scope(Scope::Read)
             .returns(List("Summary")),
         account_route(
             GET,
@@ -58,6 +59,7 @@ pub(super) fn routes() -> Vec<Route> {
             all_status,
             "Get the status of all agents",
         )
+        .in_scope(Scope::Read)
         .returns(Data("AgentStatuses"))
         .also_for(SUPERVISORS)
         .errors(&[503]),
@@ -76,6 +78,7 @@ pub(super) fn routes() -> Vec<Route> {
             stats,
             "Count the callers and agents in each queue",
         )
+        .in_scope(Scope::Read)
         .returns(Data("QueueStats"))
         .also_for(SUPERVISORS)
         .errors(&[503]),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
+use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, Scope, User};
 use fipple_pbx::accounts::{Rejection, Rights};
 use serde_json::json;
 
@@ -39,6 +39,7 @@ pub(super) fn routes() -> Vec<Route> {
             groups,
             "List the groups of a user",
         )
+        .in_scope(Scope::Read)
         .returns(List("groups")),
         account_route(
             GET,
@@ -47,6 +48,7 @@ pub(super) fn routes() -> Vec<Route> {
             card,
             "Get the contact details of a user as a vCard",
         )
+        .in_scope(Scope::Read)
         .returns(Other),
         account_route(
             GET,
@@ -55,6 +57,7 @@ pub(super) fn routes() -> Vec<Route> {
             recordings,
             "List the recordings of a user's calls",
         )
+        .in_scope(Scope::Calls)
         .describe("Newest first. Without `page_size` or `start_key`, the response has all of them.")
         .parameters(LIST)
         .returns(List("recordings")),
@@ -67,6 +70,7 @@ pub(super) fn routes() -> Vec<Route> {
             contacts,
             "List the users with their numbers",
         )
+        .in_scope(Scope::Read)
         .returns(List("Contact")),
         guests_at("hotdesks"),
         guests_at("users/{id}/hotdesks"),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::{Account, Device, Fields};
+use fipple_model::{Account, Device, Fields, Scope};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
 use serde_json::json;
@@ -40,6 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
             count,
             "Count the phones that are registered",
         )
+        .in_scope(Scope::Read)
         .returns(Data("Count"))
         .errors(&[503]),
         account_route(
@@ -77,6 +78,7 @@ pub(super) fn routes() -> Vec<Route> {
             status,
             "List the phones that are registered, and where",
         )
+        .in_scope(Scope::Read)
         .describe("With `with_unregistered=true`, it also says why each other phone is not.")
         .returns(List("DeviceStatus")),
     ]

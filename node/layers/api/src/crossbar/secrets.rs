@@ -27,6 +27,7 @@ async fn secrets(
     let mut pointers: Vec<_> = own.map(|(_, pointer)| (*pointer).to_owned()).collect();
     let is_admin =
         matches!(request.caller()?, Caller::Member(_)) && *request.rights()? == Rights::All;
+    let is_admin = is_admin && !request.caller()?.is_limited();
     if !is_admin || request.token().is_none() || pointers.is_empty() && !is_trunk {
         return Ok(Vec::new());
     }

@@ -9,13 +9,14 @@ pub(crate) struct Recheck {
     /// None for the admin key, which does not change while the node runs.
     token: Option<String>,
     account: String,
+    scope: Option<fipple_model::Scope>,
 }
 
 impl Recheck {
     pub(crate) fn new(request: &AccountRequest, account: String) -> Self {
         let (state, token) = (&request.state, request.credential().unwrap_or_default());
         let token = (!state.admin_key.matches(token.as_bytes())).then(|| token.to_owned());
-        Self { accounts: state.accounts.clone(), token, account }
+        Self { accounts: state.accounts.clone(), token, account, scope: request.scope }
     }
 
     /// Whether the client may still see everything in the account.
@@ -24,6 +25,7 @@ impl Recheck {
         match self.accounts.authenticate(token).await {
             Ok(Caller::Operator) => true,
             Ok(caller) => {
+                let Ok(caller) = caller.within(self.scope) else { return false };
                 matches!(self.accounts.rights(&caller, &self.account).await, Ok(Rights::All))
             }
             Err(_) => false,

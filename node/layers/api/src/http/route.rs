@@ -6,7 +6,7 @@ use axum::handler::Handler as AxumHandler;
 use axum::http::Method;
 use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
-use fipple_model::Role;
+use fipple_model::{Role, Scope};
 use futures_util::future::BoxFuture;
 
 use super::outcome::Failure;
@@ -33,6 +33,8 @@ pub(crate) struct Route {
     pub(crate) may_need_token: bool,
     /// Whom it serves like an admin, in their own account.
     pub(crate) roles: &'static [Role],
+    /// The scope that opens it to limited API keys. Without one, it is closed to them.
+    pub(crate) scope: Option<Scope>,
     pub(crate) handler: Handler,
     /// Whether its handler honors `dry_run`. Other routes refuse it.
     pub(crate) has_dry_run: bool,
@@ -142,6 +144,7 @@ impl Route {
             access,
             may_need_token: false,
             roles: &[],
+            scope: None,
             has_dry_run: false,
             handler,
             description: "",
@@ -164,6 +167,11 @@ impl Route {
     /// Serves users with these roles like an admin.
     pub(crate) fn also_for(self, roles: &'static [Role]) -> Self {
         Self { roles, ..self }
+    }
+
+    /// Serves limited API keys with this scope like an admin.
+    pub(crate) fn in_scope(self, scope: Scope) -> Self {
+        Self { scope: Some(scope), ..self }
     }
 
     pub(crate) fn with_dry_run(self) -> Self {

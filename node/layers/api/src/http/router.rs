@@ -10,7 +10,7 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::any;
-use fipple_model::Role;
+use fipple_model::{Role, Scope};
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
 use super::idempotency::NoKey;
@@ -26,12 +26,20 @@ use crate::state::ApiState;
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, roles, handler, has_dry_run, .. } in routes {
+    for Route { method, path, access, roles, scope, handler, has_dry_run, .. } in routes {
         match handler {
             Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
             Handler::Axum(handler) => locked = locked.route(&path, *handler),
             Handler::Account(handler) => {
-                accounts.push(AccountRoute { method, path, access, roles, handler, has_dry_run });
+                accounts.push(AccountRoute {
+                    method,
+                    path,
+                    access,
+                    roles,
+                    scope,
+                    handler,
+                    has_dry_run,
+                });
             }
         }
     }
@@ -109,6 +117,7 @@ struct AccountRoute {
     path: String,
     access: Access,
     roles: &'static [Role],
+    scope: Option<Scope>,
     handler: AccountHandler,
     has_dry_run: bool,
 }
@@ -154,6 +163,7 @@ async fn dispatch(
     mut request: AccountRequest,
 ) -> Result<Response, Failure> {
     let route = find(routes, &request.method, &request.path)?;
+    request.scope = route.scope;
     if route.access != Access::Open {
         request.authenticate().await?;
     }

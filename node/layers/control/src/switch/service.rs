@@ -7,7 +7,7 @@ use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{ChannelInfo, Refusal};
 
 use super::attachment::Attachment;
-use super::scripts::{Features, Link};
+use super::scripts::{Feature, Features, Link};
 
 /// Work on every switch that this node is attached to.
 #[async_trait]
@@ -56,6 +56,11 @@ impl SwitchApi {
     /// [`Self::run`], for a closure that is handed its command.
     pub async fn send(&self, command: String) -> Result<String, Refusal> {
         self.run(&command).await
+    }
+
+    /// Whether its scripts had a feature when they were last asked.
+    pub fn has(&self, feature: Feature) -> bool {
+        self.0.has_feature(feature)
     }
 
     /// What its scripts can do.

@@ -5,12 +5,14 @@ use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::is_url;
-use fipple_cluster::{PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT};
-use fipple_model::{CallForward, Device, Document, Fields, Mailbox, Queue, Trunk};
+use fipple_cluster::{
+    APPLICATIONS_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
+};
+use fipple_model::{CallForward, Device, Document, Fields, Mailbox, Principal, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
 use super::checker::speech::unsupported_step;
-use super::types::{CALLFLOW, SPEECH};
+use super::types::{API_KEY, CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
 
 fn mac_of(device: &Fields) -> Option<String> {
@@ -91,6 +93,19 @@ impl Accounts {
             let why =
                 message!("start or upgrade node {0} first: it could log these agents out", node);
             return refuse("permanent_agents", "invalid", why);
+        }
+        if let Some(scopes) = Principal(after).scopes().filter(|_| place.kind.name == API_KEY)
+            && Principal(before).scopes().as_ref() != Some(&scopes)
+        {
+            if scopes.is_empty() {
+                let why = message!("must be one of {0}", fipple_model::Scope::NAMES.join(", "));
+                return refuse("scopes", "enum", why);
+            }
+            if let Some(node) = self.documents().members_behind(APPLICATIONS_FORMAT).first() {
+                let why =
+                    message!("start or upgrade node {0} first: it would ignore this setting", node);
+                return refuse("scopes", "invalid", why);
+            }
         }
         let [had, has] = [before, after].map(|fields| recent_settings(place.kind.name, fields));
         if let Some(field) = has.into_iter().find(|it| !had.contains(it))

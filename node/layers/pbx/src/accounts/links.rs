@@ -84,8 +84,8 @@ impl Accounts {
         check_own_password(password, &name)?;
         let holder = Holder { database: database_of(&account), document: subject.clone() };
         self.check_code(&holder, code).await?;
-        let (is_admin, role, expires_s, id) = Default::default();
-        let session = Session { account, subject, is_admin, role, name, expires_s, id };
+        let (is_admin, role, scopes, expires_s, id) = Default::default();
+        let session = Session { account, subject, is_admin, role, scopes, name, expires_s, id };
         let requester = Requester {
             scrutiny: super::Scrutiny::default(),
             caller: Caller::Member(session.clone()),

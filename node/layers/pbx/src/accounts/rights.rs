@@ -2,14 +2,15 @@
 //!
 //! The operator, who has the node's admin key or a login, may do everything. An admin of an account
 //! may do everything in the account and the accounts below it. Other users can see what belongs to
-//! them and change its self-service fields, and a role adds the routes that name it. For everyone
-//! else, an account that exists looks like one that does not.
+//! them and change its self-service fields, and a role adds the routes that name it. An API key with
+//! scopes is an admin on the routes that they open, and nobody elsewhere. For everyone else, an
+//! account that exists looks like one that does not.
 
 use fipple_base::Error;
 use fipple_base::fair_share::Who;
 use fipple_callflow::schema::{Field, Kind, Writer};
 use fipple_crdt::Entry;
-use fipple_model::{Account, Document, Principal};
+use fipple_model::{Account, Document, Principal, Scope};
 use fipple_store::documents::redacted;
 use serde_json::{Map, Value};
 
@@ -26,6 +27,25 @@ pub enum Caller {
 }
 
 impl Caller {
+    /// The caller for an action that this scope opens to limited API keys, or none does.
+    ///
+    /// # Errors
+    /// [`Rejection::Forbidden`] for a limited key without that scope.
+    pub fn within(mut self, needed: Option<Scope>) -> Result<Self, Rejection> {
+        if let Self::Member(Session { scopes: Some(scopes), is_admin, .. }) = &mut self {
+            *is_admin = needed.is_some_and(|it| scopes.iter().any(|scope| scope.includes(it)));
+            if !*is_admin {
+                return Err(Rejection::Forbidden);
+            }
+        }
+        Ok(self)
+    }
+
+    /// Whether it is an API key with scopes, which never sees a secret.
+    pub fn is_limited(&self) -> bool {
+        matches!(self, Self::Member(Session { scopes: Some(_), .. }))
+    }
+
     /// Whose share of the node its requests use.
     pub fn who(&self) -> Who {
         match self {
@@ -128,6 +148,9 @@ impl Accounts {
             }
             Caller::Member(session) => session,
         };
+        if caller.is_limited() && !session.is_admin {
+            return Err(Rejection::Forbidden.into());
+        }
         if session.account == account {
             return Ok(if session.is_admin {
                 Rights::All

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_crdt::Write;
-use fipple_model::{Document, Fields, Principal, Role, User};
+use fipple_model::{Document, Fields, Principal, Role, Scope, User};
 use fipple_store::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, database_of};
 use ring::hmac;
 use serde::Deserialize;
@@ -56,6 +56,8 @@ pub struct Session {
     pub is_admin: bool,
     /// What a user may do beyond that, unless they are an admin.
     pub role: Option<Role>,
+    /// What a limited API key may do. It has no rights until [`Caller::within`] grants them.
+    pub scopes: Option<Vec<Scope>>,
     /// Its name.
     pub name: String,
     /// When the session expires, in Unix seconds.
@@ -100,6 +102,10 @@ struct Subject(Fields);
 impl Subject {
     fn is_admin(&self) -> bool {
         Document(&self.0).kind() == API_KEY || User::new("", &self.0).is_admin()
+    }
+
+    fn scopes(&self) -> Option<Vec<Scope>> {
+        Principal(&self.0).scopes().filter(|_| Document(&self.0).kind() == API_KEY)
     }
 
     fn may_log_in(&self) -> bool {
@@ -470,5 +476,7 @@ fn session_of(
     let name =
         User::new("", &present.0).username().unwrap_or(Document(&present.0).name()).to_owned();
     let role = Principal(&present.0).role();
-    Session { account, subject, is_admin: present.is_admin(), role, name, expires_s, id }
+    let scopes = present.scopes();
+    let is_admin = present.is_admin() && scopes.is_none();
+    Session { account, subject, is_admin, role, scopes, name, expires_s, id }
 }

@@ -2,27 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use fipple_callflow::application_vars;
 use fipple_control::switch::is_trunk;
 use fipple_protocol::esl::{Event, names};
 use minicbor::{Decode, Encode};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
+use super::leg_event::{LegEvent, Stamp};
 use crate::directory::device_of_registration;
-
-/// The names of events at the switch, and what programs know them by, as in Kazoo.
-const NAMES: [(&str, &str); 9] = [
-    ("CHANNEL_CREATE", "channel_create"),
-    ("CHANNEL_ANSWER", "channel_answer"),
-    ("CHANNEL_BRIDGE", "channel_bridge"),
-    ("CHANNEL_UNBRIDGE", "channel_unbridge"),
-    ("CHANNEL_PARK", "channel_park"),
-    ("CHANNEL_HOLD", "channel_hold"),
-    ("CHANNEL_UNHOLD", "channel_unhold"),
-    ("DTMF", "dtmf"),
-    // `CHANNEL_DESTROY` comes later, and without the cause.
-    ("CHANNEL_HANGUP", "channel_destroy"),
-];
 
 /// The events about phones and gateways.
 pub(super) const SUBCLASSES: [&str; 4] =
@@ -63,6 +51,9 @@ pub struct LiveEvent {
     /// The headers of the switch's own event as JSON, if a program wants them.
     #[n(5)]
     pub(crate) headers: Option<String>,
+    /// Listeners to all accounts have had it already, before its account was known.
+    #[n(6)]
+    pub(crate) is_late: Option<bool>,
 }
 
 /// Which events a program wants.
@@ -81,7 +72,10 @@ pub struct Filter {
 impl Filter {
     pub(super) fn fits(&self, live_event: &LiveEvent) -> bool {
         live_event.name == MISSED
-            || self.account.as_ref().is_none_or(|account| *account == live_event.account)
+            || self
+                .account
+                .as_ref()
+                .map_or(live_event.is_late.is_none(), |it| *it == live_event.account)
                 && self.call.as_ref().is_none_or(|call| *call == live_event.call)
                 && (self.names.is_empty() || self.names.contains(&live_event.name))
     }
@@ -102,7 +96,7 @@ impl LiveEvent {
 
     /// Whether another node may send this.
     pub(super) fn is_acceptable(&self) -> bool {
-        let Self { account, call, name, text, id, headers } = self;
+        let Self { account, call, name, text, id, headers, is_late: _ } = self;
         let bytes: usize = [account, call, name, text, id].iter().map(|field| field.len()).sum();
         // Server-sent events end with a line.
         let is_object = |text: &str| {
@@ -134,9 +128,9 @@ impl LiveEvent {
 
     /// The event without the switch's own headers.
     pub(super) fn without_headers(&self) -> Self {
-        let Self { account, call, name, text, id, headers: _ } = self;
+        let Self { account, call, name, text, id, headers: _, is_late } = self;
         let [account, call, name, text, id] = [account, call, name, text, id].map(String::clone);
-        Self { account, call, name, text, id, headers: None }
+        Self { account, call, name, text, id, headers: None, is_late: *is_late }
     }
 
     /// The event as JSON, with the switch's own headers if they are wanted.
@@ -157,48 +151,36 @@ impl LiveEvent {
         Value::Object(fields).to_string()
     }
 
-    /// Reads an event of the switch; none if programs do not hear of it.
+    /// Reads an event that is not about a leg; none if programs do not hear of it.
     pub(super) fn read(now_ms: u64, switch: &str, event: Event<'_>) -> Option<Self> {
         let name = event.name()?;
         if name.is("CUSTOM") {
             return Self::of_phone(now_ms, switch, event);
         }
-        if name.is("HEARTBEAT") {
-            return Some(Self::of_switch(now_ms, switch, event));
-        }
-        let (_, name) = NAMES.iter().find(|(own, _)| name.is(own))?;
-        let header = |name: &str| event.get(name).map(|value| value.text().into_owned());
-        let variable = |name: &str| event.variable(name).map(|value| value.text().into_owned());
-        let leg = header(names::UNIQUE_ID)?;
-        let account = variable("fipple_account").unwrap_or_default();
-        let call = variable("fipple_call").filter(|call| !call.is_empty());
-        let call = call.unwrap_or_else(|| leg.clone());
-        let device = variable("fipple_device").filter(|device| !device.is_empty());
-        // The leg of a called phone has the name with which that phone would call others.
-        let is_called = header(names::CALL_DIRECTION).is_some_and(|way| way == "outbound");
-        let callee_name =
-            variable("effective_caller_id_name").filter(|_| is_called && device.is_some());
-        let from = header(names::CALLER_CALLER_ID_NUMBER).map(|number| {
-            crate::carriers::caller_forms::in_event(&number, |name| {
-                header(name).unwrap_or_default()
-            })
-        });
+        name.is("HEARTBEAT").then(|| Self::of_switch(now_ms, switch, event))
+    }
+
+    pub(super) fn of_leg(now_ms: u64, switch: &str, event: &LegEvent) -> Self {
+        let LegEvent { name, stamp, leg, identity, .. } = event;
+        let variables = application_vars::read(&identity.variables);
         let content = json!({
-            "call_id": call,
+            "call_id": event.call(),
             "leg_id": leg,
-            "other_leg_id": header(names::OTHER_LEG_UNIQUE_ID),
-            "direction": header(names::CALL_DIRECTION),
-            "from": from,
-            "from_name": header(names::CALLER_CALLER_ID_NAME),
-            "to": header(names::CALLER_DESTINATION_NUMBER),
-            "callee_id_number": called_number(|name| header(name).unwrap_or_default()),
-            "callee_id_name": callee_name,
-            "device_id": device,
-            "digit": header(names::DTMF_DIGIT),
-            "cause": header(names::HANGUP_CAUSE),
-            "flow": variable("fipple_flow"),
+            "other_leg_id": event.other_leg,
+            "direction": event.direction,
+            "from": event.caller_number,
+            "from_name": event.caller_name,
+            "to": event.destination,
+            "callee_id_number": event.callee_number,
+            "callee_id_name": event.callee_name,
+            "device_id": Some(&identity.device).filter(|it| !it.is_empty()),
+            "digit": event.digit,
+            "cause": event.cause,
+            "flow": event.flow,
+            "custom_application_vars": Some(variables).filter(|it| !it.is_empty()),
         });
-        Some(Self { call, ..Self::new(now_ms, switch, event, name, account, &leg, content) })
+        let new = Self::new(now_ms, switch, *stamp, name, identity.account.clone(), leg, content);
+        Self { call: event.call().to_owned(), ..new }
     }
 
     /// How busy a switch is.
@@ -210,7 +192,7 @@ impl LiveEvent {
             "calls_per_second": number("Session-Per-Sec-Last"),
             "idle_cpu_percent": number("Idle-CPU"),
         });
-        Self::new(now_ms, switch, event, "switch_load", String::new(), switch, content)
+        Self::new(now_ms, switch, Stamp::of(event), "switch_load", String::new(), switch, content)
     }
 
     /// Something that no switch reports. `at` is the time and the node's own number for it.
@@ -247,7 +229,15 @@ impl LiveEvent {
                 "reason": header("Phrase"),
             });
             let (name, account) = ("gateway_state", String::new());
-            return Some(Self::new(now_ms, switch, event, name, account, &gateway, content));
+            return Some(Self::new(
+                now_ms,
+                switch,
+                Stamp::of(event),
+                name,
+                account,
+                &gateway,
+                content,
+            ));
         }
         let is_registered = position == 0;
         let login = header("from-user").or_else(|| header("user"))?;
@@ -261,21 +251,19 @@ impl LiveEvent {
                 .and_then(|seconds| seconds.parse::<u64>().ok()),
         });
         let name = if is_registered { "device_registered" } else { "device_unregistered" };
-        Some(Self::new(now_ms, switch, event, name, account.to_owned(), device, content))
+        Some(Self::new(now_ms, switch, Stamp::of(event), name, account.to_owned(), device, content))
     }
 
     fn new(
         now_ms: u64,
         switch: &str,
-        event: Event<'_>,
+        Stamp { time_us, sequence }: Stamp,
         name: &str,
         account: String,
         subject: &str,
         content: Value,
     ) -> Self {
-        let number = |name: &str| event.get(name).and_then(|value| value.parse::<u64>());
-        let time_us = number(names::EVENT_DATE_TIMESTAMP).unwrap_or_default();
-        let mut id = format!("{now_ms}-{}-", number(names::EVENT_SEQUENCE).unwrap_or_default());
+        let mut id = format!("{now_ms}-{sequence}-");
         // The switch gives several events the same number.
         id.extend(subject.chars().take(8));
         let common = json!({
@@ -288,15 +276,6 @@ impl LiveEvent {
         let text = joined([common, content]);
         Self { account, name: name.to_owned(), text, id, ..Self::default() }
     }
-}
-
-/// The number that a leg calls. The switch calls a phone by the name in its registration, which
-/// tells people nothing.
-pub(crate) fn called_number(header: impl Fn(&str) -> String) -> String {
-    let is_phone =
-        header(names::CALL_DIRECTION) == "outbound" && !header("variable_fipple_device").is_empty();
-    let own = is_phone.then(|| header("variable_effective_caller_id_number"));
-    own.filter(|own| !own.is_empty()).unwrap_or_else(|| header(names::CALLER_DESTINATION_NUMBER))
 }
 
 /// One JSON object with the fields of both that have a value.
@@ -338,6 +317,13 @@ mod tests {
             assert!(!other.fits(&live_event), "{other:?}");
             assert!(other.fits(&LiveEvent::missed(Some(3))), "everybody learns of a gap");
         }
+    }
+
+    #[test]
+    fn only_its_account_gets_a_late_event() {
+        let late = LiveEvent { account: "a".into(), is_late: Some(true), ..LiveEvent::default() };
+        assert!(Filter { account: Some("a".into()), ..Filter::default() }.fits(&late));
+        assert!(!Filter::default().fits(&late.without_headers()));
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! of the last minute, so that a program can continue where it was, at any node.
 
 mod groups;
+mod leg_event;
 mod listeners;
 mod listening;
 mod live_event;
@@ -27,9 +28,9 @@ use fipple_protocol::esl::Event;
 use fipple_store::documents::Documents;
 use futures_util::future::join_all;
 use groups::Groups;
+pub(crate) use leg_event::{Identity, LegEvent};
 use listeners::Listeners;
 pub use listening::Listening;
-pub(crate) use live_event::called_number;
 pub use live_event::{Filter, LiveEvent, MISSED};
 pub use message::examples;
 use message::{Details, Message};
@@ -327,6 +328,32 @@ impl Events {
         }
     }
 
+    /// Publishes what was read from a switch's `event`.
+    pub(crate) fn tell_of_leg(&self, switch: &str, leg_event: &LegEvent, event: Event<'_>) {
+        self.tell_of_switch(event, |now_ms| Some(LiveEvent::of_leg(now_ms, switch, leg_event)));
+    }
+
+    /// Publishes an event again for its account, which was not known when it happened.
+    pub(crate) fn tell_account_late(&self, switch: &str, leg_event: &LegEvent) {
+        let now_ms = self.inner.clock.unix_ms();
+        if self.is_needed(now_ms) {
+            // Clients resume by ID, which begins with this time. It must not be the original's.
+            let late = LiveEvent::of_leg(now_ms + 1, switch, leg_event);
+            self.tell(now_ms, LiveEvent { is_late: Some(true), ..late });
+        }
+    }
+
+    fn tell_of_switch(&self, event: Event<'_>, read: impl FnOnce(u64) -> Option<LiveEvent>) {
+        let now_ms = self.inner.clock.unix_ms();
+        if self.is_needed(now_ms)
+            && let Some(live_event) = read(now_ms)
+        {
+            let has_headers = self.needs_headers();
+            let live_event = if has_headers { live_event.with_headers(event) } else { live_event };
+            self.tell(now_ms, live_event);
+        }
+    }
+
     fn report_gap(&self) {
         let now_ms = self.inner.clock.unix_ms();
         if self.is_needed(now_ms) {
@@ -473,18 +500,11 @@ impl SwitchService for Events {
 
     fn events(&self) -> &'static [&'static str] {
         // The heartbeat comes every 20 seconds.
-        &["HEARTBEAT", "CHANNEL_HOLD", "CHANNEL_UNHOLD"]
+        &["HEARTBEAT"]
     }
 
     fn witness(&self, switch: &str, event: Event<'_>) {
-        let now_ms = self.inner.clock.unix_ms();
-        if self.is_needed(now_ms)
-            && let Some(live_event) = LiveEvent::read(now_ms, switch, event)
-        {
-            let has_headers = self.needs_headers();
-            let live_event = if has_headers { live_event.with_headers(event) } else { live_event };
-            self.tell(now_ms, live_event);
-        }
+        self.tell_of_switch(event, |now_ms| LiveEvent::read(now_ms, switch, event));
     }
 
     async fn serve(&self, switch: &str, _api: SwitchApi) {

@@ -1,6 +1,7 @@
 //! One call: its parties, their conversations, and who has missed it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::iter::successors;
 
 use crate::records::{EventKind, LegKind, Record};
 
@@ -51,8 +52,65 @@ impl Call {
 
     /// The legs without links, the caller first. Never empty.
     pub fn parties(&self) -> Vec<&Record> {
-        let real: Vec<_> = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link).collect();
-        if real.is_empty() { vec![self.first()] } else { real }
+        let real = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link);
+        let all: Vec<_> = self.application().into_iter().chain(real).collect();
+        if all.is_empty() { vec![self.first()] } else { all }
+    }
+
+    /// The loopback that stands for the application that placed the call. None if that has only rung
+    /// a phone, which then called somebody: such a call is the phone's.
+    pub fn application(&self) -> Option<&Record> {
+        let mut real = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link);
+        let is_by_phone = self.recipient().is_some_and(|it| it.kind() == LegKind::Phone)
+            && real.any(|leg| !self.is_for_recipient(leg) && leg.kind() != LegKind::Bot);
+        Some(self.first()).filter(|_| self.is_placed() && !is_by_phone)
+    }
+
+    /// Whether an application began it. The first half of its loopback runs the steps after the
+    /// answer, and the second one calls the recipient.
+    fn is_placed(&self) -> bool {
+        let first = self.first();
+        first.is_outbound() && first.kind() == LegKind::Link && first.parent().is_none()
+    }
+
+    /// Whether a leg is the second half of an application's loopback, or was dialed for that.
+    fn is_for_recipient(&self, leg: &Record) -> bool {
+        let link_above = |leg: &&Record| {
+            let is_parent = |it: &&Record| leg.parent() == Some(&it.uuid);
+            self.legs.iter().find(is_parent).filter(|it| it.kind() == LegKind::Link)
+        };
+        let is_second_half = |it: &Record| !it.is_outbound() && it.parent() == Some(self.id());
+        self.is_placed()
+            && successors(Some(leg), link_above).take(self.legs.len()).any(is_second_half)
+    }
+
+    /// The party that has answered an application's call.
+    pub(crate) fn recipient(&self) -> Option<&Record> {
+        self.first().answered_at_ms.filter(|_| self.is_placed())?;
+        let real = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link);
+        real.filter(|leg| leg.bridge().is_some() && leg.answered_at_ms.is_some())
+            .find(|leg| self.is_for_recipient(leg))
+    }
+
+    /// The number that the caller has dialed.
+    pub fn dialed(&self) -> &str {
+        let first = self.first();
+        if !first.is_outbound() {
+            &first.destination_number
+        } else if self.application().is_some() {
+            &first.callee_id_number
+        } else if self.is_placed() {
+            let next = self.parties().into_iter().find(|leg| !self.is_for_recipient(leg));
+            next.map_or(&first.caller_id_number, |leg| &leg.destination_number)
+        } else {
+            &first.caller_id_number
+        }
+    }
+
+    /// Whether somebody can have waited for a leg's phone or offers. An application has stopped
+    /// waiting once its recipient answers.
+    fn is_awaited(&self, leg: &Record) -> bool {
+        !self.is_for_recipient(leg) || self.recipient().is_none()
     }
 
     /// Whether a phone used this leg to reach the target of an attended transfer.
@@ -91,13 +149,14 @@ impl Call {
 
     /// The phones that rang.
     fn rung(&self) -> impl Iterator<Item = &Record> {
-        let called = self.parties().into_iter().skip(1);
+        let called = self.parties().into_iter().skip(1).filter(|leg| self.is_awaited(leg));
         called.filter(|leg| leg.is_outbound() && leg.kind() == LegKind::Phone)
     }
 
     /// When it was offered to whom. A phone need not have a user.
     fn offers<'a>(&'a self, owners: &'a Owners) -> impl Iterator<Item = (u64, Option<&'a str>)> {
-        let offers = self.legs.iter().flat_map(|leg| leg.events_of(EventKind::Offered));
+        let awaited = self.legs.iter().filter(|leg| self.is_awaited(leg));
+        let offers = awaited.flat_map(|leg| leg.events_of(EventKind::Offered));
         let rings = self.rung().map(|leg| (leg.created_at_ms, user_of(leg, owners)));
         offers.map(|offer| (offer.at_ms, Some(&*offer.user))).chain(rings)
     }
@@ -105,7 +164,7 @@ impl Call {
     /// Whether the caller was sent to a person or a queue at this time or later.
     pub(super) fn has_waited_since(&self, since_ms: u64) -> bool {
         self.offers(&Owners::new()).any(|(at_ms, _)| at_ms >= since_ms)
-            || self.legs.iter().any(|leg| !leg.queue.is_empty())
+            || self.legs.iter().any(|leg| !leg.queue.is_empty() && self.is_awaited(leg))
     }
 
     /// Whether a fax, a conference or a voice agent that did not hand off gave the caller what
@@ -129,7 +188,7 @@ impl Call {
     }
 
     /// Whether somebody called the account or one of its users, and reached nobody. Outbound calls
-    /// are never missed.
+    /// are never missed, unless an application has sent them to the account's people.
     pub fn is_missed(&self) -> bool {
         let caller = self.first();
         let is_incoming = !caller.is_outbound()

@@ -1,5 +1,6 @@
 //! Reads the files that mod_json_cdr writes.
 
+use fipple_callflow::application_vars;
 use fipple_cluster::EARLIEST_UNIX_MS;
 use fipple_control::switch::LIFELINE;
 use fipple_model::{CdrVariables, SwitchCdr};
@@ -98,6 +99,9 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         answered_at_ms: time_ms(variables.answered_us()),
         hangup_cause: variables.hangup_cause().to_owned(),
         hung_up_by: hung_up_by(variables, is_outbound).to_owned(),
+        custom_application_vars: application_vars::read(
+            variables.named(application_vars::VARIABLE),
+        ),
         term: Some(variables.term()).filter(|term| *term > 0),
         source: (*source).to_owned(),
         ..Record::default()

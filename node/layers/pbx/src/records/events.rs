@@ -34,6 +34,9 @@ pub(crate) fn ended(record: &Record) -> Value {
     if let Some(term) = record.term {
         event["term"] = term.into();
     }
+    if !record.custom_application_vars.is_empty() {
+        event["custom_application_vars"] = json!(record.custom_application_vars);
+    }
     if let Some(price) = record.price {
         event["price"] = json!(price);
         event["currency"] = json!(record.currency);

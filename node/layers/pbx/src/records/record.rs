@@ -1,5 +1,8 @@
 //! One call record.
 
+use std::collections::BTreeMap;
+
+use fipple_callflow::application_vars;
 use fipple_protocol::peer::ChannelInfo;
 use fipple_rates::Money;
 use fipple_store::journal::Key;
@@ -138,6 +141,9 @@ pub struct Record {
     /// The taxes on the price; none until a tax engine has answered. They are stored apart.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub taxes: Option<Vec<Tax>>,
+    /// The application's own data.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub custom_application_vars: BTreeMap<String, String>,
     /// None in records of earlier releases, and if the leg died with its switch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub facts: Option<Facts>,
@@ -300,6 +306,8 @@ impl Record {
             let end = (0..=RECORD_TEXT_MAX_BYTES.min(text.len())).rev().find(is_end);
             text.truncate(end.unwrap_or_default());
         }
+        let variables = std::mem::take(&mut self.custom_application_vars);
+        self.custom_application_vars = application_vars::fitting(variables).collect();
         self
     }
 

@@ -285,7 +285,12 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
     // The call lasts as long as the caller, unless they have transferred it.
     let is_person = |party: &&Party| party.leg.kind() != LegKind::Bot;
     let talking = others.iter().filter(is_person).filter(|it| it.leg.answered_at_ms.is_some());
-    let talking = [caller].into_iter().chain(talking.filter(|it| !call.is_consultation(it.leg)));
+    // An application stays as long as its recipient, whose leg knows better how the call ended.
+    let is_heard = call.application().and(call.recipient()).is_none();
+    let talking = is_heard
+        .then_some(caller)
+        .into_iter()
+        .chain(talking.filter(|it| !call.is_consultation(it.leg)));
     let end_ms = talking.clone().map(|party| party.leg.ended_at_ms).max().unwrap_or_default();
     let stays = |party: &&Party| {
         party.leg.ended_at_ms + TOGETHER_MS >= end_ms
@@ -301,7 +306,10 @@ pub(super) fn tell(call: &Call, steps: &BTreeMap<String, Steps>, names: &Names) 
             && moment.at_ms.abs_diff(last.leg.ended_at_ms) <= TOGETHER_MS
     };
     let by_other = moments.iter().filter(is_last).min_by_key(|end| end.at_ms);
-    let reason = match (last.own_end(), by_other) {
+    let is_unanswered = call.application().is_some_and(|it| it.answered_at_ms.is_none());
+    // An application hears no busy tone: the party that it called says why the call ended.
+    let not_taken = moments.iter().rfind(|it| is_unanswered && it.kind == "no_answer");
+    let reason = match (last.own_end(), by_other.or(not_taken)) {
         // The switch passes the cause of one leg on to the other.
         (Some(own), Some(other)) if own.kind == "cut_off" || other.at_ms < own.at_ms => {
             text_of(other)

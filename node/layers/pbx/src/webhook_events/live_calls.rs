@@ -5,24 +5,18 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_callflow::GREGORIAN_1970_S;
+use fipple_callflow::{GREGORIAN_1970_S, application_vars};
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_protocol::esl::{Event, names};
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::{Announcement, Announcer};
-use crate::carriers::caller_forms::in_event;
-use crate::events::called_number;
+use crate::events::LegEvent;
 
-/// The names of events at the switch, and those of their hooks.
-const EVENTS: [(&str, &str); 3] = [
-    ("CHANNEL_CREATE", "channel_create"),
-    ("CHANNEL_ANSWER", "channel_answer"),
-    ("CHANNEL_BRIDGE", "channel_bridge"),
-];
+/// The events that have hooks of the same name.
+const EVENTS: [&str; 3] = ["channel_create", "channel_answer", "channel_bridge"];
 
 /// Events that wait to be stored: those of ten seconds at 300 calls/s. Further ones are lost.
 const WAITING_MAX: usize = 10_000;
@@ -69,7 +63,7 @@ impl Waiting {
     }
 }
 
-/// Listens to the switches. Cloning is cheap: clones share what they have heard.
+/// Stores the events of legs for webhooks. Cloning is cheap: clones share what they have heard.
 #[derive(Clone)]
 pub(crate) struct LiveCalls {
     announcer: Announcer,
@@ -88,6 +82,23 @@ impl LiveCalls {
         self.waiting.locked()
     }
 
+    /// Queues an event if it has a hook and an account.
+    pub(crate) fn tell(&self, switch: &str, event: &LegEvent) {
+        let LegEvent { name, stamp, leg, identity, a_leg, .. } = event;
+        if !EVENTS.contains(name) || identity.account.is_empty() {
+            return;
+        }
+        let announcement = Announcement {
+            account: identity.account.clone(),
+            id: format!("{leg}-{name}-{}", stamp.sequence),
+            group: a_leg.as_ref().unwrap_or(leg).clone(),
+            switch: switch.to_owned(),
+            event: content(event, self.clock.unix_ms()),
+        };
+        self.waiting().entry(switch.to_owned()).or_default().push(announcement);
+        self.woken.notify_waiters();
+    }
+
     /// The events that come next. They stay here until they have been stored.
     fn next(&self, switch: &str) -> Vec<Announcement> {
         let mut waiting = self.waiting();
@@ -100,52 +111,30 @@ impl LiveCalls {
     }
 }
 
-/// What a webhook gets about an event with these headers.
-pub(super) fn content(
-    hook: &str,
-    account: &str,
-    now_ms: u64,
-    header: impl Fn(&str) -> String,
-) -> Value {
-    json!({
-        "hook_event": hook,
-        "account_id": account,
-        "call_id": header(names::UNIQUE_ID),
-        "other_leg_call_id": header(names::OTHER_LEG_UNIQUE_ID),
-        "authorizing_id": header("variable_fipple_device"),
-        "call_direction": header(names::CALL_DIRECTION),
-        "caller_id_name": header(names::CALLER_CALLER_ID_NAME),
-        "caller_id_number": in_event(&header(names::CALLER_CALLER_ID_NUMBER), &header),
-        "callee_id_number": called_number(&header),
+/// What a webhook gets about an event.
+pub(super) fn content(event: &LegEvent, now_ms: u64) -> Value {
+    let text = |text: &Option<String>| text.clone().unwrap_or_default();
+    let mut content = json!({
+        "hook_event": event.name,
+        "account_id": event.identity.account,
+        "call_id": event.leg,
+        "other_leg_call_id": text(&event.other_leg),
+        "authorizing_id": event.identity.device,
+        "call_direction": text(&event.direction),
+        "caller_id_name": text(&event.caller_name),
+        "caller_id_number": text(&event.caller_number),
+        "callee_id_number": event.callee_number,
         "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
-    })
-}
-
-fn read(now_ms: u64, switch: &str, event: Event<'_>) -> Option<Announcement> {
-    let name = event.name()?;
-    let (_, hook) = EVENTS.into_iter().find(|(own, _)| name.is(own))?;
-    let account = event.variable("fipple_account").map(|account| account.text().into_owned());
-    let account = account.filter(|account| !account.is_empty())?;
-    let header =
-        |name: &str| event.get(name).map(|value| value.text().into_owned()).unwrap_or_default();
-    let (leg, call) = (header(names::UNIQUE_ID), header(names::CHANNEL_CALL_UUID));
-    Some(Announcement {
-        id: format!("{leg}-{hook}-{}", header(names::EVENT_SEQUENCE)),
-        group: if call.is_empty() { leg } else { call },
-        switch: switch.to_owned(),
-        event: content(hook, &account, now_ms, header),
-        account,
-    })
+    });
+    let variables = application_vars::read(&event.identity.variables);
+    if !variables.is_empty() {
+        content["custom_application_vars"] = json!(variables);
+    }
+    content
 }
 
 #[async_trait]
 impl SwitchService for LiveCalls {
-    fn witness(&self, switch: &str, event: Event<'_>) {
-        let Some(heard) = read(self.clock.unix_ms(), switch, event) else { return };
-        self.waiting().entry(switch.to_owned()).or_default().push(heard);
-        self.woken.notify_waiters();
-    }
-
     async fn serve(&self, switch: &str, _api: SwitchApi) {
         loop {
             let woken = self.woken.notified();
@@ -191,7 +180,7 @@ mod tests {
 
     #[test]
     fn every_event_has_a_hook() {
-        for (_, hook) in EVENTS {
+        for hook in EVENTS {
             assert!(HOOKS.iter().any(|(id, ..)| *id == hook), "{hook}");
         }
     }

@@ -18,6 +18,7 @@ pub(crate) use live_calls::LiveCalls;
 pub use parties::add_parties;
 use serde_json::{Value, json};
 
+use crate::events::LegEvent;
 use crate::records::{Record, ended};
 
 /// The hook for changed documents.
@@ -210,7 +211,10 @@ pub fn sample(hook: &str, now_ms: u64) -> Option<Value> {
         ALL => None,
         other => {
             let (hook, ..) = HOOKS.iter().find(|(hook, ..)| *hook == other)?;
-            Some(of_leg(live_calls::content(hook, "", now_ms, |_| String::new())))
+            Some(of_leg(live_calls::content(
+                &LegEvent { name: hook, ..LegEvent::default() },
+                now_ms,
+            )))
         }
     }
 }

@@ -16,6 +16,7 @@ impl Feature {
     pub const ERASE: Self = Self("erase");
     pub const HOMES: Self = Self("homes");
     pub const LEGS: Self = Self("legs");
+    pub const PAUSES: Self = Self("pauses");
     pub const PLAN: Self = Self("plan");
     pub const QUIET: Self = Self("quiet");
     pub const RUN: Self = Self("run");

@@ -362,13 +362,24 @@ pub(super) const BRANDING: Type = Type {
     )
 };
 
-static API_KEY_FIELDS: [Field; 2] = [name("What the key is for"), ENABLED];
+static SCOPE: Kind = Kind::Word(&fipple_model::Scope::NAMES);
+static API_KEY_FIELDS: [Field; 3] = [
+    name("What the key is for"),
+    ENABLED,
+    list(
+        "scopes",
+        "Scopes",
+        "Limits the key: `events` follows calls, `calls` also controls them, and `read` reads \
+         the configuration",
+        &SCOPE,
+    ),
+];
 pub(super) const API_KEYS: Type = kind(
     (API_KEY, "api_keys"),
     ("an API key", "API keys"),
     "An API key that lets a program log in as an admin of the account",
     &API_KEY_FIELDS,
-    &["name", "enabled"],
+    &["name", "enabled", "scopes"],
 );
 
 static ALERT_FIELDS: [Field; 4] = [
