@@ -125,6 +125,16 @@ impl Node {
             machine.speech_command = fipple_services::speech::SpeechCommand::of(words);
         }
         #[cfg(feature = "server")]
+        {
+            let scheme = if config.api_tls.is_some() { "https" } else { "http" };
+            let (address, https_port) = (listening.address(), config.https.port());
+            machine.api = fipple_services::applications::ApiAddress {
+                url: config.api_url,
+                own: Some((scheme, address)),
+                https_port,
+            };
+        }
+        #[cfg(feature = "server")]
         let server =
             machine.prepare(&host, &pbx, inboxes, config.streams, config.record_days).await?;
         // A full disk must keep no node from taking calls.

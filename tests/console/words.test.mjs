@@ -28,7 +28,8 @@ const OF_OLDER_NODES = `
   write_first_and_last_name check_power_and_network_if emergency_calls_may_fail_on
   gateway_for_emergency_calls_on machine_does_not_answer open_sip_and_rtp_ports
   see_freeswitchs_log_unless_disk server_answers_no_options_requests_emergency
-  server_does_not_answer_if switch_does_not_answer_other last_five_calls_have_failed`;
+  server_does_not_answer_if switch_does_not_answer_other last_five_calls_have_failed
+  pivot_answer_is_markup`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);

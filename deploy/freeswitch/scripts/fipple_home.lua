@@ -39,6 +39,11 @@ local variable, get = Common.variable, Common.variable_of
 -- With this cause, the other switch lets the caller continue in the callflow.
 local Home = { GIVEN_BACK = "NUMBER_CHANGED" }
 
+-- What a step sets for a room that has only a name.
+Home.ROOM_VARIABLES = {
+  "conference_controls", "conference_enter_sound", "conference_exit_sound", "conference_moh_sound",
+}
+
 local function signature(key, text)
   return api:execute("md5", key .. ":" .. text .. ":" .. key):match("^%x+") or ""
 end
@@ -232,8 +237,12 @@ function Home.confer(argument)
   local room = argument:match("^[^@]*")
   local is_here = not features.homes[1]
     or api:execute("conference", room .. " list count"):find("^[1-9]")
+  local words = { argument, variable("fipple_seats") }
+  for _, name in ipairs(Home.ROOM_VARIABLES) do
+    words[#words + 1] = variable(name)
+  end
   local cause = not is_here and Home.carry(account, features, features.homes, "conference",
-    function() return { argument, variable("fipple_seats") } end)
+    function() return words end)
   if not cause then
     Common.script("fipple_prompts.lua").confer(argument, account, features)
   elseif cause == "USER_BUSY" then

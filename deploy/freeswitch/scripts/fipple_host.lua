@@ -96,9 +96,16 @@ function services.conference()
   local argument, seats = adopt()[1] or "", words[2] or ""
   local room, flags = argument:match("^([%w_-]+)@[%w_-]+(.*)$")
   if room and room:sub(1, #account + 1) == account .. "-"
-    and (flags == "" or flags:find("^%+flags{[%l|]+}$")) then
+    and (flags == "" or flags:find("^%+flags{[%l|-]+}$")) then
     if seats:find("^%d+$") then
       session:execute("limit", ("hash fipple_conferences %s %s !USER_BUSY"):format(room, seats))
+    end
+    for index, name in ipairs(Home.ROOM_VARIABLES or {}) do
+      -- A file's path is that on the other switch.
+      local value = words[2 + index] or ""
+      if value == "none" or value:find("^silence_stream://%d+$") then
+        session:setVariable(name, value)
+      end
     end
     if session:ready() then
       answer()

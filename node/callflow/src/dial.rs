@@ -42,6 +42,9 @@ const ANSWERED: &str = "execute_on_pre_bridge_fipple";
 const OTHER_CODECS: &str =
     "media_mix_inbound_outbound_codecs=true,codec_string='PCMU,PCMA',sdp_m_per_ptime=false";
 
+/// The dialplan context in which callflows begin.
+const PHONES: &str = "fipple_phones";
+
 /// Whom to call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
@@ -49,6 +52,8 @@ pub(crate) enum Target {
     Phone(String),
     /// A number, through a carrier's gateway.
     Outside(Outside),
+    /// A callflow of the account, as an outside caller would reach it.
+    Callflow(String),
 }
 
 /// One phone that rings.
@@ -185,7 +190,7 @@ impl Bridge {
     fn places(&self) -> String {
         let limit = self.legs.iter().find_map(|leg| match &leg.target {
             Target::Outside(outside) => outside.tightest_limit(),
-            Target::Phone(_) => None,
+            Target::Phone(_) | Target::Callflow(_) => None,
         });
         limit.map(|calls| calls.to_string()).unwrap_or_default()
     }
@@ -250,6 +255,9 @@ impl Target {
                 is_safe.then(|| format!("user/{name}@{realm}"))
             }
             Self::Outside(to) => Some(format!("sofia/gateway/{}/{}", to.gateway(), to.number())),
+            Self::Callflow(number) => {
+                is_number(number).then(|| format!("loopback/{number}/{PHONES}"))
+            }
         }
     }
 }

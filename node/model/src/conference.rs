@@ -15,6 +15,8 @@ view! {
         profile: Option<&'a str> = "profile";
         /// How many can take part; none if unlimited.
         capacity: Option<u64> = "max_participants";
+        /// Whether participants hear only music until a moderator joins.
+        waits_for_moderator: bool = "wait_for_moderator";
     }
 }
 

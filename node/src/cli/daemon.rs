@@ -72,6 +72,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
         log,
         #[cfg(feature = "server")]
         machine: fipple_services::server::Machine {
+            api: Default::default(),
             speech_command: fipple_services::speech::SpeechCommand::espeak(),
             files: fipple_services::backup::machines::Paths {
                 config: config.clone().or_else(|| Some(data_dir.join(crate::config::CONFIG_FILE))),

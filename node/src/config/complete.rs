@@ -66,6 +66,7 @@ impl Settings {
             api_tls: self.api_tls.read()?,
             https: self.https.unwrap_or(default.https),
             api_cors,
+            api_url: filled(self.api_url).map(|url| read_api_url(&url)).transpose()?,
             api_proxies,
             metrics_key: filled(self.metrics_key).map(|key| KeyDigest::of(key.as_bytes())),
             seeds,
@@ -221,6 +222,12 @@ fn check_origin(origin: &str) -> Result<(), Error> {
     }
     let rule = "write https://HOST without a slash at the end, or * for all origins";
     Err(wrong("api_cors", format!("{origin:?} is not an origin: {rule}")))
+}
+
+fn read_api_url(url: &str) -> Result<String, Error> {
+    let is_url = fipple_callflow::is_url(url) && !url.contains([' ', '?', '#']);
+    let why = || wrong("api_url", format!("{url:?} is not a URL such as https://pbx.example"));
+    is_url.then(|| url.trim_end_matches('/').to_owned()).ok_or_else(why)
 }
 
 fn read_proxy(address: &str) -> Result<IpAddr, Error> {

@@ -49,6 +49,8 @@ pub struct Config {
     pub https: SocketAddr,
     /// The origins whose web pages may use REST; `*` for all.
     pub api_cors: Vec<String>,
+    /// Where applications reach REST, if the node cannot tell.
+    pub api_url: Option<String>,
     /// The proxies in front of REST that are trusted to name their clients.
     pub api_proxies: Vec<IpAddr>,
     /// The key that a client needs to read the metrics, if there is one.
@@ -93,6 +95,7 @@ impl Default for Config {
             api_tls: None,
             https: SocketAddr::from(([0, 0, 0, 0], 443)),
             api_cors: Vec::new(),
+            api_url: None,
             api_proxies: Vec::new(),
             metrics_key: None,
             seeds: Vec::new(),

@@ -110,6 +110,7 @@ seeds = ["192.0.2.1:7400", "192.0.2.2:7400"]
 api_tls = { certificate = "/etc/fipple/api.pem", key = "/etc/fipple/api.key" }
 https = "192.0.2.1:443"
 api_cors = ["https://panel.example"]
+api_url = "https://pbx.example"
 api_proxies = ["10.0.0.5"]
 metrics_key = "a-long-secret"
 "#,

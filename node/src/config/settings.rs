@@ -172,6 +172,17 @@ pub struct Settings {
     #[serde(deserialize_with = "file::list")]
     pub api_cors: Option<Vec<String>>,
 
+    /// Where applications reach REST, for the recording URLs that TwiML servers get [default: the
+    /// cluster's HTTPS name, or else this node's address]
+    #[arg(
+        long,
+        value_name = "URL",
+        env = "FIPPLE_API_URL",
+        help_heading = REST,
+        value_parser = values::plain
+    )]
+    pub api_url: Option<String>,
+
     /// The IP addresses of reverse proxies in front of REST, separated by commas. The node believes
     /// their headers `X-Forwarded-For` and `X-Forwarded-Proto`, so that a client with a wrong
     /// password does not lock out the others [default: none]
@@ -431,6 +442,7 @@ impl Settings {
             },
             https: self.https.or(other.https),
             api_cors: self.api_cors.or(other.api_cors),
+            api_url: self.api_url.or(other.api_url),
             api_proxies: self.api_proxies.or(other.api_proxies),
             metrics_key: self.metrics_key.or(other.metrics_key),
             switch: self.switch.or(other.switch),

@@ -28,6 +28,7 @@ pub(crate) fn shown(config: &Config) -> Value {
         "api_tls": config.api_tls.is_some(),
         "https": config.https,
         "api_cors": config.api_cors,
+        "api_url": config.api_url,
         "api_proxies": config.api_proxies,
         "metrics_key": config.metrics_key.is_some(),
         "streams": config.streams,

@@ -207,15 +207,19 @@ pub struct OriginateCommand {
 }
 
 /// What a phone dials that a program has rung.
-#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode)]
 pub struct PhoneDials {
     /// The ID of the account.
     #[n(0)]
     pub account: String,
-    /// The ID of the device.
+    /// The ID of the device; empty for a call that an application places.
     #[n(1)]
     pub device: String,
     /// The number.
     #[n(2)]
     pub number: String,
+    /// Further channel variables. Nodes of earlier releases ignore them.
+    #[n(3)]
+    #[cbor(default)]
+    pub variables: Vec<(String, String)>,
 }

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    Application, Cursor, Decision, Facts, Node, Outcome, Program, Then, Wanted, next_among,
+    Application, Cursor, Decision, Facts, Node, Outcome, Program, Then, Trace, Wanted, next_among,
 };
 use crate::STEP_MAX_BYTES;
 use crate::modules::{Module, is_partly_spoken, stops_at_any_digit};
@@ -127,7 +127,7 @@ fn ask(
         if is_mid_speech(program, &cursor) {
             return before_opaque((first, start), (later, cursor));
         }
-        let next = next_among(program, &cursor, &nothing, facts, may_decide, &mut Vec::new());
+        let next = next_among(program, &cursor, &nothing, facts, may_decide, &mut Trace::default());
         let (step, at) = match next.then {
             Then::Run(step, at) if next.writes.is_empty() => (step, at),
             Then::Look(wanted) => {

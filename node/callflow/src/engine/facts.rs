@@ -14,6 +14,8 @@ pub enum Wanted {
     /// The devices that belong to this user, and those where he has logged in. Leave out his own
     /// ones where somebody else has.
     DevicesOf(String),
+    /// The device with this SIP username.
+    Login(String),
     /// The user who logs in at phones with this number.
     Hotdesk(String),
     /// The users that this directory lists.
@@ -52,9 +54,8 @@ pub enum Wanted {
     /// The switch's own speech engine, if it has one. Give `ENGINE|VOICE` as the ID, or else
     /// [`FLITE`](crate::FLITE).
     Speaker,
-    /// The steps with which a web server answers a request. This JSON object has the request's
-    /// `uri`, `http_verb`, `format`, `timeout_ms` and `fields`. Give the first step, unless the
-    /// request fails.
+    /// The steps with which a web server answers this [`Request`](crate::application::Request), as
+    /// JSON. Give the first step, unless the request fails.
     Pivot(String),
     /// An encrypted setting of a step, as JSON. Give its plain text as the ID.
     Secret(String),
@@ -124,6 +125,10 @@ pub struct Facts {
     /// The channel variables that begin with [`PREFIX`](crate::PREFIX), without it. Only needed if
     /// [`uses_variables`](super::uses_variables) says so.
     pub variables: BTreeMap<String, String>,
+    /// All channel variables, if those are needed.
+    pub channel: BTreeMap<String, String>,
+    /// For how long the last bridge has been up, if those are needed.
+    pub bridged_seconds: u64,
     /// Only needed if [`uses_variables`](super::uses_variables) or
     /// [`is_mid_speech`](super::is_mid_speech) says so.
     pub interruption: Interruption,
@@ -139,6 +144,19 @@ pub struct Facts {
 }
 
 impl Facts {
+    /// A channel variable; empty if it is not set.
+    pub(crate) fn variable(&self, name: &str) -> &str {
+        self.channel.get(name).map_or("", String::as_str)
+    }
+
+    /// The caller ID and the called number, if an application has placed the call. Its steps run
+    /// on the first half of a loopback. That of a click-to-call has the button as its device.
+    pub(crate) fn placed(&self) -> Option<(&str, &str)> {
+        let name = self.variable("channel_name");
+        let to = name.strip_prefix("loopback/")?.strip_suffix("-a")?;
+        self.device.is_none().then(|| (self.variable("origination_caller_id_number"), to))
+    }
+
     /// The caller's number for applications, which get the carrier's format.
     pub(crate) fn caller_as_received(&self) -> &str {
         self.raw_caller_number.as_ref().unwrap_or(&self.caller_number)

@@ -21,9 +21,11 @@ mod useless;
 
 use serde_json::Value;
 
+use crate::application::results;
 use crate::dialplan::emergency_step;
 use crate::modules::{Module, Nature, module};
 use crate::policy::Verdict;
+use crate::schema::Category;
 
 pub(crate) use barge_in::after_prompts;
 pub use barge_in::is_mid_speech;
@@ -40,6 +42,7 @@ pub use program::{Account, Fields, Node, PROGRAM_MAX_NODES, Program, text};
 pub use recall::RECALL_STEP;
 pub(crate) use recall::transferor;
 pub(crate) use state::{Last, Stored, fields_after, states, with_fields};
+use turn::Trace;
 pub(crate) use turn::{Turn, without_call};
 pub use useless::{silent_member, useless_step};
 
@@ -83,6 +86,16 @@ impl Application {
     #[must_use]
     pub(crate) fn with_some(mut self, name: &str, value: Option<String>) -> Self {
         self.variables.extend(value.map(|value| (name.to_owned(), value)));
+        self
+    }
+
+    /// Sets these variables, in place of any values that it has for them.
+    #[must_use]
+    pub(crate) fn with_all(mut self, all: impl IntoIterator<Item = (String, String)>) -> Self {
+        for (name, value) in all {
+            self.variables.retain(|(own, _)| *own != name);
+            self.variables.push((name, value));
+        }
         self
     }
 }
@@ -177,15 +190,17 @@ pub struct Decision {
 
 /// Whether steps depend on [`Facts::variables`]. Otherwise, the node can leave them empty.
 pub fn uses_variables(program: &Program, cursor: &Cursor) -> bool {
-    const USERS: [&str; 12] = [
+    const USERS: [&str; 14] = [
         "branch_variable",
         "collect_dtmf",
+        "dial",
         "disa",
         "dynamic_cid",
         "lookupcidname",
         "pivot",
         "prepend_cid",
         "privacy",
+        "record_caller",
         "say",
         "set_cid",
         "set_variable",
@@ -208,9 +223,13 @@ pub fn explain(
     outcome: &Outcome,
     facts: &Facts,
 ) -> (Decision, Vec<Verdict>) {
-    let mut verdicts = Vec::new();
-    let decision = next_among(program, cursor, outcome, facts, |_| true, &mut verdicts);
-    (barge_in::join(program, decision, facts), verdicts)
+    let mut trace = Trace::default();
+    let decision = next_among(program, cursor, outcome, facts, |_| true, &mut trace);
+    let mut decision = barge_in::join(program, decision, facts);
+    if let Then::Run(application, _) = &mut decision.then {
+        application.variables.splice(..0, trace.variables);
+    }
+    (decision, trace.verdicts)
 }
 
 /// Sends an emergency call out before its callflow starts, so that none can delay or refuse it.
@@ -245,7 +264,7 @@ fn next_among(
     outcome: &Outcome,
     facts: &Facts,
     may_decide: fn(&dyn Module) -> bool,
-    verdicts: &mut Vec<Verdict>,
+    trace: &mut Trace,
 ) -> Decision {
     let nothing = Outcome::default();
     let (mut node, mut memory) = (cursor.node, cursor.memory.as_str());
@@ -280,15 +299,23 @@ fn next_among(
         if is_skipped || turn.is_first() && is_passed(&decided, at) {
             passed.push(node);
         }
+        if let Move::Failed(cause) = &decided
+            && module(&at.module).is_some_and(|it| it.declaration().category == Category::Dial)
+        {
+            turn.report(results::DIAL, results::dial(cause, 0, ""));
+        }
         if drops_caller(&decided, at)
             && let Some(steps) = recall::steps(&turn)
         {
             decided = Move::Follow(steps);
         }
         match turn.finish() {
-            Ok(found) => verdicts.extend(found),
+            Ok(Trace { verdicts, variables }) => {
+                trace.verdicts.extend(verdicts);
+                trace.variables.extend(variables);
+            }
             Err(missing) => {
-                verdicts.clear();
+                *trace = Trace::default();
                 return Decision { writes: Vec::new(), then: Then::Look(missing), passed };
             }
         }

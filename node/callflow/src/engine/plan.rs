@@ -2,7 +2,7 @@
 //! saves the switch a command for each, and the caller a pause.
 
 use super::{
-    Application, Cursor, Decision, END, Facts, Outcome, Program, Then, Wanted, barge_in,
+    Application, Cursor, Decision, END, Facts, Outcome, Program, Then, Trace, Wanted, barge_in,
     next_among, uses_variables,
 };
 use crate::modules::Module;
@@ -40,8 +40,14 @@ pub fn planned_after(
             if is_at_once { |_| true } else { |module| module.is_predictable() };
         facts.is_answered |= answers;
         facts.step = facts.step.saturating_add(1);
-        let next =
-            next_among(program, cursor, &Outcome::default(), &facts, may_decide, &mut Vec::new());
+        let next = next_among(
+            program,
+            cursor,
+            &Outcome::default(),
+            &facts,
+            may_decide,
+            &mut Trace::default(),
+        );
         // Which question a prompt belongs to can depend on the time.
         let asks = matches!(&next.then, Then::Run(_, at) if barge_in::may_be_question(program, at));
         if asks && !is_at_once {

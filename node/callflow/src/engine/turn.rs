@@ -28,7 +28,15 @@ pub(crate) struct Turn<'a> {
     /// Why the step before did not reach anybody, if the call has only just arrived from there.
     pub(crate) failure: &'a str,
     missing: RefCell<BTreeSet<Wanted>>,
-    verdicts: RefCell<Vec<Verdict>>,
+    trace: RefCell<Trace>,
+}
+
+/// What modules leave behind on the way to a decision.
+#[derive(Debug, Default)]
+pub(crate) struct Trace {
+    pub(super) verdicts: Vec<Verdict>,
+    /// For the next application, whichever step runs it.
+    pub(super) variables: Vec<(String, String)>,
 }
 
 impl<'a> Turn<'a> {
@@ -41,8 +49,8 @@ impl<'a> Turn<'a> {
         facts: &'a Facts,
         failure: &'a str,
     ) -> Self {
-        let (data, missing, verdicts) = (&node.data, RefCell::default(), RefCell::default());
-        Self { program, node, data, route, memory, outcome, facts, failure, missing, verdicts }
+        let (data, missing, trace) = (&node.data, RefCell::default(), RefCell::default());
+        Self { program, node, data, route, memory, outcome, facts, failure, missing, trace }
     }
 
     /// Whether the call has only just arrived at this step.
@@ -156,20 +164,32 @@ impl<'a> Turn<'a> {
 
     /// Keeps a verdict of the outbound policy.
     pub(crate) fn note(&self, verdict: &Verdict) {
-        let mut verdicts = self.verdicts.borrow_mut();
+        let verdicts = &mut self.trace.borrow_mut().verdicts;
         if !verdicts.contains(verdict) {
             verdicts.push(verdict.clone());
         }
     }
 
-    /// The policy's verdicts, or what [`Turn::look`] did not find in the facts.
-    pub(crate) fn finish(self) -> Result<Vec<Verdict>, Vec<Wanted>> {
+    /// Has the next application set a channel variable.
+    pub(crate) fn leave(&self, (name, value): (String, String)) {
+        self.trace.borrow_mut().variables.push((name, value));
+    }
+
+    /// Keeps one of the step's [`results`](crate::application::results), if a pivot may follow.
+    pub(crate) fn report(&self, name: &str, result: String) {
+        if self.program.nodes.iter().any(|node| node.module == "pivot") {
+            self.leave((name.to_owned(), result));
+        }
+    }
+
+    /// What the module has left, or what [`Turn::look`] did not find in the facts.
+    pub(crate) fn finish(self) -> Result<Trace, Vec<Wanted>> {
         let mut missing = Vec::from_iter(self.missing.into_inner());
         // The other facts may change the language, or show that the text is not needed.
         if !missing.iter().all(Wanted::is_rendered) {
             missing.retain(|wanted| !wanted.is_rendered());
         }
-        if missing.is_empty() { Ok(self.verdicts.into_inner()) } else { Err(missing) }
+        if missing.is_empty() { Ok(self.trace.into_inner()) } else { Err(missing) }
     }
 }
 

@@ -2,11 +2,11 @@
 
 use fipple_model::{Endpoint, Fields};
 
-use crate::modules::{MEMBER_TYPE, twiml_problem};
+use crate::modules::MEMBER_TYPE;
 
-/// Why a step can never work: TwiML, or a member that can never ring.
-pub fn useless_step(module: &str, data: &Fields) -> Option<String> {
-    silent_member(data).or_else(|| twiml_problem(data).filter(|_| module == "pivot"))
+/// Why a step can never work: a member that can never ring.
+pub fn useless_step(_module: &str, data: &Fields) -> Option<String> {
+    silent_member(data)
 }
 
 /// Why a member of a group in these settings can never ring, if there is such a member.

@@ -1,20 +1,24 @@
 //! `collect_dtmf`: waits for digits, and stores them in a channel variable.
 
-use fipple_model::{List, view};
+use fipple_model::{List, Step, view};
 
 use super::answer::answer;
 use super::play::{KEYS, is_key};
 use super::set_variables::{PREFIX, is_name, wrong_name};
 use super::{Module, Nature};
 use crate::engine::{Application, Fields, Last, Move, Node, Program, Turn};
-use crate::schema::{Category, Kind, Preset, StepType, THEN, Unit, integer, list, text, word};
+use crate::schema::{
+    Branch, Category, Kind, Preset, StepType, Unit, flag, integer, list, text, word,
+};
 use crate::{DIGITS_MAX, DIGITS_TIMEOUT_MAX_MS};
 
 /// How long to wait for the next digit, in milliseconds, as in Kazoo.
 const NEXT_DIGIT_MS: u64 = 2_000;
 
 /// The name of a collection that has none.
-pub(super) const DEFAULT_COLLECTION: &str = "default";
+pub(crate) const DEFAULT_COLLECTION: &str = "default";
+
+const TIMEOUT: &str = "timeout";
 
 /// The limits of a [`Question`].
 pub(super) const LENGTH_MAX: i64 = DIGITS_MAX as i64 - 1;
@@ -51,8 +55,9 @@ static COLLECT_DTMF_STEP: StepType = StepType {
         .assumes(Preset::Integer(NEXT_DIGIT_MS as i64)),
         list("terminators", "Digits that end the input", "By default #", &Kind::Word(KEYS)),
         word("terminator", "Digit that ends the input", "One more of `terminators`", KEYS).alias(),
+        flag("any_digit", "Collect # too", "Whether no digit ends the input"),
     ],
-    branches: THEN,
+    branches: &[Branch { key: "_", label: "Then" }, Branch { key: TIMEOUT, label: "No input" }],
     keys: None,
 };
 
@@ -64,6 +69,7 @@ view! {
         next_digit_ms: u64 = "interdigit_timeout" or NEXT_DIGIT_MS;
         terminator: Option<&'a str> = "terminator";
         terminators: List<'a, &'a str> = "terminators";
+        takes_any_digit: bool = "any_digit";
     }
 }
 
@@ -79,7 +85,7 @@ impl Module for CollectDtmf {
             return answer;
         }
         if turn.is_in(Last::Asked) {
-            return Move::next();
+            return Move::Child(branch(turn, turn.data).to_owned());
         }
         collect(turn.data, "silence")
     }
@@ -99,15 +105,29 @@ pub(super) fn collect(data: &Fields, sound: &str) -> Move {
         digits_max: Settings(data).digits_max(),
         first_ms: Settings(data).first_digit_ms(),
         next_ms: Settings(data).next_digit_ms(),
-        terminators: if keys.is_empty() { "#" } else { &keys },
+        terminators: match keys.as_str() {
+            _ if Settings(data).takes_any_digit() => "none",
+            "" => "#",
+            keys => keys,
+        },
         variable: &format!("{PREFIX}{}", name(data)),
     };
     // Without a key, the switch would leave earlier digits in the variable.
     Move::run(question.application().with(question.variable, ""), Last::Asked)
 }
 
+/// The child that follows a collection with these settings.
+pub(super) fn branch(turn: &Turn<'_>, data: &Fields) -> &'static str {
+    if turn.facts.variables.get(name(data)).is_none_or(String::is_empty) { TIMEOUT } else { "_" }
+}
+
+/// Whether a member of the previous release would mishandle the step.
+pub(super) fn is_recent(step: Step<'_>) -> bool {
+    Settings(step.data().0).takes_any_digit() || step.children().any(|(key, _)| key == TIMEOUT)
+}
+
 /// The names under which the steps of a program store digits.
-pub(super) fn collections(program: &Program) -> impl Iterator<Item = &str> {
+pub(crate) fn collections(program: &Program) -> impl Iterator<Item = &str> {
     let steps = program.nodes.iter().filter(|node| node.module == CollectDtmf.name());
     steps.map(|node| name(&node.data))
 }

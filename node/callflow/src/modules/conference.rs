@@ -1,21 +1,30 @@
 //! `conference`: brings callers together in a room of the account. The switch runs the room.
 
-use fipple_model::{self as model, ConferenceRole};
+use fipple_message::message;
+use fipple_model::{self as model, ConferenceRole, view};
+use xxhash_rust::xxh3::xxh3_128;
 
-use super::Module;
 use super::answer::answer;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::say;
 use super::pins::{self, TRIES, Verdict};
-use crate::engine::{Application, Fields, Move, Stored, Turn, Wanted, states};
+use super::pivot::after_hangup;
+use super::{Module, Problem};
+use crate::application::results;
+use crate::engine::{Application, Fields, Move, Node, Stored, Turn, Wanted, states};
 use crate::prompts::prompt;
-use crate::schema::{Category, StepType, THEN, id_of, ignored};
-use crate::sound::question;
+use crate::schema::{
+    Category, Preset, StepType, THEN, flag, id_of, ignored, integer, text, text_of,
+};
+use crate::sound::{is_url, question, sound};
 use crate::text::is_plain;
 
 /// The longest PIN, in digits, and how long to wait for the first digit, in milliseconds.
 const PIN_MAX: u64 = 30;
 const FIRST_DIGIT_MS: u64 = 10_000;
+
+/// The flag with which a new room has only music until a moderator joins.
+const WAITS: &str = "wait-mod";
 
 static CONFERENCE_STEP: StepType = StepType {
     name: "conference",
@@ -29,8 +38,18 @@ static CONFERENCE_STEP: StepType = StepType {
             "Without it, the caller enters one of a conference's `conference_numbers`",
             "conference",
         ),
+        text_of("name", "Room name", "A room that needs no conference document or PIN", 1, 128),
+        flag("moderator", "Join as moderator", "Whether the caller opens the named room"),
+        flag("wait_for_moderator", "Wait for a moderator", "Whether to hear music until then"),
+        flag("end_on_exit", "End on exit", "Whether the named room ends when the caller leaves"),
+        flag("join_muted", "Join muted", "Whether they join muted"),
+        flag("beep", "Beep", "Whether the named room hears the caller join and leave")
+            .assumes(Preset::Flag(true)),
+        integer("max_participants", "Maximum participants", "Of the named room", 1, 10_000),
+        text("wait_media", "Music on hold", "The media, tone or URL for the named room")
+            .refers_to("media")
+            .advised(crate::schema::advice::media_or_url),
         ignored("config"),
-        ignored("moderator"),
         ignored("play_entry_tone"),
         ignored("play_exit_tone"),
         ignored("welcome_prompt"),
@@ -38,6 +57,20 @@ static CONFERENCE_STEP: StepType = StepType {
     branches: THEN,
     keys: None,
 };
+
+view! {
+    /// A room that the step itself describes.
+    pub(super) struct Settings {
+        name: Option<&'a str> = "name";
+        is_moderator: bool = "moderator";
+        waits: bool = "wait_for_moderator";
+        ends_room: bool = "end_on_exit";
+        joins_muted: bool = "join_muted";
+        beeps: bool = "beep" or true;
+        capacity: Option<u64> = "max_participants";
+        wait_media: &'a str = "wait_media";
+    }
+}
 
 states! {
     /// What the step has done last.
@@ -75,12 +108,73 @@ impl Module for Conference {
     /// state begins with that number and a colon.
     fn next(&self, turn: &Turn<'_>) -> Move {
         let id = turn.node.id();
-        if id.is_empty() {
-            return choose(turn);
+        match Settings(turn.data).name() {
+            Some(name) if id.is_empty() => return by_name(turn, name),
+            None if id.is_empty() => return choose(turn),
+            _ => {}
         }
         let Some(fields) = turn.document(id) else { return Move::next() };
         Room::new(id, fields, &turn.route.number).next(turn, turn.memory)
     }
+
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        let is_set = |name: &&str| node.data.get(*name).is_some_and(|it| !it.is_null() && it != "");
+        let mut own = Settings::ACCESSORS.iter().map(|(name, _)| *name).filter(is_set);
+        let name = own.next().filter(|_| !is_named(&node.data))?;
+        Some((
+            "data",
+            message!("`{0}` has no effect unless the step has a `name` and no `id`", name),
+        ))
+    }
+}
+
+pub(super) fn is_named(data: &Fields) -> bool {
+    Settings(data).name().is_some() && model::StepData(data).id().is_empty()
+}
+
+/// Leads the caller into a room that exists while somebody is in it.
+fn by_name(turn: &Turn<'_>, name: &str) -> Move {
+    /// Replaces a tone of the switch's profile.
+    const SILENT: &str = "silence_stream://1";
+    const VARIABLES: [&str; 4] = [
+        "conference_controls",
+        "conference_enter_sound",
+        "conference_exit_sound",
+        "conference_moh_sound",
+    ];
+    let settings = Settings(turn.data);
+    let id = format!("name-{:032x}", xxh3_128(name.to_lowercase().as_bytes()));
+    let (room, capacity) = (room_name(&turn.program.account.id, &id), settings.capacity());
+    match turn.state() {
+        Some(State::Arrived | State::Answered) => {
+            let counted = || Some(count(&room, capacity?, Role::Member));
+            if let Some(first) = answer(turn, State::Answered).or_else(counted) {
+                return first;
+            }
+        }
+        Some(State::Counted(_)) => {}
+        _ => {
+            VARIABLES.into_iter().for_each(|name| turn.leave((name.to_owned(), String::new())));
+            turn.report(results::DIAL, results::dial(results::ANSWERED, 0, ""));
+            return Move::next();
+        }
+    }
+    let flags = [
+        ("moderator", settings.is_moderator()),
+        ("mute", settings.joins_muted()),
+        ("endconf", settings.ends_room()),
+        (WAITS, settings.waits()),
+    ];
+    let music = match settings.wait_media() {
+        url if is_url(url) => super::play::download(turn, url),
+        id => sound(turn, id),
+    };
+    let tone = if settings.beeps() { "" } else { SILENT };
+    let values = ["none", tone, tone, music.as_deref().unwrap_or_default()].map(str::to_owned);
+    let application = entry((&room, "default"), &flags, capacity)
+        .with_all(VARIABLES.map(str::to_owned).into_iter().zip(values))
+        .with_all(after_hangup(turn).map(|callback| callback.variable(&turn.facts.call)));
+    Move::run(application, State::Over)
 }
 
 /// Asks for the number of a conference, and leads the caller there.
@@ -200,28 +294,41 @@ fn go_on(turn: &Turn<'_>, room: Room<'_>, tries: u64, role: Role) -> Move {
 
 /// Lets a caller in if there is a place. Otherwise he hears that the room is busy.
 fn admit(turn: &Turn<'_>, room: Room<'_>, role: Role) -> Move {
-    let Some(places) = room.settings.capacity() else {
-        return join(turn, room, role);
-    };
-    let argument = format!("hash fipple_conferences {} {places} !USER_BUSY", room.name(turn));
+    match room.settings.capacity() {
+        Some(capacity) => count(&room.name(turn), capacity, role),
+        None => join(turn, room, role),
+    }
+}
+
+fn count(room: &str, capacity: u64, role: Role) -> Move {
+    let argument = format!("hash fipple_conferences {room} {capacity} !USER_BUSY");
     Move::run(Application::new("limit", argument), State::Counted(role))
 }
 
 fn join(turn: &Turn<'_>, room: Room<'_>, role: Role) -> Move {
+    let moderator = room.settings.moderator();
+    // Otherwise nobody could ever open the room.
+    let has_moderator = moderator.pins().chain(moderator.numbers()).next().is_some();
     let flags = [
         ("moderator", role == Role::Moderator),
         ("mute", room.role(role).joins_muted()),
         ("deaf", room.role(role).joins_deaf()),
+        (WAITS, room.settings.waits_for_moderator() && has_moderator),
     ];
-    let flags: Vec<_> = flags.iter().filter(|(_, is_on)| *is_on).map(|(flag, _)| *flag).collect();
     let profile = room.settings.profile().filter(|name| is_plain(name, "-_"));
-    let mut argument = format!("{}@{}", room.name(turn), profile.unwrap_or("default"));
+    let place = (&*room.name(turn), profile.unwrap_or("default"));
+    Move::run(entry(place, &flags, room.settings.capacity()), State::Over)
+}
+
+fn entry((room, profile): (&str, &str), flags: &[(&str, bool)], most: Option<u64>) -> Application {
+    let flags: Vec<_> = flags.iter().filter(|(_, is_on)| *is_on).map(|(flag, _)| *flag).collect();
+    let mut argument = format!("{room}@{profile}");
     if !flags.is_empty() {
         argument += &format!("+flags{{{}}}", flags.join("|"));
     }
     // The room's home switch has to count the callers of all switches.
-    let places = room.settings.capacity().map(|places| places.to_string()).unwrap_or_default();
-    Move::run(Application::new("conference", argument).with("fipple_seats", places), State::Over)
+    let seats = most.map(|most| most.to_string()).unwrap_or_default();
+    Application::new("conference", argument).with("fipple_seats", seats)
 }
 
 /// What the switch calls the room of a conference. All accounts share its rooms.

@@ -11,6 +11,7 @@ mod callflow;
 mod collect_dtmf;
 mod conference;
 mod device;
+mod dial;
 mod directory;
 mod disa;
 mod do_not_disturb;
@@ -31,6 +32,7 @@ mod privacy;
 mod queue;
 mod receive_fax;
 mod record_call;
+mod record_caller;
 mod record_greeting;
 mod resources;
 mod response;
@@ -47,13 +49,16 @@ mod user;
 mod view_tests;
 mod voicemail;
 
+use fipple_model::Step;
+
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::schema::StepType;
 use crate::speech::Utterance;
 
 pub use caller_list::LIST_ENTRIES;
+pub(crate) use collect_dtmf::{DEFAULT_COLLECTION, collections};
 pub use conference::{has_conference_number, room_name};
-pub(crate) use pivot::twiml_problem;
+pub use dial::{placed_call, placed_cursor};
 pub(crate) use play::stops_at_any_digit;
 pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
 pub(crate) use queue::{longest_wait, wait_arguments};
@@ -130,6 +135,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &collect_dtmf::CollectDtmf,
     &conference::Conference,
     &device::Device,
+    &dial::Dial,
     &directory::Directory,
     &disa::Disa,
     &do_not_disturb::DoNotDisturb,
@@ -153,6 +159,7 @@ pub(crate) static MODULES: &[&dyn Module] = &[
     &privacy::Privacy,
     &receive_fax::ReceiveFax,
     &record_call::RecordCall,
+    &record_caller::RecordCaller,
     &record_greeting::RecordGreeting,
     &resources::Resources("resources"),
     &response::Response,
@@ -173,6 +180,18 @@ pub(crate) static MODULES: &[&dyn Module] = &[
 /// The module with this name.
 pub(crate) fn module(name: &str) -> Option<&'static dyn Module> {
     MODULES.iter().find(|module| module.name() == name).copied()
+}
+
+/// Whether a member that knows only Kazoo's pivots would mishandle a step.
+pub fn is_for_applications(step: Step<'_>) -> bool {
+    let data = step.data().0;
+    match step.module() {
+        "dial" | "record_caller" => true,
+        "pivot" => pivot::is_recent(data),
+        "conference" => conference::is_named(data),
+        "collect_dtmf" => collect_dtmf::is_recent(step),
+        _ => false,
+    }
 }
 
 /// What an engine has to say for a step, in an account with the `usual` language.

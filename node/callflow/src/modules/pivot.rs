@@ -1,19 +1,24 @@
-//! `pivot`: asks a web server what the call does next. The request has Kazoo's fields.
+//! `pivot`: asks a web server what the call does next.
 
-use fipple_model::{Device, view, words};
-use serde_json::{Map, Value, json};
+use fipple_message::message;
+use fipple_model::{view, words};
+use serde_json::json;
 
-use super::Module;
-use super::collect_dtmf::{DEFAULT_COLLECTION, collections};
-use crate::engine::{Application, Fields, Move, Turn, Wanted, states};
+use super::{Module, Problem};
+use crate::application::{Callback, Occasion, Server};
+use crate::engine::{Application, Fields, Move, Node, Turn, Wanted, states};
 use crate::schema::{
-    Branch, Category, Form, Preset, StepType, Unit, formed, ignored, integer, word,
+    Branch, Category, Field, Form, Preset, StepType, THEN, Unit, flag, formed, id_of, ignored,
+    integer, word,
 };
 
 /// How long the server may take, in milliseconds: as in Kazoo, and at most. The caller hears
 /// nothing meanwhile.
 const TIMEOUT_MS: u64 = 5_000;
 const TIMEOUT_MAX_MS: u64 = 10_000;
+
+const STATUS_URL: Field =
+    formed("status_url", "Status URL", "Gets a POST when the call has ended", 8, 2048, Form::Url);
 
 static PIVOT_STEP: StepType = StepType {
     name: "pivot",
@@ -25,11 +30,10 @@ static PIVOT_STEP: StepType = StepType {
         word(
             "method",
             "HTTP method",
-            "How the call's fields are sent",
+            "How the call's fields are sent. By default GET, and POST for TwiML",
             &["get", "post", "GET", "POST"],
         )
-        .labeled(&["GET", "POST", "", ""])
-        .assumes(Preset::Word("get")),
+        .labeled(&["GET", "POST", "", ""]),
         word("req_body_format", "Format", "The body of a POST", &BodyFormat::WORDS)
             .labeled(&["As a web form", "JSON"])
             .assumes(Preset::Word("form")),
@@ -42,8 +46,17 @@ static PIVOT_STEP: StepType = StepType {
         )
         .unit(Unit::Milliseconds)
         .assumes(Preset::Integer(TIMEOUT_MS as i64)),
-        word("req_format", "Response format", "TwiML is not supported", &["kazoo"])
+        word("req_format", "Response format", "What the server is written for", &Dialect::WORDS)
+            .labeled(&["Callflow steps", "TwiML"])
             .assumes(Preset::Word("kazoo")),
+        id_of("api_key_id", "API key", "The key that signs the request", "api_key"),
+        STATUS_URL,
+        flag(
+            "after_hangup",
+            "Report a hangup",
+            "Whether to send the request even if the caller hangs up in the `dial`, `conference` \
+             or `record_caller` just before it",
+        ),
         ignored("cdr_url"),
         ignored("custom_request_headers"),
         ignored("debug"),
@@ -60,6 +73,9 @@ view! {
         body_format: BodyFormat = "req_body_format" or BodyFormat::Form;
         dialect: Dialect = "req_format" or Dialect::Kazoo;
         timeout_ms: u64 = "req_timeout_ms" or TIMEOUT_MS;
+        api_key_id: &'a str = "api_key_id";
+        status_url: Option<&'a str> = "status_url";
+        follows_hangup: bool = "after_hangup";
     }
 }
 
@@ -93,10 +109,15 @@ impl Module for Pivot {
 
     /// The request is a decision of its own, so that the switch knows that a node has the call.
     fn next(&self, turn: &Turn<'_>) -> Move {
+        let server = server(turn.data);
         if turn.is_first() {
-            return Move::run(Application::new("eval", ""), State::Ready);
+            let status = Settings(turn.data).status_url().map(|url| {
+                let request = Server { url, is_post: true, ..server }.request(turn);
+                Callback::new(request, &[Occasion::Completed]).variable(&turn.facts.call)
+            });
+            return Move::run(Application::new("eval", "").with_all(status), State::Ready);
         }
-        let request = request(turn).to_string();
+        let request = json!(server.full_request(turn)).to_string();
         // The server is asked once, so it has to wait for the complete request.
         if turn.lacks_facts() {
             return Move::next();
@@ -107,74 +128,45 @@ impl Module for Pivot {
             None => Move::Failed("NORMAL_TEMPORARY_FAILURE".to_owned()),
         }
     }
-}
 
-pub(crate) fn twiml_problem(data: &Fields) -> Option<String> {
-    let why = "fipple reads no TwiML: let the server answer with a callflow, and set `req_format` \
-               to `kazoo`";
-    (Settings(data).dialect() == Dialect::Twiml).then(|| why.to_owned())
-}
-
-fn request(turn: &Turn<'_>) -> Value {
-    let is_post = Settings(turn.data).method().eq_ignore_ascii_case("post");
-    let is_json = is_post && Settings(turn.data).body_format() == BodyFormat::Json;
-    let timeout_ms = Settings(turn.data).timeout_ms();
-    json!({
-        "uri": Settings(turn.data).url(),
-        "http_verb": if is_post { "post" } else { "get" },
-        "format": if is_json { "json" } else { "form-data" },
-        "timeout_ms": timeout_ms.min(TIMEOUT_MAX_MS),
-        "fields": if is_json { fields(turn) } else { flattened(fields(turn)) },
-    })
-}
-
-/// What the server learns about the call.
-fn fields(turn: &Turn<'_>) -> Fields {
-    let (facts, account, dialled) = (turn.facts, &turn.program.account, &turn.route.number);
-    let party = turn.calling_party();
-    let (mut digits, mut variables) = (Map::new(), Map::new());
-    for (name, value) in facts.variables.iter().filter(|(_, value)| !value.is_empty()) {
-        let is_collected = collections(turn.program).any(|collection| collection == name);
-        let all = if is_collected { &mut digits } else { &mut variables };
-        all.insert(name.clone(), value.as_str().into());
+    fn problem(&self, node: &Node) -> Option<Problem> {
+        let settings = Settings(&node.data);
+        let why = message!("has no effect: TwiML servers get a web form");
+        let is_ignored =
+            settings.dialect() == Dialect::Twiml && settings.body_format() == BodyFormat::Json;
+        is_ignored.then_some(("data.req_body_format", why))
     }
-    let digits = match digits.get(DEFAULT_COLLECTION) {
-        Some(only) if digits.len() == 1 => only.clone(),
-        _ => digits.into(),
-    };
-    let all = json!({
-        "Account-ID": account.id,
-        "Api-Version": "4.x",
-        "Call-ID": facts.call,
-        "Caller-ID-Name": facts.caller_name,
-        "Caller-ID-Number": facts.caller_as_received(),
-        "Custom-Application-Vars": variables,
-        "Digits": digits,
-        "Direction": "inbound",
-        "From": facts.caller_as_received(),
-        "From-Realm": account.realm,
-        "Language": party.language().unwrap_or_default(),
-        "Request": dialled,
-        "Request-Realm": account.realm,
-        "To": dialled,
-        "To-Realm": account.realm,
-        "User-ID": party.device.and_then(Device::user_id).unwrap_or_default(),
-    });
-    let mut all = all.as_object().cloned().unwrap_or_default();
-    all.retain(|_, value| *value != "" && *value != json!({}));
-    all
 }
 
-/// A form has `Digits[pin]` for a field of an object.
-fn flattened(fields: Fields) -> Fields {
-    let mut flat = Map::new();
-    for (name, value) in fields {
-        match value {
-            Value::Object(inner) => {
-                flat.extend(inner.into_iter().map(|(key, one)| (format!("{name}[{key}]"), one)));
-            }
-            value => _ = flat.insert(name, value),
-        }
+/// Whether a member without [`application`](crate::application) would mishandle these settings.
+pub(super) fn is_recent(data: &Fields) -> bool {
+    let settings = Settings(data);
+    settings.dialect() == Dialect::Twiml
+        || !settings.api_key_id().is_empty()
+        || settings.status_url().is_some()
+        || settings.follows_hangup()
+}
+
+pub(super) fn server(data: &Fields) -> Server<'_> {
+    let settings = Settings(data);
+    let is_twiml = settings.dialect() == Dialect::Twiml;
+    Server {
+        url: settings.url(),
+        is_post: match settings.method() {
+            "" => is_twiml,
+            method => method.eq_ignore_ascii_case("post"),
+        },
+        is_json: settings.body_format() == BodyFormat::Json,
+        is_twiml,
+        api_key_id: settings.api_key_id(),
+        timeout_ms: settings.timeout_ms().min(TIMEOUT_MAX_MS),
+        data,
     }
-    flat
+}
+
+/// What to send in place of the next step, if the call ends during the one that is decided.
+pub(super) fn after_hangup(turn: &Turn<'_>) -> Option<Callback> {
+    let next = turn.program.nodes.get(*turn.node.children.get(THEN[0].key)? as usize)?;
+    let is_wanted = next.module == PIVOT_STEP.name && Settings(&next.data).follows_hangup();
+    is_wanted.then(|| Callback::action(server(&next.data).request(turn), turn.facts.step))
 }

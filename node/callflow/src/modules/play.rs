@@ -4,12 +4,13 @@ use fipple_model::{List, Media, view};
 
 use super::Module;
 use super::answer::answer;
+use super::record_caller::RECORDING_ID;
 use crate::engine::{Application, Fields, Last, Move, Node, Turn, Wanted};
 use crate::prompts::prompt;
 use crate::schema::{
     Branch, Category, Field, Kind, Preset, StepType, advice, flag, integer, list, text,
 };
-use crate::sound::{is_url, playlist, sound};
+use crate::sound::{is_url, playlist, recording, sound};
 
 /// The most repetitions. Nobody listens to more.
 const LOOPS_MAX: u64 = 1_000;
@@ -86,7 +87,13 @@ impl Module for Play {
             return Move::next();
         }
         let id = turn.node.id();
-        let Some(file) = (if is_url(id) { download(turn, id) } else { sound(turn, id) }) else {
+        let recorded = || recording(turn, turn.document_of("recording", id)?);
+        let file = match id {
+            _ if is_url(id) => download(turn, id),
+            _ if id.starts_with(RECORDING_ID) => recorded(),
+            _ => sound(turn, id),
+        };
+        let Some(file) = file else {
             let is_typed = || turn.media(id, None).is_some_and(|media| Media(media).is_typed());
             let has_failed = is_url(id) || turn.node.children.contains_key(FAILED) || is_typed();
             return if has_failed { fail(turn) } else { Move::next() };
@@ -105,7 +112,7 @@ impl Module for Play {
     }
 }
 
-fn download(turn: &Turn<'_>, url: &str) -> Option<String> {
+pub(super) fn download(turn: &Turn<'_>, url: &str) -> Option<String> {
     let files = turn.look(Wanted::Download(url.to_owned())).iter().map(|(file, _)| file.clone());
     Some(Vec::from_iter(files)).filter(|files| !files.is_empty()).map(|files| playlist(&files))
 }

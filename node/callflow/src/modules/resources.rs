@@ -136,14 +136,24 @@ fn verdict(turn: &Turn<'_>) -> Verdict {
     ask(turn, Call { flags: &flags, caller_id_type: Settings(turn.data).caller_id_type(), ..call })
 }
 
-/// Tries the route after the one that has failed.
 fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
-    let permit = match verdict(turn) {
+    let settings = Settings(turn.data);
+    let (timeout, hears_network) = (settings.ring_seconds(), !settings.ignores_early_media());
+    try_route(turn, verdict(turn), failed, (timeout, settings.ringback(), hears_network))
+}
+
+/// Tries the route after the one that has failed, and remembers its index.
+pub(super) fn try_route(
+    turn: &Turn<'_>,
+    verdict: Verdict,
+    failed: Option<usize>,
+    (timeout, ringback, hears_network): (u64, &str, bool),
+) -> Move {
+    let permit = match verdict {
         Ok(permit) => permit,
         Err(denial) => return Move::Failed(denial.cause().to_owned()),
     };
     let (outcome, is_emergency) = (turn.outcome, permit.is_emergency());
-    let timeout = Settings(turn.data).ring_seconds();
     let last = failed.and_then(|index| permit.leg(index, timeout));
     // Whatever one gateway says, the next one may reach emergency services.
     if !is_emergency && last.is_some_and(|leg| is_final(outcome, &leg.codes)) {
@@ -161,8 +171,8 @@ fn dial(turn: &Turn<'_>, failed: Option<usize>) -> Move {
         let bridge = Bridge {
             caller,
             legs: vec![leg],
-            ringback: if is_emergency { None } else { sound(turn, Settings(turn.data).ringback()) },
-            hears_network: is_emergency || !Settings(turn.data).ignores_early_media(),
+            ringback: if is_emergency { None } else { sound(turn, ringback) },
+            hears_network: is_emergency || hears_network,
             fails_on_reject: false,
             answers_itself: false,
             is_emergency,

@@ -5,7 +5,7 @@ use fipple_model::{Fields, view};
 
 use super::Module;
 use super::answer::answer;
-use super::collect_dtmf::{CollectDtmf, collect};
+use super::collect_dtmf::{CollectDtmf, branch, collect};
 use super::play::{self, ENDLESS, LOOPS, OR_FAILED, TERMINATORS, fail, play, playback};
 use crate::engine::{
     Application, Interruption, Last, Move, Node, Stored, Turn, after_prompts, states,
@@ -69,7 +69,7 @@ impl Module for Tts {
         match turn.state() {
             Some(Last::Played) => return Move::next(),
             Some(Last::Asked) => {
-                let after = collection.and_then(|collection| collection.child("_"));
+                let after = collection.and_then(|it| it.child(branch(turn, &it.data)));
                 return after.map_or_else(|| Move::HangUp("NORMAL_CLEARING".into()), Move::Jump);
             }
             _ => {}

@@ -3,6 +3,7 @@
 use fipple_model::{Callflow, Trunk};
 
 use super::destination::{Destination, singles_out};
+use super::identity::is_own;
 use super::trunks::is_private_line;
 use super::{
     Actor, Call, Chain, Denial, Identity, Purpose, Rates, Reason, Request, Verdict, authorize,
@@ -93,6 +94,21 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     }
     turn.note(&verdict);
     verdict
+}
+
+/// Refuses a caller ID that an application has chosen, if the account is limited to its own
+/// numbers. A later step would take it for that of an outside caller, and pass it on.
+pub(crate) fn check_caller_id(turn: &Turn<'_>, caller_id: &str) -> Result<(), Denial> {
+    let chain = Chain::new(&turn.program.account.id, turn.look(Wanted::Accounts));
+    let limits = chain.ok().as_ref().and_then(Chain::caller_id_limits);
+    let number = meant(turn, caller_id);
+    let is_callers = number == meant(turn, &turn.facts.caller_number);
+    if is_callers || limits.is_none_or(|limits| is_own(turn, limits, &number)) {
+        return Ok(());
+    }
+    let denial = Denial { number, class: Class::Internal, reason: Reason::ForeignCallerId };
+    turn.note(&Err(denial.clone()));
+    Err(denial)
 }
 
 /// Notes the denial for timelines and dry runs.

@@ -64,6 +64,8 @@ pub enum Reason {
     NoMargin(String),
     /// No enabled trunk matches the number, the caller ID and the flags.
     NoTrunk,
+    /// The account may present only its own numbers.
+    ForeignCallerId,
 }
 
 impl fmt::Display for Reason {
@@ -98,6 +100,7 @@ impl Reason {
             Self::NoCost(_) => "no trunk has a rate for this number".into(),
             Self::NoMargin(_) => "no trunk takes this call at the account's rate".into(),
             Self::NoTrunk => "no trunk takes calls to this number".into(),
+            Self::ForeignCallerId => "the caller ID is not one of the account's numbers".into(),
         }
     }
 
@@ -135,6 +138,7 @@ impl Reason {
             Self::NoCost(_) => "no_cost",
             Self::NoMargin(_) => "no_margin",
             Self::NoTrunk => "no_trunk",
+            Self::ForeignCallerId => "foreign_caller_id",
         }
     }
 

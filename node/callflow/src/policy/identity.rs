@@ -57,12 +57,7 @@ impl<'a> Identity<'a> {
     /// number. An outside caller who is sent on keeps theirs.
     pub(super) fn keep_to_own(&mut self, turn: &Turn<'_>, limits: Limits<'_>) {
         let account = &turn.program.account;
-        let is_own = |number: &str| {
-            let number = normalized(number, &account.country);
-            number.starts_with('+')
-                && (limits.approved_caller_ids().any(|approved| approved == number)
-                    || turn.document(&number).is_some_and(|it| Document(it).kind() == "number"))
-        };
+        let is_own = |number: &str| is_own(turn, limits, number);
         let main = number(account.view().settings().caller_id("external").number);
         let main = || Some(main.clone()).filter(|main| is_own(main));
         let outsider = turn.facts.device.is_none().then(|| Caller::as_called(turn).number);
@@ -85,6 +80,14 @@ impl<'a> Identity<'a> {
             _ => &self.external,
         }
     }
+}
+
+/// Whether the account has a number, or has had it approved.
+pub(super) fn is_own(turn: &Turn<'_>, limits: Limits<'_>, number: &str) -> bool {
+    let number = normalized(number, &turn.program.account.country);
+    number.starts_with('+')
+        && (limits.approved_caller_ids().any(|approved| approved == number)
+            || turn.document(&number).is_some_and(|it| Document(it).kind() == "number"))
 }
 
 /// Outside callers keep their number, even when a phone transfers them. Only emergency services

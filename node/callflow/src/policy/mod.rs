@@ -29,7 +29,7 @@ use destination::Destination;
 use identity::Identity;
 use rating::Rates;
 
-pub(crate) use asking::{ask, has_explicit_route, refuse_vacant};
+pub(crate) use asking::{ask, check_caller_id, has_explicit_route, refuse_vacant};
 pub use denial::{Denial, Holder, Reason};
 pub use originating::{Originated, Origination, originate};
 pub(crate) use permit::Outside;
@@ -63,7 +63,7 @@ pub(crate) enum Purpose<'a> {
     Fixed,
     /// A called phone forwards the call.
     Forwarded(CallForward<'a>),
-    /// A fax or a probe with this caller ID; empty for the account's.
+    /// A fax, a probe or an application's call with this caller ID; empty for the account's.
     Unattended(&'a str),
 }
 

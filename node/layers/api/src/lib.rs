@@ -10,6 +10,7 @@
 #![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
 mod accounts;
+mod applications;
 #[cfg(feature = "server")]
 mod billing;
 mod calls;

@@ -10,6 +10,7 @@ pub enum Topic {
     Log = b'R',
     Lookups = b'L',
     Managed = b'M',
+    Pivots = b'P',
     Sounds = b'S',
     Texts = b'T',
 }
@@ -24,6 +25,7 @@ impl Topic {
             Self::Log,
             Self::Lookups,
             Self::Managed,
+            Self::Pivots,
             Self::Sounds,
             Self::Texts,
         ];

@@ -10,6 +10,9 @@ use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+/// Marks the channel of a call that may be a dispatcher's.
+pub const CALLBACK_VARIABLE: &str = "fipple_emergency_callback";
+
 const KIND: &str = "emergency_caller";
 
 /// Long enough for responders to arrive. Meanwhile, all calls to the number ring the phone first.

@@ -28,7 +28,7 @@ use super::routing::{Expiry, Router};
 use super::sip_health::{Health, Monitor};
 use super::speech::Speech;
 use super::tie_lines::Ties;
-use super::webhook_events::{Announcer, LiveCalls};
+use super::webhook_events::{Announcer, LiveCalls, StatusCallbacks};
 
 /// The phone system, with the two layers that it stands on.
 #[derive(Clone)]
@@ -120,6 +120,7 @@ impl Pbx {
         calls.add_service(Arc::new(Locations::new(directory.clone())));
         let webhooks = LiveCalls::new(self.announcer.clone(), host.clock.clone());
         calls.add_service(Arc::new(LiveLegs::new(self.events.clone(), webhooks.clone())));
+        calls.add_service(Arc::new(StatusCallbacks::new(webhooks.clone(), host.clock.clone())));
         calls.add_service(Arc::new(webhooks));
         calls.add_service(Arc::new(self.events.clone()));
         calls.add_service(Arc::new(directory.clone()));
@@ -152,6 +153,7 @@ impl Pbx {
         tasks.start_with_cluster("events", events.clone(), |events, cluster| async move {
             events.run(cluster).await;
         });
+        tasks.start_with_cluster("relayed pivots", self.router.clone(), Router::serve_relay);
         let chains = self.router.chains.clone();
         tasks.start_with_cluster("outbound policy", chains, |it, cluster| it.publish(cluster));
         let changes = Changes {

@@ -6,6 +6,8 @@
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
 #![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
+#[cfg(feature = "server")]
+pub mod applications;
 pub mod backup;
 #[cfg(feature = "server")]
 pub mod backup_schedule;

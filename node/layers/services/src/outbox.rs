@@ -9,14 +9,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::Error;
+use fipple_base::external::Problem;
+use fipple_base::{Error, message};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, MemberState, Role};
 use fipple_crdt::{Edit, Write};
-use fipple_model::{Audio, Fields, SendRequest};
+use fipple_model::{Audio, Document, Fields, SendRequest, SigningKey};
+use fipple_pbx::accounts::types::API_KEY;
 use fipple_protocol::NodeId;
-use fipple_store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX};
+use fipple_store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX, database_of};
 use fipple_store::journal::{Entry, Kind, Log};
 use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
@@ -76,6 +78,15 @@ impl Outbox {
         let opened = self.documents.open_secret(database, sealed).await?;
         // Another node may have the key.
         Ok(opened.ok_or(Error::SecretsLocked)?.as_str().map(str::to_owned))
+    }
+
+    /// The API key of an account with this ID, which signs requests to its servers.
+    pub(crate) async fn api_key(&self, account: &str, id: &str) -> Result<String, Problem> {
+        let database = database_of(account);
+        let fields = self.fields(&database, id).await?.unwrap_or_default();
+        let sealed = SigningKey(&fields).secret().filter(|_| Document(&fields).is_a(API_KEY));
+        let why = || Problem::Final(message!("the account has no API key with the ID {0}", id));
+        self.secret(&database, sealed).await?.ok_or_else(why)
     }
 
     /// The fields of a document; none if this node does not have it.

@@ -24,7 +24,8 @@ pub const MESSAGE: &str = "fipple_message_";
 
 /// What counts as silence, and how many seconds of it end a recording: FreeSWITCH's own voicemail
 /// has the same threshold.
-const SILENCE: &str = "200 5";
+const SILENCE_LEVEL: u32 = 200;
+const SILENCE_S: u64 = 5;
 
 /// Half a second at 640 Hz.
 const BEEP: &str = "tone_stream://%(500,0,640)";
@@ -164,7 +165,14 @@ pub(super) fn make_folder<'a>(folder: String, state: impl Stored<'a>) -> Move {
 /// Records until the caller is silent or presses a key. The beep is a part of the step: without it,
 /// nobody would know when to speak.
 pub(super) fn record(file: &str, longest_s: u64) -> Application {
-    Application::new("record", format!("{file} {longest_s} {SILENCE}"))
+    record_until(file, longest_s, SILENCE_S)
+}
+
+/// The same, with the seconds of silence that end it; 0 if none do.
+pub(super) fn record_until(file: &str, longest_s: u64, silence_s: u64) -> Application {
+    let silence =
+        if silence_s > 0 { format!(" {SILENCE_LEVEL} {silence_s}") } else { String::new() };
+    Application::new("record", format!("{file} {longest_s}{silence}"))
         .with("record_indication", BEEP)
         // Wideband phones would need up to six times as much, and nodes keep files of up to 32 MB.
         .with("record_sample_rate", "8000")

@@ -1,48 +1,17 @@
-//! Streams over REST: the actions `stream` and `listen`, and Twilio's route that ends a call.
+//! Streams over REST: the actions `stream` and `listen`.
 
-use std::sync::Arc;
-
-use axum::Json;
-use axum::extract::{Extension, Request, State};
-use axum::http::{Method, StatusCode};
-use axum::response::{IntoResponse, Response};
-use fipple_audio::twilio::call_of;
+use axum::http::StatusCode;
 use fipple_callflow::{STREAM_SCRIPT, listen_argument, stream_wish};
 use fipple_control::calls::{Calls, Commanded};
 use fipple_control::switch::commands::{invalid, judge, word};
 use fipple_control::switch::scripts::{Command, Feature, Features};
-use fipple_pbx::accounts::{Caller, Rights};
 use fipple_pbx::stream_ticket::seal;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
 use fipple_services::sound_nodes::carriers_of;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
-use crate::accounts::request::basic_login;
-use crate::http::body;
-use crate::http::idempotency::NoKey;
 use crate::http::outcome::Failure;
-use crate::http::path::Names;
-use crate::http::route::Content::Other;
-use crate::http::route::{Route, route};
-use crate::http::server::Peer;
 use crate::state::ApiState;
-
-/// The longest form for Twilio's route, in bytes. It has one field.
-const FORM_MAX_BYTES: usize = 1_024;
-
-pub(crate) fn routes() -> Vec<Route> {
-    let path = "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}";
-    vec![
-        route(Method::POST, path, end_call, "End a call (Twilio-compatible)")
-            .describe(
-                "`call_sid` ends with `.json`. Takes the form `Status=completed`, and Basic \
-                 authentication with the account's SID and one of its API keys.",
-            )
-            .open()
-            .returns(Other)
-            .errors(&[400, 401, 404, 503]),
-    ]
-}
 
 /// Whether a command is `stream` or `listen`.
 pub(crate) fn is_action(action: &str) -> bool {
@@ -114,60 +83,4 @@ async fn check_switch(state: &ApiState, switch: &str) -> Result<(), Failure> {
         return refused(format!("{switch} has older scripts. Run `fipple switch install` there."));
     }
     Ok(())
-}
-
-/// An error with one of Twilio's codes.
-fn twilio_error(status: StatusCode, code: u32, message: &str) -> Response {
-    let content = json!({ "code": code, "message": message, "status": status.as_u16() });
-    (status, Json(content)).into_response()
-}
-
-/// `POST /2010-04-01/Accounts/{account_sid}/Calls/{call_sid}`
-async fn end_call(
-    State(state): State<Arc<ApiState>>,
-    Names((account_sid, file)): Names<(String, String)>,
-    Extension(peer): Extension<Peer>,
-    _: NoKey,
-    request: Request,
-) -> Result<Response, Failure> {
-    let account = account_sid.strip_prefix("AC").unwrap_or_default();
-    let (_, key) = basic_login(request.headers()).unwrap_or_default();
-    let login = state.accounts.log_in_by_key(&key, &peer.address.ip().to_string()).await;
-    let rights = match login {
-        Ok(login) => match Caller::Member(login.session).within(Some(fipple_model::Scope::Calls)) {
-            Ok(caller) => state.accounts.rights(&caller, account).await,
-            Err(rejection) => Err(rejection.into()),
-        },
-        Err(error) => Err(error),
-    };
-    match rights.map_err(Failure::from) {
-        Ok(Rights::All) => {}
-        Err(failure) if !matches!(failure.status.as_u16(), 401 | 403 | 404) => return Err(failure),
-        _ => {
-            let message = "Use the account's SID and one of its API keys.";
-            return Ok(twilio_error(StatusCode::UNAUTHORIZED, 20_003, message));
-        }
-    }
-    if body::read_up_to(FORM_MAX_BYTES, request).await?.trim_ascii() != b"Status=completed" {
-        let message = "fipple knows only Status=completed.";
-        return Ok(twilio_error(StatusCode::BAD_REQUEST, 20_001, message));
-    }
-    let sid = file.strip_suffix(".json").unwrap_or(&file);
-    let (uuid, own) = (call_of(sid).unwrap_or_default(), account.to_owned());
-    let end = |calls: Calls| async move {
-        if calls.find(&uuid).await?.account != Some(own) {
-            return Err(Refusal::UnknownChannel { channel: uuid });
-        }
-        calls.command(&uuid, ChannelCommand::Hangup { cause: None }).await
-    };
-    match state.ask_calls(end).await {
-        Err(Refusal::UnknownChannel { .. }) => {
-            Ok(twilio_error(StatusCode::NOT_FOUND, 20_404, "There is no such call."))
-        }
-        ended => {
-            ended?;
-            let call = json!({ "sid": sid, "account_sid": account_sid, "status": "completed" });
-            Ok(Json(call).into_response())
-        }
-    }
 }

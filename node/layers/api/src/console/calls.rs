@@ -160,7 +160,10 @@ async fn one(request: AccountRequest) -> Result<Response, Failure> {
     let (call, _) = History(&request.state.records).call(Some(request.account()), id).await?;
     let call = call.filter(|call| call.has_caller() && query.accepts(call));
     let call = entries(&request, &query, call.as_slice()).await?.pop();
-    let call = call.ok_or_else(|| Rejection::Unknown(format!("call {id:?}")))?;
+    let call = call.ok_or_else(|| {
+        let hint = "A call that is up has only /status.";
+        Failure::from(Rejection::Unknown(format!("call {id:?}"))).rest_hint(hint)
+    })?;
     Ok(Success::ok(&call)?.into_response())
 }
 

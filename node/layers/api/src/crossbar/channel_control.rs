@@ -10,14 +10,12 @@ use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
+use crate::applications::steering::{PHONE_CONTEXT, spare_emergency};
 use crate::calls::dry_run::authorize_transfer;
 #[cfg(feature = "server")]
 use crate::calls::streams::{self, Afterwards};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
-
-/// The dialplan context for the calls of phones.
-pub(super) const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// The device in whose name an application transfers a channel: see `fipple_arrival.lua`.
 const TRANSFEROR_VARIABLE: &str = "fipple_transferor";
@@ -73,6 +71,9 @@ pub(crate) async fn control_channel(
     #[cfg(feature = "server")]
     if streams::is_action(action) {
         let channel = channel(state, account, uuid).await?;
+        if action == "stream" {
+            spare_emergency(state, &channel.switch, &channel.uuid).await?;
+        }
         let started = streams::start(state, channel, (action, settings.0), None, Afterwards::Ends);
         return started.await.map(drop);
     }
@@ -93,6 +94,7 @@ pub(crate) async fn control_channel(
         }
     };
     let own = channel(state, account, uuid).await?;
+    spare_emergency(state, &own.switch, &own.uuid).await?;
     let is_other = settings.leg() == "bleg";
     let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
     if let ChannelCommand::Transfer { extension, .. } = &command {

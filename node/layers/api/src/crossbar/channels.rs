@@ -15,6 +15,7 @@ use super::below;
 use super::channel_control::{channel, control_channel};
 use super::registrations::{Devices, devices};
 use crate::accounts::request::AccountRequest;
+use crate::applications::placing::{self, NewCall, call_id};
 use crate::calls::dry_run::authorize_call;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
@@ -230,7 +231,12 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
         caller_id_name: Some(name),
         caller_id_number: Some(number.clone()),
         timeout_seconds: Some(timeout.unwrap_or(QUICKCALL_SECONDS)),
-        dials: Some(PhoneDials { account: request.account().to_owned(), device, number }),
+        dials: Some(PhoneDials {
+            account: request.account().to_owned(),
+            device,
+            number,
+            variables: Vec::new(),
+        }),
     };
     start_call(&request, originate).await
 }
@@ -241,23 +247,29 @@ pub(super) async fn start_call(
     originate: OriginateCommand,
 ) -> Result<Response, Failure> {
     let state = request.state.clone();
-    let preference = state.catalog.preference(request.account());
-    let switches: Vec<_> = preference.order(None).iter().map(|it| it.name.clone()).collect();
-    let start = |calls: Calls| async move { calls.originate_among(&switches, originate).await };
-    let place = state.places.waiting.take(request.who())?;
+    let (account, id) = (request.account().to_owned(), call_id(&state, request.account(), None)?);
+    // If several phones ring, each channel has an ID of its own.
+    let shown = match originate.endpoint.starts_with("loopback/") {
+        true => json!({ "call_id": id }),
+        false => json!({}),
+    };
+    let call = NewCall { account, id, is_keyed: false, originate, steps: None };
+    let start =
+        async move { Ok::<_, Failure>(placing::place(&state, call).await?.answered().await?) };
+    let place = request.state.places.waiting.take(request.who())?;
     if request.method == GET {
         fipple_cluster::spawn(async move {
             // Limits how many phones ring at the same time.
             let _place = place;
-            if let Err(error) = state.ask_calls(start).await {
-                tracing::info!(%error, "nobody answered a call that a program started");
+            if let Err(Failure { message, .. }) = start.await {
+                tracing::info!(error = message, "nobody answered a call that a program started");
             }
         });
     } else {
         request.slot.hold(place);
-        state.ask_calls(start).await?;
+        start.await?;
     }
-    Ok(Success::ok(&json!({}))?.status(StatusCode::ACCEPTED).into_response())
+    Ok(Success::ok(&shown)?.status(StatusCode::ACCEPTED).into_response())
 }
 
 #[cfg(test)]

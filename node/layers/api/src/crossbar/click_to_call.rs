@@ -3,8 +3,8 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::normalized;
-use fipple_callflow::{GREGORIAN_1970_S, pattern};
-use fipple_model::{ClickToCall, DialFirst, view};
+use fipple_callflow::{GREGORIAN_1970_S, channel_variables, pattern};
+use fipple_model::{ClickToCall, DialFirst, Fields, no_fields, view};
 use fipple_pbx::accounts::types::CLICK_TO_CALL;
 use fipple_pbx::accounts::{Problems, Rejection, Rights};
 use fipple_pbx::changes::of_document;
@@ -14,10 +14,10 @@ use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 
-use super::channel_control::PHONE_CONTEXT;
 use super::channels::start_call;
 use super::{below, kind};
 use crate::accounts::request::AccountRequest;
+use crate::applications::steering::PHONE_CONTEXT;
 use crate::calls::dry_run::authorize_call;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, Open};
@@ -38,6 +38,7 @@ view! {
     /// The body of a request to connect.
     struct Connect {
         contact: &'a str = "contact";
+        variables: Option<&'a Fields> = "custom_application_vars";
     }
 }
 
@@ -54,11 +55,12 @@ pub(super) fn routes() -> Vec<Route> {
             "`contact` is the number, in the query or in `data`. Needs a token, unless the button \
              has `auth_required: false`: then it calls the numbers on its `whitelist`, or without \
              one the extensions of the account. No button calls emergency numbers. POST responds \
-             when the first phone is answered.",
+             when the first phone is answered. With a token, `custom_application_vars` go with the \
+             call.",
         )
         .may_need_token()
         .parameters(&["ContactNumber"])
-        .accepts("Empty")
+        .accepts("StartedCall")
         .errors(&[409, 429, 503])
     };
     vec![
@@ -181,6 +183,11 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     }
     let fields = request.optional_fields()?;
     let written = request.parameter("contact").unwrap_or_else(|| Connect(&fields).contact());
+    let invalid =
+        |why| Rejection::Invalid(Problems::coded("custom_application_vars", "invalid", why));
+    // Steps trust them, for example as the caller ID. Kazoo's forms may send them all the same.
+    let variables = Connect(&fields).variables().filter(|_| button.requires_token());
+    let variables = channel_variables(variables.unwrap_or(no_fields())).map_err(invalid)?;
     let (accounts, account) = (&request.state.accounts, request.account());
     let country = accounts.country(account).await?;
     let contact = normalized(written, &country);
@@ -232,6 +239,7 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
             account: account.to_owned(),
             device: place.id.to_owned(),
             number: second,
+            variables,
         }),
     };
     start_call(&request, originate).await

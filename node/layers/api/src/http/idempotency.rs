@@ -1,8 +1,8 @@
 //! The `Idempotency-Key` header, with which a client can repeat a request without running it twice.
 
 use axum::extract::FromRequestParts;
-use axum::http::StatusCode;
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, StatusCode};
 use fipple_protocol::peer::IdempotencyKey;
 
 use super::outcome::Failure;
@@ -20,15 +20,26 @@ impl<S: Send + Sync> FromRequestParts<S> for Key {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, _state: &S) -> Result<Self, Failure> {
-        let mut values = parts.headers.get_all(IDEMPOTENCY_KEY).iter();
-        let Some(value) = values.next() else { return Ok(Self(None)) };
-        if values.next().is_some() {
-            return Err(invalid("the request has more than one"));
-        }
-        let text = value
-            .to_str()
-            .map_err(|_| invalid("it must be 1 to 255 visible ASCII characters, without spaces"))?;
-        text.parse().map(|key| Self(Some(key))).map_err(|error| invalid(&format!("{error}")))
+        key_in(&parts.headers).map(Self)
+    }
+}
+
+pub(crate) fn key_in(headers: &HeaderMap) -> Result<Option<IdempotencyKey>, Failure> {
+    let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
+    let Some(value) = values.next() else { return Ok(None) };
+    if values.next().is_some() {
+        return Err(invalid("the request has more than one"));
+    }
+    let text = value
+        .to_str()
+        .map_err(|_| invalid("it must be 1 to 255 visible ASCII characters, without spaces"))?;
+    text.parse().map(Some).map_err(|error| invalid(&format!("{error}")))
+}
+
+pub(crate) fn refuse_key(headers: &HeaderMap) -> Result<(), Failure> {
+    match headers.contains_key(IDEMPOTENCY_KEY) {
+        true => Err(invalid("this route does not support it, and would run the request again")),
+        false => Ok(()),
     }
 }
 
@@ -36,10 +47,7 @@ impl<S: Send + Sync> FromRequestParts<S> for NoKey {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, _state: &S) -> Result<Self, Failure> {
-        if parts.headers.contains_key(IDEMPOTENCY_KEY) {
-            return Err(invalid("this route does not support it, and would run the request again"));
-        }
-        Ok(Self)
+        refuse_key(&parts.headers).map(|()| Self)
     }
 }
 

@@ -13,7 +13,7 @@ use axum::routing::any;
 use fipple_model::{Role, Scope};
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
-use super::idempotency::NoKey;
+use super::idempotency::refuse_key;
 use super::outcome::Failure;
 use super::refusal::missing;
 use super::route::{Access, AccountHandler, Handler, Route};
@@ -26,7 +26,8 @@ use crate::state::ApiState;
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, roles, scope, handler, has_dry_run, .. } in routes {
+    for Route { method, path, access, roles, scope, handler, has_dry_run, parameters, .. } in routes
+    {
         match handler {
             Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
             Handler::Axum(handler) => locked = locked.route(&path, *handler),
@@ -39,6 +40,7 @@ pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
                     scope,
                     handler,
                     has_dry_run,
+                    takes_key: parameters.contains(&"IdempotencyKey"),
                 });
             }
         }
@@ -120,6 +122,7 @@ struct AccountRoute {
     scope: Option<Scope>,
     handler: AccountHandler,
     has_dry_run: bool,
+    takes_key: bool,
 }
 
 /// Takes over everything under `/v2/accounts` and its siblings from axum, which cannot do what
@@ -130,7 +133,6 @@ fn account_router(routes: Vec<AccountRoute>) -> Router<Arc<ApiState>> {
     let routes: Arc<[AccountRoute]> = routes.into();
     let handler = move |State(state): State<Arc<ApiState>>,
                         parameters: Result<RawPathParams, RawPathParamsRejection>,
-                        key: Result<NoKey, Failure>,
                         request: Request| {
         let routes = routes.clone();
         async move {
@@ -139,7 +141,6 @@ fn account_router(routes: Vec<AccountRoute>) -> Router<Arc<ApiState>> {
                 return Ok(websocket::open(state, request).await);
             }
             let answer = async {
-                key?;
                 let parameters = parameters.map_err(|error| malformed(&error.body_text()))?;
                 let request = AccountRequest::read(state.clone(), &parameters, request).await?;
                 // People paste responses into tickets, and the admin key never expires.
@@ -163,6 +164,9 @@ async fn dispatch(
     mut request: AccountRequest,
 ) -> Result<Response, Failure> {
     let route = find(routes, &request.method, &request.path)?;
+    if !route.takes_key {
+        refuse_key(&request.headers)?;
+    }
     request.scope = route.scope;
     if route.access != Access::Open {
         request.authenticate().await?;

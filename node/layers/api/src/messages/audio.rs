@@ -18,6 +18,7 @@ use crate::http::outcome::Failure;
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, Other};
 use crate::http::route::{Route, account_route};
+use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -64,9 +65,18 @@ pub(crate) async fn download(
     document: &str,
     audio: Audio<'_>,
 ) -> Result<Response, Failure> {
-    let database = database_of(request.account());
+    respond_with(&request.state, (request.account(), document), audio, &request.headers).await
+}
+
+pub(crate) async fn respond_with(
+    state: &ApiState,
+    (account, document): (&str, &str),
+    audio: Audio<'_>,
+    headers: &HeaderMap,
+) -> Result<Response, Failure> {
+    let database = database_of(account);
     let sound = match audio.hash().and_then(|hash| SoundId::new(&database, hash)) {
-        Some(sound) => request.state.sounds.read(&sound).await?,
+        Some(sound) => state.sounds.read(&sound).await?,
         None => None,
     };
     let sound = sound.ok_or_else(|| {
@@ -78,7 +88,7 @@ pub(crate) async fn download(
     })?;
     let name = document.replace(|sign: char| !sign.is_ascii_alphanumeric(), "-");
     let name = [(CONTENT_DISPOSITION, format!("attachment; filename=\"{name}.wav\""))];
-    Ok((name, part(&request.headers, sound)).into_response())
+    Ok((name, part(headers, sound)).into_response())
 }
 
 fn kind(collection: &str) -> Result<&'static Type, Failure> {

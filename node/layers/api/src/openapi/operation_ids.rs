@@ -9,7 +9,7 @@ use fipple_pbx::accounts::types::type_of_collection;
 use crate::http::route::{Content, Route};
 
 /// Where the rule gives a name twice, or a poor one.
-const EXCEPTIONS: [(&str, &str, &str); 10] = [
+const EXCEPTIONS: [(&str, &str, &str); 19] = [
     ("GET", "/v2", "list_routes"),
     ("PUT", "/v2/accounts/{account_id}", "create_sub_account"),
     ("PUT", "/v2/api_auth", "log_in_with_api_key"),
@@ -19,6 +19,27 @@ const EXCEPTIONS: [(&str, &str, &str); 10] = [
     ("PUT", "/v2/accounts/{account_id}/schemas/{name}/validation", "validate_account_document"),
     ("POST", "/v2/channels/{uuid}", "control_channel"),
     ("POST", "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}", "update_twilio_call"),
+    ("GET", "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}", "get_twilio_call"),
+    ("POST", "/2010-04-01/Accounts/{account_sid}/Calls.json", "create_twilio_call"),
+    ("GET", "/2010-04-01/Accounts/{account_sid}/Calls.json", "list_twilio_calls"),
+    (
+        "GET",
+        "/2010-04-01/Accounts/{account_sid}/Calls/{call_sid}/Recordings.json",
+        "list_twilio_call_recordings",
+    ),
+    ("GET", "/2010-04-01/Accounts/{account_sid}/Recordings.json", "list_twilio_recordings"),
+    (
+        "GET",
+        "/2010-04-01/Accounts/{account_sid}/Recordings/{recording_sid}",
+        "get_twilio_recording",
+    ),
+    (
+        "DELETE",
+        "/2010-04-01/Accounts/{account_sid}/Recordings/{recording_sid}",
+        "delete_twilio_recording",
+    ),
+    ("POST", "/v2/accounts/{account_id}/calls", "place_account_call"),
+    ("DELETE", "/v2/accounts/{account_id}/calls/{uuid}", "end_account_call"),
     ("GET", "/provision/{account}/{key}/{file}", "get_provisioning_file"),
 ];
 

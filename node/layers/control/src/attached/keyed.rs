@@ -151,7 +151,12 @@ pub(crate) async fn originate(
     if attachment.exists(&uuid).await? {
         return Err(Refusal::Repeated { id, started: None });
     }
-    let channel = attachment.originate(Some(&uuid), originate).await?;
+    let channel = attachment.originate(Some(&uuid), originate).await;
+    // An account's call counts even if it was busy: the number has been called.
+    if originate.dials.is_some() && matches!(channel, Err(Refusal::SwitchRefused { .. })) {
+        switch.keys().remember(id, Seen { fingerprint, done: true, started: None });
+    }
+    let channel = channel?;
     if rings_one_phone(&originate.endpoint) && channel != uuid {
         // The uuid is taken: another request won the race, and this call is a duplicate.
         attachment.api(&format!("uuid_kill {channel}")).await?;

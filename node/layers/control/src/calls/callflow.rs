@@ -21,6 +21,8 @@ use crate::switch::Fallback;
 use crate::switch::scripts::{Feature, Features, Link};
 use crate::switch::stored::CALLFLOWS_REALM;
 
+const BRIDGED_TIME: &str = "Caller-Channel-Bridged-Time";
+
 /// Decides the steps of accounts' calls. The owner of a call asks for each step once.
 #[async_trait]
 pub trait Callflows: Send + Sync {
@@ -188,14 +190,33 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn variables(&self, prefix: &str) -> Result<BTreeMap<String, String>, Refusal> {
-        let dump = self.api(format!("uuid_dump {} json", self.call)).await?;
-        let dump: Map<String, Value> = serde_json::from_str(&dump).unwrap_or_default();
-        let prefix = format!("{}{prefix}", names::VARIABLE_PREFIX);
-        let variables = dump.iter().filter_map(|(name, value)| {
-            Some((name.strip_prefix(&prefix)?.to_owned(), value.as_str()?.to_owned()))
-        });
-        Ok(variables.collect())
+        Ok(variables_in(&self.dump().await?, prefix))
     }
+
+    /// All channel variables, and how many seconds ago the call's last bridge began.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn variables_and_bridge(&self) -> Result<(BTreeMap<String, String>, u64), Refusal> {
+        let dump = self.dump().await?;
+        let time_us = |name| dump.get(name)?.as_str()?.parse::<u64>().ok().filter(|us| *us > 0);
+        let times = time_us(names::EVENT_DATE_TIMESTAMP).zip(time_us(BRIDGED_TIME));
+        let seconds = times.map(|(now, since)| now.saturating_sub(since) / 1_000_000);
+        Ok((variables_in(&dump, ""), seconds.unwrap_or_default()))
+    }
+
+    async fn dump(&self) -> Result<Map<String, Value>, Refusal> {
+        let dump = self.api(format!("uuid_dump {} json", self.call)).await?;
+        Ok(serde_json::from_str(&dump).unwrap_or_default())
+    }
+}
+
+fn variables_in(dump: &Map<String, Value>, prefix: &str) -> BTreeMap<String, String> {
+    let prefix = format!("{}{prefix}", names::VARIABLE_PREFIX);
+    let variables = dump.iter().filter_map(|(name, value)| {
+        Some((name.strip_prefix(&prefix)?.to_owned(), value.as_str()?.to_owned()))
+    });
+    variables.collect()
 }
 
 #[async_trait]

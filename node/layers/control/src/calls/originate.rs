@@ -5,9 +5,9 @@ use std::time::Duration;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::Flow;
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, Refusal, Request};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
-use super::route::{COMMAND_DEADLINE_MS, COMMAND_RETRY_MS, text};
+use super::route::{COMMAND_DEADLINE_MS, text};
 use super::{Calls, Running};
 use crate::switch::attachment::originate_deadline;
 use crate::switch::identifiers::random_uuid;
@@ -66,44 +66,41 @@ impl Calls {
         }
     }
 
-    /// Starts an account's call on the first of its switches that a node reaches, and waits for an
-    /// answer. A takeover delays the call, but neither loses it nor moves it away from the
-    /// account's queues and parked calls. A call that rings through a takeover counts as answered.
+    /// The first of these switches that a node reaches, or else any. A takeover delays a call, but
+    /// does not move it away from its account's queues and parked calls.
     ///
     /// # Errors
-    /// If the call was not started, or not answered.
-    pub async fn originate_among(
+    /// If no node is attached to it in time.
+    pub async fn first_reached(&self, switches: &[String]) -> Result<String, Refusal> {
+        let running = self.running()?;
+        let members = running.peers.members().borrow().clone();
+        let switch = switches.iter().find(|it| members.reach(it));
+        Ok(running.attached_to(switch.map(String::as_str)).await?.0)
+    }
+
+    /// Makes one attempt to start a call under this uuid, and waits for an answer.
+    ///
+    /// # Errors
+    /// `Repeated` if the attached node knows that it was started. After `TimedOut`, `Unreachable`
+    /// or `SwitchUnavailable`, only the switch knows.
+    pub async fn originate_as(
         &self,
-        switches: &[String],
+        (switch, uuid): (&str, &str),
         originate: OriginateCommand,
     ) -> Result<(), Refusal> {
         let running = self.running()?;
-        let members = running.peers.members().borrow().clone();
-        let mut switch = switches.iter().find(|it| members.reach(it)).cloned();
-        let uuid = random_uuid(&self.inner.host)?;
-        let until = Instant::now() + Duration::from_millis(COMMAND_DEADLINE_MS);
-        loop {
-            let (name, node) = running.attached_to(switch.as_deref()).await?;
-            switch = Some(name.clone());
-            let (originate, deadline) = (originate.clone(), originate_deadline(&originate));
-            let request = Request::Originate { switch: name, originate, uuid: Some(uuid.clone()) };
-            let refusal = match text(running.request(node, request, deadline).await) {
-                Ok(_) | Err(Refusal::Repeated { .. }) => return Ok(()),
-                Err(
-                    refusal @ (Refusal::TimedOut { .. }
-                    | Refusal::Unreachable { .. }
-                    | Refusal::SwitchUnavailable { .. }),
-                ) => refusal,
-                Err(refusal) => return Err(refusal),
-            };
-            sleep(Duration::from_millis(COMMAND_RETRY_MS)).await;
-            if self.started(&running, &uuid).await?.is_some() {
-                return Ok(());
-            }
-            if Instant::now() >= until {
-                return Err(refusal);
-            }
-        }
+        let (switch, node) = running.attached_to(Some(switch)).await?;
+        let deadline = originate_deadline(&originate);
+        let request = Request::Originate { switch, originate, uuid: Some(uuid.to_owned()) };
+        text(running.request(node, request, deadline).await).map(drop)
+    }
+
+    /// A uuid for a new call.
+    ///
+    /// # Errors
+    /// If the machine has no random numbers.
+    pub fn new_uuid(&self) -> Result<String, Refusal> {
+        random_uuid(&self.inner.host)
     }
 
     /// Whether calls can follow a flow. Every node has the same flows.

@@ -45,14 +45,19 @@ pub(super) fn originate_line(
             (kind, "&park()".to_owned())
         }
         // The dialplan treats it like any call from the phone.
-        Some(PhoneDials { account, device, number }) => {
+        Some(PhoneDials { account, device, number, variables }) => {
             name("account", account)?;
-            name("device", device)?;
             dialled(number)?;
-            let mut kind = format!(
-                "fipple_account={account},fipple_device={device},\
-                 force_transfer_context={PHONE_CONTEXT}"
-            );
+            let mut kind = format!("fipple_account={account}");
+            if !device.is_empty() {
+                name("device", device)?;
+                kind.push_str(&format!(",fipple_device={device}"));
+            }
+            kind.push_str(&format!(",force_transfer_context={PHONE_CONTEXT}"));
+            for (variable, value) in variables.iter().filter(|(_, value)| !value.is_empty()) {
+                name("variable", variable)?;
+                kind.push_str(&format!(",{variable}='{}'", quoted("a variable", value)?));
+            }
             if originate.endpoint.starts_with("loopback/") {
                 // The call to the first party belongs to the account, too. Without its own codecs,
                 // that party would be offered only the one between the two legs, which no phone
@@ -169,7 +174,7 @@ mod tests {
     #[test]
     fn a_phone_of_an_account_dials_a_number_when_it_is_answered() {
         let [account, device, number] = ["a", "d", "+14155550100"].map(str::to_owned);
-        let dials = PhoneDials { account, device, number };
+        let dials = PhoneDials { account, device, number, variables: Vec::new() };
         let originate = OriginateCommand { dials: Some(dials.clone()), ..command("user/1@r") };
         assert_eq!(
             originate_line(None, &originate).unwrap(),

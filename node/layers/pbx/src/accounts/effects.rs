@@ -4,14 +4,16 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_callflow::is_url;
+use fipple_callflow::{is_for_applications, is_url};
 use fipple_cluster::{
     APPLICATIONS_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
 };
-use fipple_model::{CallForward, Device, Document, Fields, Mailbox, Principal, Queue, Trunk};
+use fipple_model::{
+    CallForward, Conference, Device, Document, Fields, Mailbox, Principal, Queue, Trunk,
+};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use super::checker::speech::unsupported_step;
+use super::checker::speech::{needs_speech, unsupported_step};
 use super::types::{API_KEY, CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
 
@@ -59,9 +61,9 @@ impl Accounts {
         }
     }
 
-    /// Refuses a new use of speech while a member has none.
-    pub(super) fn check_speech_format(&self, path: &str) -> Result<(), Rejection> {
-        let behind = self.documents().members_behind(SPEECH_FORMAT);
+    /// Refuses a new setting while a member lacks its format.
+    pub(super) fn check_format(&self, format: u32, path: &str) -> Result<(), Rejection> {
+        let behind = self.documents().members_behind(format);
         let Some(node) = behind.first() else { return Ok(()) };
         let why = message!("start or upgrade node {0} first: it would ignore this setting", node);
         Err(Rejection::Invalid(Problems::coded(path, "invalid", why)))
@@ -101,28 +103,29 @@ impl Accounts {
                 let why = message!("must be one of {0}", fipple_model::Scope::NAMES.join(", "));
                 return refuse("scopes", "enum", why);
             }
-            if let Some(node) = self.documents().members_behind(APPLICATIONS_FORMAT).first() {
-                let why =
-                    message!("start or upgrade node {0} first: it would ignore this setting", node);
-                return refuse("scopes", "invalid", why);
-            }
+            self.check_format(APPLICATIONS_FORMAT, "scopes")?;
         }
         let [had, has] = [before, after].map(|fields| recent_settings(place.kind.name, fields));
-        if let Some(field) = has.into_iter().find(|it| !had.contains(it))
-            && let Some(node) = self.documents().members_behind(SIP_SETTINGS_FORMAT).first()
-        {
-            let why =
-                message!("start or upgrade node {0} first: it would ignore this setting", node);
-            return refuse(field, "invalid", why);
+        if let Some(field) = has.into_iter().find(|it| !had.contains(it)) {
+            self.check_format(SIP_SETTINGS_FORMAT, field)?;
         }
-        let needs_speech = match place.kind.name {
-            CALLFLOW => unsupported_step(before, after),
+        let waits = |fields| Conference(fields).waits_for_moderator();
+        let for_applications = match place.kind.name {
+            CALLFLOW => unsupported_step([before, after], is_for_applications),
+            "conference" => (waits(after) && !waits(before)).then(|| "wait_for_moderator".into()),
+            _ => None,
+        };
+        if let Some(path) = for_applications {
+            self.check_format(APPLICATIONS_FORMAT, &path)?;
+        }
+        let for_speech = match place.kind.name {
+            CALLFLOW => unsupported_step([before, after], needs_speech),
             SPEECH => Some("url".to_owned()).filter(|_| before.is_empty()),
             "vmbox" => new_transcription_service(before, after).then(|| "transcription_url".into()),
             _ => None,
         };
-        if let Some(path) = needs_speech {
-            self.check_speech_format(&path)?;
+        if let Some(path) = for_speech {
+            self.check_format(SPEECH_FORMAT, &path)?;
         }
         if place.kind.name == "resource" {
             let [old, new] = [before, after].map(|fields| Trunk::new("", fields));

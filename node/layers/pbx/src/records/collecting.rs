@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_callflow::application::Callback;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Reply, Script, Spool, SpoolError};
 use fipple_model::SwitchCdr;
@@ -75,6 +76,25 @@ impl Records {
     /// Why this node cannot collect records, by switch.
     pub fn problems(&self) -> BTreeMap<String, String> {
         self.inner.problems.locked().clone()
+    }
+
+    /// The record of a leg whose file still waits on its switch.
+    ///
+    /// # Errors
+    /// If the switch cannot be reached.
+    pub async fn waiting_on(
+        &self,
+        (switch, link): (&str, &impl Link),
+        uuid: &str,
+    ) -> Result<Option<Record>, Refusal> {
+        let answer = link.api(script::read(&script::names_of(uuid))).await?;
+        let files = Script::RECORDS.lines(&answer).into_iter().flatten().filter_map(script::file);
+        Ok({ files }.find_map(|(_, content)| match content {
+            Content::Whole(content) | Content::Part(content) => {
+                Some(cdr::read(uuid, &cdr::parse(content), switch, self.inner.log.now_ms()))
+            }
+            Content::Failed(_) | Content::Gone => None,
+        }))
     }
 
     /// Collects the records of a switch until it is canceled, which is possible at any time.
@@ -228,7 +248,7 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
         let now_ms = self.records.inner.log.now_ms();
         let (mut fates, mut records) = (Vec::new(), Vec::new());
         let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
-        let mut recovered = BTreeSet::new();
+        let (mut recovered, mut callbacks) = (BTreeSet::new(), Vec::new());
         for (name, content) in Script::RECORDS.lines(&answer)?.filter_map(script::file) {
             // A fate in the wrong place would delete a file that is not stored.
             if names.get(fates.len()).is_none_or(|asked| asked != name) {
@@ -258,6 +278,7 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             documents.extend(faxes::read(&parsed.0, &record));
             let variables = SwitchCdr::of(&parsed.0).variables();
             recovered.extend((variables.named("recovered") == "true").then(|| record.uuid.clone()));
+            callbacks.extend(Callback::all_at_end(&record.uuid, variables, record.ended_at_ms));
             if !variables.is_for_another_switch() {
                 let call = variables.call_id().unwrap_or(&record.uuid).to_owned();
                 ended.push((record.clone(), call));
@@ -275,7 +296,11 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             store.keep(records).await?;
             store.inner.log.append(&stories).await?;
             let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
-            store.announce(&ended, calls).await
+            store.announce(&ended, calls).await?;
+            match store.inner.numbers.get() {
+                Some(accounts) => accounts.call_back(callbacks).await,
+                None => Ok(()),
+            }
         });
         storing.await.map_err(|error| error.to_string())??;
         for (name, _) in names.iter().zip(&fates).filter(|(_, fate)| matches!(fate, Fate::Delete)) {

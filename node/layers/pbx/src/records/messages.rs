@@ -93,14 +93,19 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
         let parties: Vec<_> = parties.split(' ').filter_map(Speaker::read).collect();
         // The switch deletes the file of a bridge that has ended before any audio.
         let file = variables.has_discarded_recording().then(|| path.to_owned());
-        let write = call(record, step, path, &parties)?;
+        let write = call(record, (step, path), &parties, last_ms)?;
         Some(Recorded { write, file, is_voicemail: false, told_ms: 0 })
     });
     messages.chain(calls).collect()
 }
 
 /// The document for the recording of a call. The second folder is the account.
-fn call(record: &Record, step: u64, path: &str, parties: &[Speaker<'_>]) -> Option<Write> {
+fn call(
+    record: &Record,
+    (step, path): (u64, &str),
+    parties: &[Speaker<'_>],
+    last_ms: u64,
+) -> Option<Write> {
     let account = path.rsplit('/').nth(2)?;
     let mut fields = json!({
         "pvt_type": "recording",
@@ -127,7 +132,13 @@ fn call(record: &Record, step: u64, path: &str, parties: &[Speaker<'_>]) -> Opti
             fields["dialled_number"] = second.number.as_str().into();
         }
     }
-    let id = format!("recording-{}-{step}", record.uuid);
+    // `record_caller` has told the application the ID, and named the file after it.
+    let file = path.rsplit('/').next().and_then(|file| file.strip_suffix(".wav"));
+    let id = file.filter(|name| name.starts_with("recording-")).map(str::to_owned);
+    if id.is_some() {
+        fields["duration"] = (last_ms / 1_000).into();
+    }
+    let id = id.unwrap_or_else(|| format!("recording-{}-{step}", record.uuid));
     let edit = Edit::Create(fields.as_object()?.clone());
     Some(Write::new(database_of(account), id, edit))
 }

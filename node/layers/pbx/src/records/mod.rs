@@ -44,6 +44,7 @@ pub(crate) use events::ended;
 pub use facts::first_variable;
 pub(crate) use facts::{Event, EventKind, Facts, LegKind};
 use fipple_base::Error;
+use fipple_callflow::application::Request;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Shared, Watchdog};
 use fipple_protocol::NodeId;
@@ -125,6 +126,11 @@ pub(crate) trait Numbers: Send + Sync {
 
     /// Tells accounts that their legs have ended. Repeating it changes nothing.
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error>;
+
+    /// Queues requests to applications, each with its ID. Repeating it changes nothing.
+    async fn call_back(&self, _due: Vec<(String, Request)>) -> Result<(), Error> {
+        Ok(())
+    }
 
     /// Hands the records that have a price to the tax engines of their sellers.
     async fn rated(&self, records: &[Record]) -> Result<(), Error>;

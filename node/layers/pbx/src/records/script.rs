@@ -54,6 +54,12 @@ pub(super) fn uuid_of(name: &str) -> String {
     percent::decoded(stem(name).unwrap_or(name)).into_owned()
 }
 
+/// The names that a leg's file can have.
+pub(super) fn names_of(uuid: &str) -> Vec<String> {
+    let names = SUFFIXES.map(|suffix| format!("{}{suffix}", percent::encoded(uuid)));
+    names.into_iter().filter(|name| is_name(name)).collect()
+}
+
 fn stem(name: &str) -> Option<&str> {
     SUFFIXES.iter().find_map(|suffix| name.strip_suffix(suffix))
 }

@@ -60,7 +60,7 @@ pub(crate) struct Note {
     pub(crate) denial: String,
     /// A user whose step was passed without an application, such as one on DND.
     pub(crate) passed: String,
-    /// What has gone wrong since the step before.
+    /// The requests, and what has gone wrong, since the step before.
     pub(crate) remarks: Vec<Step>,
 }
 
@@ -117,8 +117,10 @@ pub(crate) enum Step {
     Limit { calls: u64, is_own: bool },
     /// It passed a step that could not run.
     Skipped { module: String, document: String, why: Skip },
-    /// A pivot's server sent no steps. The URL has neither a login nor a query.
-    PivotFailed { url: String, reason: String, codes: Codes },
+    /// A pivot's server sent steps. The URL has neither a login nor a query.
+    Pivot { url: String, status: u16, took_ms: u32 },
+    /// It sent none.
+    PivotFailed { url: String, reason: String, codes: Codes, took_ms: Option<u32> },
     /// The steps that it sent have a fault.
     Warning { path: String, text: String, codes: Codes },
     /// The preferred engine did not render a text, or one of fipple's prompts.

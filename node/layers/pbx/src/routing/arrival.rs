@@ -18,6 +18,7 @@ use crate::accounts::Rejection;
 use crate::carriers::refusals::{Reason, Refused};
 use crate::carriers::senders::{Proof, Sender};
 use crate::carriers::{DID_VARIABLE, caller_forms};
+use crate::emergency_callback::CALLBACK_VARIABLE;
 
 /// How long a node that has just started does not take a number for unallocated: it may not have
 /// all documents yet.
@@ -76,7 +77,9 @@ impl Router {
         let headers = sender.as_ref().and_then(|sender| sender.allowed_headers.clone());
         let headers = headers.map(|list| (fipple_callflow::ALLOWED_HEADERS.to_owned(), list));
         let vetted = (call.origin.realm == UNAPPROVED).then(|| (VETTED.into(), "true".into()));
-        let of_trunk: Vec<_> = headers.into_iter().chain(vetted).collect();
+        let is_callback = self.awaiting_callback(&account, &did).await.is_some();
+        let callback = is_callback.then(|| (CALLBACK_VARIABLE.into(), "true".into()));
+        let of_trunk: Vec<_> = headers.into_iter().chain(vetted).chain(callback).collect();
         let mut variables = Vec::new();
         if did != call.channel.destination_number {
             variables.push((DID_VARIABLE.to_owned(), did.clone()));

@@ -90,7 +90,7 @@ impl Router {
             && self.run_from(&account, first, call).await?.end == End::Waits)
     }
 
-    async fn run_from(
+    pub(super) async fn run_from(
         &self,
         account: &Account,
         Selection { rule, mut program, number }: Selection,
@@ -170,7 +170,7 @@ impl Router {
 impl DryRun {
     /// Whether the last step calls a trunk, and no phone with it.
     pub fn is_at_trunk(&self) -> bool {
-        Step::is_trunk_module(&self.module)
+        Step::is_trunk_module(&self.module) || self.module == "dial" && self.verdicts.len() == 1
     }
 
     /// Whether the call ends at a step that finds no phone to ring.
@@ -180,7 +180,7 @@ impl DryRun {
 
     /// Whether the last verdict is about the dialed number, which the policy may have respelled.
     pub fn dials_own_number(&self) -> bool {
-        self.is_at_trunk() && !self.has_fixed_number
+        Step::is_trunk_module(&self.module) && !self.has_fixed_number
     }
 
     fn waiting_in(self, module: &str) -> Self {

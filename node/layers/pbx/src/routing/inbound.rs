@@ -49,7 +49,11 @@ impl Router {
     }
 
     /// The device that last gave this number to a dispatcher. No call fails for want of an answer.
-    async fn awaiting_callback(&self, account: &Account, dialed: &str) -> Option<String> {
+    pub(super) async fn awaiting_callback(
+        &self,
+        account: &Account,
+        dialed: &str,
+    ) -> Option<String> {
         let read = async { Ok(EmergencyCaller::all(&self.documents, &account.id).await?.into()) };
         let all = self.emergency_callers.get(&self.documents, &account.id, read).await.ok()?;
         let waiting = all.iter().filter(|it| {

@@ -7,7 +7,7 @@ use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Feature;
-use fipple_model::{Audio, Mailbox, Media, Trunk, User};
+use fipple_model::{Audio, Device, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::Value;
@@ -113,11 +113,6 @@ impl Router {
                 let speaker = super::speaking::speaker(call).await?;
                 speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
             }
-            #[cfg(not(feature = "server"))]
-            Wanted::Pivot(_) => {
-                tracing::warn!(account = account.id, "this build cannot ask the server of a pivot");
-                Vec::new()
-            }
             _ => Vec::new(),
         })
     }
@@ -135,6 +130,10 @@ impl Router {
             Wanted::Document(id) => self.one(&database, Some(id)).await?,
             Wanted::DevicesOf(user) => {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
+            }
+            Wanted::Login(name) => {
+                let logs_in = |one: &Fields| Device::new("", one).sip_username() == Some(name);
+                self.all(&database, "device", logs_in).await?
             }
             Wanted::Hotdesk(number) => {
                 let logs_in = |one: &Fields| User::new("", one).hotdesk().login() == Some(number);

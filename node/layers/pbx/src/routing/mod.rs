@@ -2,8 +2,9 @@
 //!
 //! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
 //! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
-//! `pivot` asks web servers, and `speaking` finds the audio for texts. The decision itself is made
-//! by [`fipple_callflow::engine`], also for a `dry_run`.
+//! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for texts.
+//! `placing` prepares the steps that applications send. The decision itself is made by
+//! [`fipple_callflow::engine`], also for a `dry_run`.
 
 mod arrival;
 mod blacklists;
@@ -15,11 +16,12 @@ mod keys;
 mod lookups;
 mod origin;
 pub mod outside;
-#[cfg(feature = "server")]
 pub mod pivot;
+mod placing;
 #[cfg(feature = "planted")]
 mod planted;
 mod programs;
+mod relay;
 mod selection;
 mod skipped;
 mod speaking;
@@ -35,9 +37,10 @@ pub use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
+use fipple_callflow::application::Request;
 use fipple_callflow::engine::{
     Account, Application, Cursor, Decision, Facts, Fields, Interruption, Node, Outcome, Program,
-    Route, Then, Write, explain, is_mid_speech, planned_after, uses_variables,
+    Route, Then, Wanted, Write, explain, is_mid_speech, planned_after, uses_variables,
 };
 use fipple_callflow::policy::Verdict;
 use fipple_callflow::{PREFIX, Routing, is_url, texts_after, user_of};
@@ -49,6 +52,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
+pub use placing::Staged;
 use programs::Programs;
 pub use selection::Rule;
 use selection::Selection;
@@ -96,7 +100,6 @@ pub struct Router {
     /// The folder for recordings on each switch, and the run of the switch that has named it.
     folders: Mutex<BTreeMap<String, (u64, String)>>,
     voices: Voices,
-    #[cfg(feature = "server")]
     pivots: pivot::Pivots,
     started: Instant,
 }
@@ -129,7 +132,6 @@ impl Router {
             starts,
             folders,
             voices,
-            #[cfg(feature = "server")]
             pivots: pivot::Pivots::default(),
             started: Instant::now(),
         }
@@ -201,9 +203,9 @@ impl Router {
         (first, route): (Fields, Route),
     ) -> Result<Option<Position>, Error> {
         let program = self.compile_step(before, first).await?;
-        let Ok((hash, text)) = programs::encode(&program) else { return Ok(None) };
-        // The switch deletes it after this call, so no other one may share it.
-        let name = programs::name_of(format!("{hash}{}", call.channel.uuid).as_bytes());
+        let Ok((name, text)) = programs::encode_for(&program, &call.channel.uuid) else {
+            return Ok(None);
+        };
         call.switch.put_for_call(&name, &text).await?;
         let program = Arc::new(program);
         self.programs.keep(&name, program.clone());
@@ -213,7 +215,7 @@ impl Router {
     async fn steps(&self, call: &AccountCall<'_>) -> Result<Vec<DecidedStep>, Error> {
         let outcome = call.place.as_ref().map(|place| Outcome::read(&place.outcome));
         let mut outcome = outcome.unwrap_or_default();
-        let ((mut program, mut cursor), of_trunk) = match &call.place {
+        let ((mut program, mut cursor), mut variables) = match &call.place {
             Some(place) => (self.resume(call, &place.cursor).await?, Vec::new()),
             None => {
                 let number = call.channel.destination_number.clone();
@@ -267,7 +269,7 @@ impl Router {
                     let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
-                    steps[0].extras.variables.extend(of_trunk);
+                    steps[0].extras.variables.splice(..0, variables);
                     // A call can begin in the middle of a callflow: see `Place::step`.
                     if call.channel.done == 0
                         && let Some(folder) = self.voice(call, &program.account).await?
@@ -295,11 +297,14 @@ impl Router {
                 Then::Look(wanted) => {
                     let since = tokio::time::Instant::now();
                     for one in wanted {
-                        #[cfg(feature = "server")]
-                        if let fipple_callflow::engine::Wanted::Pivot(request) = &one {
-                            let (first, remarks) =
-                                self.pivot(&program.account.id, request, call).await;
+                        if let Wanted::Pivot(request) = &one {
+                            let request: Request =
+                                serde_json::from_str(request).unwrap_or_default();
+                            let asked = self.pivot(&program.account.id, &request, &facts);
+                            let (first, remarks) = Box::pin(asked).await;
                             result.remarks.extend(remarks);
+                            variables
+                                .extend(request.consumed.into_iter().map(|it| (it, "".into())));
                             let found = first.map(|first| (String::new(), first));
                             facts.live.insert(one, Vec::from_iter(found));
                             continue;
@@ -338,10 +343,11 @@ impl Router {
         let may_have_forms = !call.origin.actor.is_empty()
             && call.origin.device.is_empty()
             && !number.starts_with('+');
-        let all = match uses_variables || may_have_forms || is_mid_speech(program, cursor) {
-            true => call.switch.variables("").await?,
-            false => BTreeMap::new(),
-        };
+        let (mut all, bridged_seconds) =
+            match uses_variables || may_have_forms || is_mid_speech(program, cursor) {
+                true => call.switch.variables_and_bridge().await?,
+                false => Default::default(),
+            };
         let forms = all.get(caller_forms::VARIABLE);
         let (caller_number, raw_caller_number) =
             match forms.and_then(|forms| caller_forms::in_e164(&number, forms)) {
@@ -349,10 +355,12 @@ impl Router {
                 None => (number, None),
             };
         let interruption = Interruption::of_channel(&all);
+        all.retain(|_, _| uses_variables);
         let variables = all
-            .into_iter()
-            .filter(|_| uses_variables)
-            .filter_map(|(name, value)| Some((name.strip_prefix(PREFIX)?.to_owned(), value)))
+            .iter()
+            .filter_map(|(name, value)| {
+                Some((name.strip_prefix(PREFIX)?.to_owned(), value.clone()))
+            })
             .collect();
         Ok(Facts {
             call: channel.uuid.clone(),
@@ -365,6 +373,8 @@ impl Router {
             actor: Some(call.origin.actor.clone()).filter(|device| !device.is_empty()),
             is_answered: channel.answered_at_ms.is_some() || channel.state == "active",
             variables,
+            channel: all,
+            bridged_seconds,
             interruption,
             switch: channel.switch.clone(),
             sounds: self.folder(call).await?,

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_callflow::application::Request;
 use fipple_callflow::engine::Account;
 use fipple_callflow::number::normalized;
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
@@ -112,6 +113,10 @@ impl Numbers for Router {
             Announcement { account, id: uuid, group: call, switch, event }
         };
         self.announcer.announce(legs.into_iter().map(announcement).collect()).await
+    }
+
+    async fn call_back(&self, due: Vec<(String, Request)>) -> Result<(), Error> {
+        self.announcer.announce(due.into_iter().map(Announcement::of_callback).collect()).await
     }
 
     async fn rated(&self, records: &[Record]) -> Result<(), Error> {

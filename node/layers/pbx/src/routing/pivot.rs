@@ -5,22 +5,20 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use bytes::Bytes;
 use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages};
-use fipple_callflow::engine::Fields;
-use fipple_callflow::schema::check::flow_findings;
+use fipple_callflow::application::{ARRIVED, Request, request_id};
+use fipple_callflow::engine::{Facts, Fields};
 use fipple_cluster::net::Locked;
-use fipple_control::calls::AccountCall;
-use fipple_model::{Step, view};
 use serde_json::json;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout};
 
 use super::Router;
+use super::relay::Relay;
 use crate::records::steps::Step as Remark;
 
 /// How many warnings about an answer the timeline gets. They travel in a channel variable.
@@ -36,42 +34,36 @@ const KEPT_MAX: usize = 8_192;
 /// 64 KB, and takes several times that in memory.
 const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
 
-/// The epoch of a call's last transfer. Its steps count from the start again after each.
-const ARRIVED_VARIABLE: &str = "fipple_arrived";
-
 /// Reaches the web servers of accounts.
 #[async_trait]
 pub trait PivotClient: Send + Sync {
-    /// Sends fields to a server of an account as if it were a webhook, and returns its answer. It
-    /// has no time limit.
-    async fn ask(
-        &self,
-        account: &str,
-        server: &Fields,
-        id: &str,
-        fields: &Fields,
-    ) -> Result<Bytes, Problem>;
+    /// Sends a request with this ID to a server of an account. It has no time limit.
+    async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Problem>;
+}
+
+/// What a server has answered.
+#[derive(Debug, Default)]
+pub struct Reply {
+    pub status: u16,
+    /// The length of the body.
+    pub bytes: usize,
+    /// The first step; empty if the call ends.
+    pub step: Fields,
+    /// Where the steps have a mistake, and which.
+    pub warnings: Vec<(String, Message)>,
 }
 
 /// The first step of a server's answer, unless the request has failed, and what the timeline says.
 type Answer = (Option<Fields>, Vec<Remark>);
 type FirstStep = Arc<OnceCell<Answer>>;
 
-view! {
-    /// What the module `pivot` wants to send.
-    struct Request {
-        fields: Option<&'a Fields> = "fields";
-        timeout_ms: u64 = "timeout_ms";
-        uri: &'a str = "uri";
-    }
-}
-
 /// The requests of the last seconds. The owner of a call decides again if a step takes long, and
 /// the server must not hear the same question twice.
 #[derive(Default)]
 pub(super) struct Pivots {
-    /// None until the node has joined its cluster.
+    /// None until the node has joined its cluster, and on a router.
     client: OnceLock<Box<dyn PivotClient>>,
+    relay: Relay,
     recent: Mutex<Recent>,
     outages: Outages,
 }
@@ -110,24 +102,24 @@ impl Pivots {
         }
     }
 
-    async fn ask(&self, account: &str, id: &str, request: &str) -> Result<Fields, Problem> {
+    /// Sends a request from this node.
+    pub(super) async fn ask(
+        &self,
+        account: &str,
+        id: &str,
+        request: &Request,
+    ) -> Result<Reply, Problem> {
         let client = self
             .client
             .get()
             .ok_or_else(|| Problem::Later(message!("the node is still starting")))?;
-        let request: Fields = serde_json::from_str(request).unwrap_or_default();
-        let fields = Request(&request).fields().cloned().unwrap_or_default();
-        let limit = Request(&request).timeout_ms();
-        let asked = client.ask(account, &request, id, &fields);
-        let body = timeout(Duration::from_millis(limit), asked).await;
-        let step = body.unwrap_or(Err(Problem::TimedOut)).and_then(|body| {
-            self.note_length(id, body.len());
-            first_step(&body).map_err(Problem::Final)
-        });
-        // A login in the URL is no part of a notice.
-        let server = Request(&request).uri().rsplit('@').next().unwrap_or_default();
-        self.outages.note(Kind::Pivot.of(account, server), step.as_ref().err().map(|it| it as _));
-        step
+        let asked = client.ask(account, id, request);
+        let reply = timeout(Duration::from_millis(request.timeout_ms), asked).await;
+        let reply = reply.unwrap_or(Err(Problem::TimedOut));
+        // A login or a token in the URL is no part of a notice.
+        let outage = Kind::Pivot.of(account, &without_credentials(&request.uri));
+        self.outages.note(outage, reply.as_ref().err().map(|it| it as _));
+        reply
     }
 }
 
@@ -142,63 +134,43 @@ impl Router {
         &self.pivots.outages
     }
 
+    /// What carries pivots between routers and full members.
+    pub fn relay(&self) -> &Relay {
+        &self.pivots.relay
+    }
+
     /// The first step with which a server answers. Programs of the account hear why there is none.
-    pub(super) async fn pivot(
-        &self,
-        account: &str,
-        request: &str,
-        call: &AccountCall<'_>,
-    ) -> Answer {
-        let uuid = &call.channel.uuid;
-        let transfer = call.switch.variable(ARRIVED_VARIABLE).await.ok().flatten();
-        let transfer = transfer.map(|epoch| format!("-{epoch}")).unwrap_or_default();
-        let id = format!("{uuid}-{}{transfer}", call.channel.done);
+    pub(super) async fn pivot(&self, account: &str, request: &Request, facts: &Facts) -> Answer {
+        let arrived = facts.channel.get(ARRIVED).map(String::as_str);
+        let id = request_id(&facts.call, facts.step.saturating_sub(1), arrived);
         let ask = async || {
-            let answer = self.pivots.ask(account, &id, request).await;
-            let report = |problem: &Problem| {
-                tracing::warn!(account, call = uuid, %problem, "the server of a pivot has failed");
-                let content = json!({ "call_id": uuid, "reason": problem.to_string() });
-                self.events.publish("pivot_failed", account, uuid, content);
+            let began = Instant::now();
+            let reply = match cfg!(feature = "server") {
+                true => self.pivots.ask(account, &id, request).await.map_err(|it| it.message()),
+                false => self.ask_full_member(account, &id, request).await,
             };
-            match answer.inspect_err(report) {
-                Ok(step) => {
-                    let warnings = warnings(&step);
-                    (Some(step), warnings)
+            let (url, took_ms) = (without_credentials(&request.uri), began.elapsed().as_millis());
+            let took_ms = u32::try_from(took_ms).unwrap_or(u32::MAX);
+            match reply {
+                Ok(Reply { status, bytes, step, warnings }) => {
+                    self.pivots.note_length(&id, bytes);
+                    let warnings = warnings.into_iter().take(WARNINGS_MAX).map(|(path, why)| {
+                        Remark::Warning { path, text: why.value, codes: why.codes }
+                    });
+                    let asked = Remark::Pivot { url, status, took_ms };
+                    (Some(step), [asked].into_iter().chain(warnings).collect())
                 }
-                Err(problem) => {
-                    let request: Fields = serde_json::from_str(request).unwrap_or_default();
-                    let url = without_credentials(Request(&request).uri());
-                    let Message { value: reason, codes } = problem.message();
-                    (None, vec![Remark::PivotFailed { url, reason, codes }])
+                Err(Message { value: reason, codes }) => {
+                    let call = &facts.call;
+                    tracing::warn!(account, call, reason, "the server of a pivot has failed");
+                    let content = json!({ "call_id": call, "reason": reason });
+                    self.events.publish("pivot_failed", account, call, content);
+                    (None, vec![Remark::PivotFailed { url, reason, codes, took_ms: Some(took_ms) }])
                 }
             }
         };
         self.pivots.answer(&id).get_or_init(ask).await.clone()
     }
-}
-
-fn warnings(step: &Fields) -> Vec<Remark> {
-    let found = if step.is_empty() { Vec::new() } else { flow_findings(step) };
-    let first = found.into_iter().take(WARNINGS_MAX).map(|it| (it.path, it.message));
-    first.map(|(path, it)| Remark::Warning { path, text: it.value, codes: it.codes }).collect()
-}
-
-/// Reads an answer. An empty one has no step, and ends the call.
-fn first_step(body: &[u8]) -> Result<Fields, Message> {
-    // PHP sends the byte order mark of a script that was saved on Windows.
-    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
-    if body.is_empty() {
-        return Ok(Fields::new());
-    }
-    if body.starts_with(b"<") {
-        return Err(message!("the answer is HTML or TwiML, and not a callflow in JSON"));
-    }
-    let step: Fields = serde_json::from_slice(body)
-        .map_err(|error| message!("the answer is not a callflow in JSON: {0}", error))?;
-    if step.is_empty() || !Step(&step).module().is_empty() {
-        return Ok(step);
-    }
-    Err(message!("the answer has no `module`"))
 }
 
 #[cfg(test)]
@@ -214,15 +186,5 @@ mod tests {
         }
         assert!(pivots.answer("second").initialized());
         assert!(!pivots.answer("first").initialized());
-    }
-
-    #[test]
-    fn an_answer_is_a_step_or_nothing() {
-        let step = first_step("\u{feff}\n{\"module\":\"tts\"}".as_bytes()).unwrap();
-        assert_eq!(step["module"], "tts");
-        assert_eq!(first_step(b" \n"), Ok(Fields::new()));
-        for (body, why) in [("<Response/>", "TwiML"), ("[]", "JSON"), (r#"{"a":1}"#, "module")] {
-            assert!(first_step(body.as_bytes()).unwrap_err().contains(why), "{body}");
-        }
     }
 }

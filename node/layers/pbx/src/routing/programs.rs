@@ -53,8 +53,14 @@ pub(super) fn encode(program: &Program) -> Result<(String, String), TooLarge> {
     Ok((name, text))
 }
 
+/// The same for the steps of one call. The switch deletes them after it, so no other may share them.
+pub(super) fn encode_for(program: &Program, call: &str) -> Result<(String, String), TooLarge> {
+    let (hash, text) = encode(program)?;
+    Ok((name_of(format!("{hash}{call}").as_bytes()), text))
+}
+
 /// A name that nothing else has.
-pub(super) fn name_of(bytes: &[u8]) -> String {
+fn name_of(bytes: &[u8]) -> String {
     to_hex(&digest::digest(&digest::SHA256, bytes).as_ref()[..16])
 }
 

@@ -206,10 +206,19 @@ fn of_step((at_ms, step): (u64, Step), caller: &Message, names: &Names) -> Optio
             let text = wording::skipped(&module, &document, why);
             ("skipped", text, json!({ "module": module, "document": document, "cause": why }))
         }
-        Step::PivotFailed { url, reason, codes } => {
+        Step::Pivot { url, status, took_ms } => {
+            let text = message!("{0} responds with {1} after {2} ms", url, status, took_ms);
+            ("pivot", text, json!({ "url": url, "status": status, "took_ms": took_ms }))
+        }
+        Step::PivotFailed { url, reason, codes, took_ms } => {
             let reason = Message { value: reason, codes };
-            let text = message!("The pivot request to {0} fails: {1}", url, reason);
-            ("pivot_failed", text, json!({ "url": url }))
+            let text = match took_ms {
+                Some(ms) => {
+                    message!("The pivot request to {0} fails after {1} ms: {2}", url, ms, reason)
+                }
+                None => message!("The pivot request to {0} fails: {1}", url, reason),
+            };
+            ("pivot_failed", text, json!({ "url": url, "took_ms": took_ms }))
         }
         Step::SpeechFailed { reason, codes, is_prompt, has_fallback } => {
             let reason = Message { value: reason, codes };

@@ -95,6 +95,10 @@ impl LiveCalls {
             switch: switch.to_owned(),
             event: content(event, self.clock.unix_ms()),
         };
+        self.queue(switch, announcement);
+    }
+
+    pub(super) fn queue(&self, switch: &str, announcement: Announcement) {
         self.waiting().entry(switch.to_owned()).or_default().push(announcement);
         self.woken.notify_waiters();
     }

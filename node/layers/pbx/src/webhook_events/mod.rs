@@ -3,12 +3,15 @@
 //! Each event goes into the log's queue once, whatever webhooks the account has. `delivery` sends
 //! it from there. The hook for `taxes` is the only one whose answers are kept.
 
+mod callbacks;
 mod live_calls;
 mod parties;
 mod taxes;
 
 use std::sync::Arc;
 
+pub(crate) use callbacks::StatusCallbacks;
+pub use callbacks::{CALLBACKS, request_in};
 use fipple_base::Error;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{HookEvent, Webhook};
@@ -109,14 +112,16 @@ impl Announcer {
         for Announcement { account, id, group, switch, mut event } in all {
             let hook = HookEvent::of(&event).hook();
             let is_about_leg = hook.starts_with("channel_");
-            if self.has_hook(&account, hook).await? {
+            let only = (hook == CALLBACKS).then_some(CALLBACKS);
+            if only.is_some() || self.has_hook(&account, hook).await? {
                 if is_about_leg {
                     add_parties(&self.documents, &account, &mut event).await;
                 }
                 // A later term corrects the event.
                 let revision = HookEvent::of(&event).term();
                 let content = json!({ "group": group, "switch": switch, "event": event });
-                let content = content.as_object().cloned().unwrap_or_default();
+                let mut content = content.as_object().cloned().unwrap_or_default();
+                content.extend(only.map(|receiver| ("only".to_owned(), receiver.into())));
                 entries.push(Entry {
                     revision,
                     ..Entry::new(&account, Kind::Event, id, now_ms, content)

@@ -1,4 +1,4 @@
-//! The receivers of an account: its webhooks, and people who get emails.
+//! The receivers of an account: its webhooks, its calls' callbacks, and people who get emails.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,12 +9,14 @@ use fipple_base::external::Problem;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_cluster::is_dated;
 use fipple_model::{Document, Fields, QueuedEvent, Webhook, is_enabled};
+use fipple_pbx::webhook_events::{CALLBACKS, request_in};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use fipple_store::journal::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 use tokio::time::Instant;
 
 use super::line::Line;
 use super::servers::{Permission, Server, Servers, mail_server};
+use crate::applications::Applications;
 use crate::notifications::Mailer;
 use crate::outbox::Outbox;
 use crate::webhooks::WebClient;
@@ -22,6 +24,7 @@ use crate::webhooks::WebClient;
 /// What sends to each kind of receiver.
 #[derive(Clone)]
 pub(crate) struct Couriers {
+    pub(crate) applications: Arc<Applications>,
     pub(crate) web: Arc<WebClient>,
     pub(crate) mail: Arc<Mailer>,
 }
@@ -33,12 +36,15 @@ impl Couriers {
         to: &Addressee,
         entry: &Entry,
     ) -> Result<(), Problem> {
-        let Some(webhook) = &to.webhook else {
+        if to.id == MAIL {
             return self.mail.send(account, entry).await;
-        };
+        }
         let event = QueuedEvent(&entry.content).event();
         let event = event.ok_or_else(|| Problem::Final("it has no content".into()))?;
-        self.web.send(account, (&to.id, webhook), &entry.id, event.0).await
+        match &to.webhook {
+            Some(webhook) => self.web.send(account, (&to.id, webhook), &entry.id, event.0).await,
+            None => self.applications.call_back(account, &entry.id, &request_in(event.0)).await,
+        }
     }
 }
 
@@ -46,17 +52,20 @@ impl Couriers {
 #[derive(Clone, Debug)]
 pub(super) struct Addressee {
     pub(super) id: String,
-    /// The webhook; none for emails.
+    /// The webhook; none for emails, and for the callbacks of calls.
     webhook: Option<Arc<Fields>>,
 }
 
 impl Addressee {
     /// The group of an entry whose order counts. None if this receiver does not want the entry.
     fn group(&self, entry: &Entry) -> Option<String> {
-        let Some(webhook) = &self.webhook else {
-            return (entry.kind == Kind::Mail).then(|| entry.id.clone());
-        };
         let queued = QueuedEvent(&entry.content);
+        let Some(webhook) = &self.webhook else {
+            return match self.id.as_str() {
+                MAIL => (entry.kind == Kind::Mail).then(|| entry.id.clone()),
+                id => queued.group().filter(|_| queued.webhook_id() == Some(id)).map(str::to_owned),
+            };
+        };
         let event = queued.event()?;
         let created_s = Document(webhook).created().unwrap_or_default();
         let is_wanted = entry.kind == Kind::Event
@@ -77,7 +86,8 @@ impl Addressee {
                 let server = authority.map_or_else(|| self.id.clone(), ToString::to_string);
                 (account.to_owned(), server)
             }
-            None => mail_server(),
+            None if self.id == MAIL => mail_server(),
+            None => (account.to_owned(), self.id.clone()),
         }
     }
 
@@ -239,7 +249,8 @@ impl Receivers {
     /// Reads which receivers there are.
     async fn load(&mut self, outbox: &Outbox, account: &str) -> Result<(), Error> {
         let (database, documents) = (database_of(account), &outbox.documents);
-        let mut all = vec![Addressee { id: MAIL.to_owned(), webhook: None }];
+        let mut all =
+            Vec::from([MAIL, CALLBACKS].map(|id| Addressee { id: id.to_owned(), webhook: None }));
         let webhooks = documents.find_all(&database, TYPE_INDEX, "webhook").await?;
         all.extend(webhooks.iter().map(|entry| Addressee {
             id: entry.document.clone(),

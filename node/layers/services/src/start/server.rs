@@ -11,6 +11,7 @@ use fipple_pbx::Pbx;
 use fipple_store::Store;
 
 use super::{Inboxes, Startup};
+use crate::applications::{ApiAddress, Applications};
 use crate::backup::Engine;
 use crate::backup::machines::{Machines, Paths};
 use crate::backup_schedule::Scheduler;
@@ -40,6 +41,7 @@ use crate::what_if::{CopyReporter, Failover};
 /// What a server's machine has beside the node.
 #[derive(Default)]
 pub struct Machine {
+    pub api: ApiAddress,
     pub files: Paths,
     pub speech_command: Option<SpeechCommand>,
     #[cfg(unix)]
@@ -56,6 +58,7 @@ pub struct Managed {
 
 /// The services before the node has joined its cluster.
 pub struct Prepared {
+    api: ApiAddress,
     bells: Bells,
     sms: Inbox,
     machines: Machines,
@@ -109,6 +112,7 @@ impl Machine {
             },
         );
         Ok(Prepared {
+            api: self.api,
             ports,
             bells,
             sms: inboxes.subscribe(Topic::Texts, Inbox::default(), Inbox::receive),
@@ -167,7 +171,7 @@ impl Startup<'_> {
             let parts = (reachability.clone(), managed.local.clone());
             self.tasks.start("own ports", parts, |(it, local)| it.watch(local));
         }
-        let outbox = self.deliveries();
+        let outbox = self.deliveries(prepared.api, &https);
         if let Some(port) = prepared.stream_port {
             self.streams(port, &outbox);
         }
@@ -240,7 +244,7 @@ impl Startup<'_> {
         self.check(local.clone());
     }
 
-    fn deliveries(&mut self) -> Outbox {
+    fn deliveries(&mut self, api: ApiAddress, https: &Https) -> Outbox {
         let Self { pbx, tasks, .. } = *self;
         let outbox = Outbox {
             host: tasks.host.clone(),
@@ -249,8 +253,11 @@ impl Startup<'_> {
             log: pbx.store.log.clone(),
             outages: pbx.outages.clone(),
         };
-        pbx.router.ask_through(Box::new(WebClient::new(outbox.clone())));
+        let applications =
+            || Applications::new(WebClient::new(outbox.clone()), api.clone(), https.clone());
+        pbx.router.ask_through(Box::new(applications()));
         let couriers = Couriers {
+            applications: Arc::new(applications()),
             web: Arc::new(WebClient::new(outbox.clone())),
             mail: Arc::new(Mailer::new(outbox.clone(), pbx.sounds.clone())),
         };

@@ -3,14 +3,10 @@
 use std::io;
 use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use fipple_base::external::{Problem, encrypt};
 use fipple_cluster::net::BoxStream;
-use fipple_model::SigningKey;
-use fipple_store::documents::database_of;
+use fipple_twiml::signature;
 use hyper::header::HeaderValue;
-use ring::hmac;
 use tokio::time::{sleep, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
@@ -69,7 +65,7 @@ pub(super) async fn open_for(
 ) -> Result<Socket, Problem> {
     let signature = match api_key_id {
         "" => None,
-        id => Some(signature(&api_key(outbox, account, id).await?, url)),
+        id => Some(signature(&outbox.api_key(account, id).await?, url, &Default::default())),
     };
     let purpose = purpose_of(account);
     let signature = signature.and_then(|signature| signature.parse().ok());
@@ -94,18 +90,4 @@ pub(super) async fn open(
         Ok(opened.await.map_err(io::Error::other)?.0)
     };
     timeout(CONNECT_TIMEOUT, opening).await.map_err(|_| Problem::TimedOut)?
-}
-
-async fn api_key(outbox: &Outbox, account: &str, id: &str) -> Result<String, Problem> {
-    let database = database_of(account);
-    let fields = outbox.fields(&database, id).await?.unwrap_or_default();
-    let key = outbox.secret(&database, SigningKey(&fields).secret()).await?;
-    key.ok_or_else(|| {
-        Problem::Final(format!("the account has no API key with the ID {id:?}").into())
-    })
-}
-
-fn signature(key: &str, url: &str) -> String {
-    let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, key.as_bytes());
-    STANDARD.encode(hmac::sign(&key, url.as_bytes()))
 }

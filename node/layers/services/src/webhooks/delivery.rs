@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use fipple_base::external::{Problem, encrypt};
 use fipple_base::http_client::{Connection, Request, Response};
 use fipple_cluster::net::Locked;
 use fipple_model::{Fields, Webhook};
-use fipple_pbx::routing::pivot::PivotClient;
 use fipple_store::documents::database_of;
 use hyper::body::Bytes;
 use hyper::header::RETRY_AFTER;
@@ -181,31 +179,5 @@ impl WebClient {
         if idle.values().map(Vec::len).sum::<usize>() < KEPT_MAX {
             idle.entry(server).or_default().push((Instant::now(), connection));
         }
-    }
-}
-
-#[async_trait]
-impl PivotClient for WebClient {
-    async fn ask(
-        &self,
-        account: &str,
-        server: &Fields,
-        id: &str,
-        fields: &Fields,
-    ) -> Result<Bytes, Problem> {
-        let server = Webhook(server);
-        let (target, uri) = target(server.uri())?;
-        let request = request(server, &Secrets::default(), &uri, id, fields)?;
-        let server = (Some(account.to_owned()), target);
-        let ServerResponse { status, body, .. } =
-            self.exchange(server, request, READ_MAX_BYTES).await?;
-        if !status.is_success() {
-            return Err(Problem::Answered(status, None));
-        }
-        body.ok_or_else(|| {
-            Problem::Final(
-                format!("the response is truncated, or exceeds {READ_MAX_BYTES} bytes").into(),
-            )
-        })
     }
 }

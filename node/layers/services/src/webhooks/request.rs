@@ -15,10 +15,10 @@ use ring::hmac::{HMAC_SHA256, Key, sign};
 use serde_json::Value;
 
 /// The ID of the event, which stays the same if it is sent again.
-const ID: &str = "x-fipple-event";
+pub(crate) const ID: &str = "x-fipple-event";
 
 /// `sha256=` and the HMAC of the body, with the webhook's `secret`.
-const SIGNATURE: &str = "x-fipple-signature";
+pub(crate) const SIGNATURE: &str = "x-fipple-signature";
 
 /// Some firewalls refuse requests without one.
 const AGENT: &str = concat!("fipple/", env!("CARGO_PKG_VERSION"));
@@ -111,14 +111,19 @@ pub fn request(
         request = request.header(CONTENT_TYPE, kind);
     }
     if let Some(secret) = &secrets.key {
-        let signature = sign(&Key::new(HMAC_SHA256, secret.as_bytes()), body.as_bytes());
-        request = request.header(SIGNATURE, format!("sha256={}", to_hex(signature.as_ref())));
+        request = request.header(SIGNATURE, signature(secret, &body));
     }
     request.body(Body::from(body)).map_err(|error| Problem::Final(error.to_string().into()))
 }
 
+/// The value of the header [`SIGNATURE`].
+pub(crate) fn signature(secret: &str, text: &str) -> String {
+    let signature = sign(&Key::new(HMAC_SHA256, secret.as_bytes()), text.as_bytes());
+    format!("sha256={}", to_hex(signature.as_ref()))
+}
+
 /// Fields as a web form.
-fn form(fields: &Fields) -> String {
+pub(crate) fn form(fields: &Fields) -> String {
     let pairs = fields.iter().map(|(name, value)| {
         let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         format!("{}={}", encoded(name), encoded(&value))

@@ -90,12 +90,33 @@ async fn refusal_of(
     }
     let run = state.router.dry_run(call).await.ok()?;
     let refusal = refusal::of_run(state, call, &run).await?;
-    // Only the switch knows the operator's own emergency numbers.
-    let caller = Caller::of(state, call).await.ok()?;
+    (!is_emergency(state, call, switch).await.ok()?).then(|| refusal::coded(refusal, &run))
+}
+
+/// Only the switch knows the operator's own emergency numbers.
+async fn is_emergency(
+    state: &ApiState,
+    call: Trial<'_>,
+    switch: Option<&str>,
+) -> Result<bool, Failure> {
+    let caller = Caller::of(state, call).await?;
     let site = emergency::site(state, call.account, &caller, switch).await.map(|(_, site)| site);
-    let is_urgent =
-        emergency::is_intercepted(state, call.account, &caller, site.as_ref(), call.number);
-    (!is_urgent.await.ok()?).then(|| refusal::coded(refusal, &run))
+    Ok(emergency::is_intercepted(state, call.account, &caller, site.as_ref(), call.number).await?)
+}
+
+/// Fails if the outbound policy would refuse a call that an application places.
+#[cfg(feature = "server")]
+pub(crate) async fn authorize_placed(
+    state: &ApiState,
+    call: Trial<'_>,
+    run: &fipple_pbx::routing::DryRun,
+) -> Result<(), Failure> {
+    // The dialplan would dial it before any policy is asked. No such number has a country code.
+    if !call.number.starts_with('+') && is_emergency(state, call, None).await? {
+        let why = "applications cannot call an emergency number";
+        return Err(refusal::coded(RouteRefusal::new("automatic_emergency", why), run).into());
+    }
+    refusal::of_run(state, call, run).await.map_or(Ok(()), |it| Err(refusal::coded(it, run).into()))
 }
 
 impl From<Coded<RouteRefusal>> for Failure {

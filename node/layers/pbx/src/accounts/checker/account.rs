@@ -205,7 +205,7 @@ impl Accounts {
         let before = before.map(|entry| entry.fields()).unwrap_or_default();
         let Some(after) = edit.target(&before) else { return Ok(()) };
         if before.is_empty() {
-            self.check_speech_format("url")?;
+            self.check_format(fipple_cluster::SPEECH_FORMAT, "url")?;
         }
         let shown = after.iter().map(|(name, value)| (name.clone(), redacted(value.clone())));
         let mut problems = validate(&SERVICE_FIELDS, &shown.collect());

@@ -22,13 +22,19 @@ fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
     all
 }
 
-/// The path of a new step that a node without speech would skip.
-pub(in crate::accounts) fn unsupported_step(before: &Fields, after: &Fields) -> Option<String> {
+/// Whether a node without speech would skip a step.
+pub(in crate::accounts) fn needs_speech(step: Step<'_>) -> bool {
+    step.module() == "say" || step.module() == "play" && is_url(step.data().id())
+}
+
+/// The path of a new step that older nodes do not know.
+pub(in crate::accounts) fn unsupported_step(
+    [before, after]: [&Fields; 2],
+    is_recent: fn(Step<'_>) -> bool,
+) -> Option<String> {
     let recent = |callflow| {
         let mut all = steps(callflow);
-        all.retain(|(_, it)| {
-            it.module() == "say" || it.module() == "play" && is_url(it.data().id())
-        });
+        all.retain(|(_, step)| is_recent(*step));
         all
     };
     let had = recent(before);
@@ -162,8 +168,11 @@ mod tests {
             flow.as_object().cloned().unwrap()
         };
         let (old, new) = (flow(json!({ "module": "tts" })), flow(json!({ "module": "say" })));
-        assert_eq!(unsupported_step(&Fields::new(), &old).as_deref(), Some("flow"));
-        assert_eq!(unsupported_step(&old, &new).as_deref(), Some("flow.children._"));
-        assert_eq!(unsupported_step(&new, &old), None);
+        assert_eq!(unsupported_step([&Fields::new(), &old], needs_speech).as_deref(), Some("flow"));
+        assert_eq!(
+            unsupported_step([&old, &new], needs_speech).as_deref(),
+            Some("flow.children._")
+        );
+        assert_eq!(unsupported_step([&new, &old], needs_speech), None);
     }
 }

@@ -153,12 +153,17 @@ const CONFERENCE_SIDE: &[Field] = &[
     flag("join_muted", "Join muted", "Whether they join muted"),
     flag("join_deaf", "Join without hearing", "Whether they join without hearing the others"),
 ];
-static CONFERENCE_FIELDS: [Field; 8] = [
+static CONFERENCE_FIELDS: [Field; 9] = [
     name("The name"),
     OWNER,
     list("conference_numbers", "Conference numbers", "The numbers to dial in to", &DIALED),
     object("member", "Participants", "Settings for participants", CONFERENCE_SIDE),
     object("moderator", "Moderators", "Settings for moderators", CONFERENCE_SIDE),
+    flag(
+        "wait_for_moderator",
+        "Wait for a moderator",
+        "Whether participants hear music until one joins. It needs a moderator's PIN or number",
+    ),
     flag("play_name", "Announce who joins", "Whether to announce who joins").stored_only(),
     text("profile", "Conference profile", "The conference profile on the switch"),
     integer(

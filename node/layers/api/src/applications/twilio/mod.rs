@@ -1,0 +1,200 @@
+//! Twilio's Calls and Recordings resources, so that its libraries only need another base URL.
+
+mod calls;
+mod form;
+mod recordings;
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::{RawPathParams, Request, State};
+use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use fipple_model::Scope;
+use fipple_pbx::accounts::{Caller, Rejection, Requester, Rights, Scrutiny};
+use fipple_twiml::{API_VERSION, sid};
+use form::Form;
+use serde_json::{Value, json};
+
+use crate::accounts::request::basic_login;
+use crate::http::body;
+use crate::http::envelope::RequestId;
+use crate::http::outcome::{Failure, to_the_end};
+use crate::http::route::Content::Other;
+use crate::http::route::{Route, route};
+use crate::http::server::Peer;
+use crate::state::ApiState;
+
+/// The longest form, in bytes: the longest TwiML, percent-encoded.
+const FORM_MAX_BYTES: usize = 192 * 1024;
+
+pub(crate) fn routes() -> Vec<Route> {
+    let (get, post) = (Method::GET, Method::POST);
+    let (call, recording) = ("Calls/{call_sid}", "Recordings/{recording_sid}");
+    let of_call = "Calls/{call_sid}/Recordings.json";
+    vec![
+        twilio_route(post.clone(), "Calls.json", Scope::Calls, calls::create, "Place a call"),
+        twilio_route(get.clone(), "Calls.json", Scope::Events, calls::list, "List calls"),
+        twilio_route(get.clone(), call, Scope::Events, calls::fetch, "Get a call"),
+        twilio_route(post, call, Scope::Calls, calls::update, "Redirect or end a call"),
+        twilio_route(
+            get.clone(),
+            of_call,
+            Scope::Calls,
+            recordings::list,
+            "List a call's recordings",
+        ),
+        twilio_route(
+            get.clone(),
+            "Recordings.json",
+            Scope::Calls,
+            recordings::list,
+            "List recordings",
+        ),
+        twilio_route(
+            get,
+            recording,
+            Scope::Calls,
+            recordings::fetch,
+            "Get a recording or its audio",
+        ),
+        twilio_route(
+            Method::DELETE,
+            recording,
+            Scope::Calls,
+            recordings::delete,
+            "Delete a recording",
+        ),
+    ]
+}
+
+/// A request whose key may use the account.
+struct Asked {
+    state: Arc<ApiState>,
+    requester: Requester,
+    account: String,
+    /// The last part of the path that names something, and what follows its dot.
+    sid: String,
+    extension: String,
+    /// The query and the body.
+    form: Form,
+    headers: HeaderMap,
+}
+
+fn twilio_route<F>(
+    method: Method,
+    path: &str,
+    scope: Scope,
+    handler: fn(Asked) -> F,
+    summary: &str,
+) -> Route
+where
+    F: Future<Output = Result<Response, Failure>> + Send + 'static,
+{
+    let respond = move |State(state): State<Arc<ApiState>>,
+                        names: RawPathParams,
+                        request: Request| async move {
+        let answer =
+            async { to_the_end(handler(read(state, scope, &names, request).await?)).await };
+        answer.await.unwrap_or_else(error)
+    };
+    let path = format!("/{API_VERSION}/Accounts/{{account_sid}}/{path}");
+    route(method, &path, respond, format!("{summary} (Twilio-compatible)"))
+        .describe(
+            "Takes a form, and Basic authentication with the account's SID and one of its API \
+             keys. A SID in the path ends with `.json`. See docs/developer/twilio.md.",
+        )
+        .open()
+        .in_scope(scope)
+        .returns(Other)
+        .errors(&[400, 401, 404, 503])
+}
+
+async fn read(
+    state: Arc<ApiState>,
+    scope: Scope,
+    names: &RawPathParams,
+    request: Request,
+) -> Result<Asked, Failure> {
+    let mut names = names.iter().map(|(_, name)| name);
+    let account = names.next().and_then(sid::account_of).unwrap_or_default().to_owned();
+    let file = names.next().unwrap_or_default();
+    let (sid, extension) = file.rsplit_once('.').unwrap_or((file, ""));
+    let (headers, extensions) = (request.headers().clone(), request.extensions());
+    let address =
+        extensions.get::<Peer>().map(|it| it.address.ip().to_string()).unwrap_or_default();
+    let request_id = extensions.get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default();
+    let caller = log_in(&state, &headers, &address).await?.within(Some(scope)).map_err(|_| {
+        let message = format!("This API key lacks the scope {}.", scope.name());
+        Failure::new(StatusCode::FORBIDDEN, "forbidden", message)
+    })?;
+    match state.accounts.rights(&caller, &account).await.map_err(Failure::from) {
+        Ok(Rights::All) => {}
+        Err(failure) if failure.status.is_server_error() => return Err(failure),
+        _ => return Err(Rejection::NotAuthenticated.into()),
+    }
+    let query = request.uri().query().unwrap_or_default().to_owned();
+    let form = Form::read([query.as_bytes(), &body::read_up_to(FORM_MAX_BYTES, request).await?]);
+    let scrutiny = Scrutiny::new(false, false);
+    let requester = Requester { caller, operator: None, request_id, address, scrutiny };
+    let (sid, extension) = (sid.to_owned(), extension.to_owned());
+    Ok(Asked { state, requester, account, sid, extension, form, headers })
+}
+
+async fn log_in(state: &ApiState, headers: &HeaderMap, address: &str) -> Result<Caller, Failure> {
+    let (_, key) = basic_login(headers).ok_or(Rejection::NotAuthenticated)?;
+    let login = state.accounts.log_in_by_key(&key, address).await?;
+    // This counts the request against the account's rate limit.
+    Ok(state.accounts.authenticate(&login.token).await?)
+}
+
+/// A failure in Twilio's form, with the nearest of its codes.
+fn error(failure: Failure) -> Response {
+    let (status, code) = match (failure.status, failure.code) {
+        (_, "not_in_progress") => (StatusCode::BAD_REQUEST, 21_220),
+        (_, "call_refused") => (StatusCode::BAD_REQUEST, 21_215),
+        (status @ StatusCode::UNAUTHORIZED, _) => (status, 20_003),
+        (status @ StatusCode::BAD_REQUEST, _) => (status, 20_001),
+        (status, _) => (status, 20_000 + u32::from(status.as_u16())),
+    };
+    let message = match status {
+        StatusCode::UNAUTHORIZED => "Use the account's SID and one of its API keys.".to_owned(),
+        _ => failure.data.as_ref().and_then(form::first_problem).unwrap_or(failure.message),
+    };
+    let content = json!({ "code": code, "message": message, "status": status.as_u16() });
+    let mut response = (status, Json(content)).into_response();
+    let headers = response.headers_mut();
+    headers.extend(failure.retry_after_seconds.map(|seconds| (RETRY_AFTER, seconds.into())));
+    if status == StatusCode::UNAUTHORIZED {
+        // Some libraries send their credentials only after this.
+        headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Basic realm=\"fipple\""));
+    }
+    response
+}
+
+impl Asked {
+    fn path(&self, rest: &str) -> String {
+        format!("/{API_VERSION}/Accounts/{}/{rest}", sid::of_account(&self.account))
+    }
+
+    /// A page of a list. `next` is where the next one starts.
+    fn page(
+        &self,
+        (name, path): (&str, &str),
+        entries: Vec<Value>,
+        next: Option<String>,
+    ) -> Response {
+        let uri =
+            |token: Option<&str>| format!("{}?{}", self.path(path), self.form.for_page(token));
+        Json(json!({
+            "page_size": entries.len(),
+            name: entries,
+            "uri": uri(self.form.peek("PageToken")),
+            "first_page_uri": uri(None),
+            "next_page_uri": next.map(|token| uri(Some(&token))),
+            "previous_page_uri": null,
+        }))
+        .into_response()
+    }
+}

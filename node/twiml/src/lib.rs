@@ -1,0 +1,19 @@
+//! Lets applications that are written for Twilio control calls.
+//!
+//! Everything here is a pure translation. TwiML becomes ordinary callflow steps, so a call that
+//! runs it survives its node like any other.
+
+pub mod cookies;
+mod dial;
+mod document;
+mod element;
+mod parameters;
+mod prompts;
+pub mod sid;
+#[cfg(test)]
+mod tests;
+mod verbs;
+
+pub use dial::sip_user;
+pub use document::{Context, Translation, translate};
+pub use parameters::{API_VERSION, date, parameters, recording_path, signature};

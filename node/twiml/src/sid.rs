@@ -1,0 +1,26 @@
+//! Twilio's names for accounts, calls and recordings.
+
+pub use fipple_audio::twilio::{call_of, call_sid as of_call};
+
+/// What the IDs of recordings begin with.
+const RECORDING: &str = "recording-";
+
+/// The SID of the account with this ID.
+pub fn of_account(id: &str) -> String {
+    format!("AC{id}")
+}
+
+/// The ID of the account with this SID.
+pub fn account_of(sid: &str) -> Option<&str> {
+    sid.strip_prefix("AC")
+}
+
+/// The SID of the recording with this ID.
+pub fn of_recording(id: &str) -> String {
+    format!("RE{}", id.strip_prefix(RECORDING).unwrap_or(id))
+}
+
+/// The ID of the recording with this SID.
+pub fn recording_of(sid: &str) -> Option<String> {
+    sid.strip_prefix("RE").map(|rest| format!("{RECORDING}{rest}"))
+}
