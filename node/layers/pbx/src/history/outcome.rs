@@ -39,7 +39,7 @@ impl Call {
 
     /// Whether an application's call was answered, and not passed on to anybody who could miss it.
     fn has_only_application(&self) -> bool {
-        self.application().and(self.recipient()).is_some() && !self.has_waited_since(0)
+        self.application().is_some_and(|it| it.answered_at_ms.is_some()) && !self.has_waited_since(0)
     }
 
     /// Whether this leg's party talked to somebody, to a voice agent, or to an application.

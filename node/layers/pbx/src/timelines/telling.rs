@@ -53,7 +53,9 @@ impl<'a> Party<'a> {
         let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
         let is_called = leg.is_outbound() && !leg.device.is_empty();
         let number = if is_called && !is_number { "" } else { number };
-        let name = names.get(&leg.device).map_or(name, String::as_str);
+        // An application's loopback has its button for a device, but leads to the called number.
+        let is_placed = leg.kind() == LegKind::Link && leg.parent().is_none();
+        let name = names.get(&leg.device).filter(|_| !is_placed).map_or(name, String::as_str);
         Self { leg, name: wording::party(name, number) }
     }
 
