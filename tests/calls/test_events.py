@@ -89,6 +89,7 @@ def test_an_account_gets_each_of_its_events_with_its_own_data(tenant):
     office.rest("DELETE", f"menus/{office.add('menus')}")
     office.change(f"users/{office.users['103']}", last_name="Three")
     office.phones["103"].ask_to_register(0)
+    wait_for("the phone has left", lambda: lines.named("device_unregistered"))
     office.phones["103"].register()
     emergency = office.call("102", "112")
     wait_for("the call is alerted", lambda: lines.named("emergency_call"), 30)

@@ -39,7 +39,8 @@ impl Call {
 
     /// Whether an application's call was answered, and not passed on to anybody who could miss it.
     fn has_only_application(&self) -> bool {
-        self.application().is_some_and(|it| it.answered_at_ms.is_some()) && !self.has_waited_since(0)
+        self.application().is_some_and(|it| it.answered_at_ms.is_some())
+            && !self.has_waited_since(0)
     }
 
     /// Whether this leg's party talked to somebody, to a voice agent, or to an application.
@@ -49,9 +50,9 @@ impl Call {
     }
 
     /// How long people talked. A consultation does not count twice: the caller holds meanwhile.
-    /// An application's call counts from its answer.
+    /// An application's call counts from its answer, unless the office has missed it.
     pub fn talk_ms(&self) -> u64 {
-        let recipient = self.application().and(self.recipient());
+        let recipient = self.application().and(self.recipient()).filter(|_| !self.is_missed());
         let (mut total_ms, mut until_ms) = recipient.map_or((0, 0), |it| {
             (it.ended_at_ms.saturating_sub(it.answered_at_ms.unwrap_or_default()), it.ended_at_ms)
         });

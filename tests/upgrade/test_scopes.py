@@ -1,0 +1,22 @@
+"""An older member would give a limited API key all rights."""
+
+import pytest
+
+from rig.installed import FIPPLE
+from rig.node import form, meet
+from rig.rest import Failed
+
+
+def test_scopes_wait_for_the_upgrade(machines, previous):
+    old, new = form([machines.node("a", binary=previous), machines.node("b")])
+    account = new.ask("PUT", "/v2/accounts", {"name": "Office", "realm": "office.example"})
+    keys, limited = f"/v2/accounts/{account['id']}/api_keys", {"name": "CRM", "scopes": ["events"]}
+    key = f"{keys}/{new.ask('PUT', keys, {'name': 'all'})['id']}"
+    for method, path in ("PUT", keys), ("PATCH", key):
+        with pytest.raises(Failed, match="upgrade node a first"):
+            new.ask(method, path, limited)
+    old.stop()
+    old.binary = FIPPLE
+    meet([old.start(), new])
+    assert new.ask("PATCH", key, limited)["scopes"] == ["events"]
+    assert "scopes" not in new.ask("PATCH", key, {"scopes": None})
