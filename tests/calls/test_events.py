@@ -34,7 +34,9 @@ class Key:
 
     def ask(self, method, path, data=None):
         path = path if path.startswith("/") else f"/v2/accounts/{self.office.id}/{path}"
-        status, body = Rest(self.api).raw(method, path, envelope(data), {"X-Auth-Token": self.token})
+        status, body = Rest(self.api).raw(
+            method, path, envelope(data), {"X-Auth-Token": self.token}
+        )
         return status, body.decode()
 
     def listen(self):
@@ -294,7 +296,9 @@ def test_after_a_takeover_only_new_questions_have_events(tenant):
     caller = answered(office.call("customer", office.flow(pin)))
     attached = cluster.attached()
     cluster.kill(attached)
-    wait_for("another node attaches", lambda: len(lines.named("missed")) > 0 and cluster.calls(), 30)
+    wait_for(
+        "another node attaches", lambda: len(lines.named("missed")) > 0 and cluster.calls(), 30
+    )
     time.sleep(3)
     press(talker, "13"), press(caller, "2468"), press(caller, "5")
     assert lines.digits == "5"

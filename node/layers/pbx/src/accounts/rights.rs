@@ -2,9 +2,9 @@
 //!
 //! The operator, who has the node's admin key or a login, may do everything. An admin of an account
 //! may do everything in the account and the accounts below it. Other users can see what belongs to
-//! them and change its self-service fields, and a role adds the routes that name it. An API key with
-//! scopes is an admin on the routes that they open, and nobody elsewhere. For everyone else, an
-//! account that exists looks like one that does not.
+//! them and change its self-service fields, and a role adds the routes that name it. An API key
+//! with scopes is an admin on the routes that they open, and nobody elsewhere. For everyone else,
+//! an account that exists looks like one that does not.
 
 use fipple_base::Error;
 use fipple_base::fair_share::Who;

@@ -57,8 +57,8 @@ impl Call {
         if all.is_empty() { vec![self.first()] } else { all }
     }
 
-    /// The loopback that stands for the application that placed the call. None if that has only rung
-    /// a phone, which then called somebody: such a call is the phone's.
+    /// The loopback that stands for the application that placed the call. None if that has only
+    /// rung a phone, which then called somebody: such a call is the phone's.
     pub fn application(&self) -> Option<&Record> {
         let mut real = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link);
         let is_by_phone = self.recipient().is_some_and(|it| it.kind() == LegKind::Phone)

@@ -59,7 +59,7 @@ pub(super) struct Heard {
     pub(super) own: Option<LegEvent>,
 }
 
-fn text(event: Event<'_>, name: &str) -> Option<String> {
+fn header(event: Event<'_>, name: &str) -> Option<String> {
     event.get(name).map(|value| value.text().into_owned()).filter(|text| !text.is_empty())
 }
 
@@ -99,7 +99,7 @@ impl KnownLegs {
         match name {
             b"CHANNEL_CREATE" => {
                 let is_second = event.variable("loopback_leg").is_some_and(|half| half.is("B"));
-                let twin = || text(event, "variable_other_loopback_leg_uuid");
+                let twin = || header(event, "variable_other_loopback_leg_uuid");
                 let leg = Leg {
                     first_half: is_second.then(twin).flatten(),
                     // A recovered leg has a past.
@@ -112,20 +112,20 @@ impl KnownLegs {
             b"CHANNEL_DESTROY" => drop(self.0.remove(uuid)),
             b"CHANNEL_UUID" => {
                 if let Some(leg) =
-                    text(event, names::OLD_UNIQUE_ID).and_then(|it| self.0.remove(&it))
+                    header(event, names::OLD_UNIQUE_ID).and_then(|it| self.0.remove(&it))
                 {
                     self.insert(uuid, leg);
                 }
             }
             // It arrives once for both legs.
             b"CHANNEL_BRIDGE" => {
-                let other = text(event, "Bridge-B-Unique-ID").unwrap_or_default();
+                let other = header(event, "Bridge-B-Unique-ID").unwrap_or_default();
                 self.turn(uuid, Some(&other));
                 self.turn(&other, Some(uuid));
             }
             // It can arrive after the next bridge of one of them has begun.
             b"CHANNEL_UNBRIDGE" => {
-                let other = text(event, "Bridge-B-Unique-ID").unwrap_or_default();
+                let other = header(event, "Bridge-B-Unique-ID").unwrap_or_default();
                 for (one, peer) in [(uuid, &*other), (&other, uuid)] {
                     self.0.get_mut(one).and_then(|leg| leg.peer.take_if(|it| it == peer));
                 }
@@ -189,7 +189,8 @@ impl KnownLegs {
         let Some(leg) = self.0.get_mut(uuid).filter(|leg| !leg.early.is_empty()) else {
             return Vec::new();
         };
-        let account = text(event, "variable_fipple_account").filter(|_| !event.is_sent_by_client());
+        let account =
+            header(event, "variable_fipple_account").filter(|_| !event.is_sent_by_client());
         let Some(account) = account else { return Vec::new() };
         let mut early = std::mem::take(&mut leg.early);
         early.iter_mut().for_each(|one| one.identity.account.clone_from(&account));
