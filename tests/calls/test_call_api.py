@@ -5,9 +5,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from twilio.base.exceptions import TwilioRestException
 
-from calls.twiml_server import TwimlServer
+from calls.twiml_server import TwilioRestException, TwimlServer
 from rig.hearing import hears, talk
 from rig.peer import RINGS, Answer, answers, refuses
 from rig.rest import envelope
@@ -175,7 +174,10 @@ def test_the_outbound_policy_and_mistakes_refuse_a_call_before_it_rings(office, 
     ]:
         answer = ask("POST", "calls", {"to": MOBILE, "flow": TONE} | change)
         assert answer[0] == status and why in str(answer[1]), (change, answer)
-    for more, why in [({"machine_detection": "Enable"}, "MachineDetection"), ({"to": "112"}, "emergency")]:
+    for more, why in [
+        ({"machine_detection": "Enable"}, "MachineDetection"),
+        ({"to": "112"}, "emergency"),
+    ]:
         wish = {"to": MOBILE, "from_": f"{office.did}101", "url": app.url} | more
         with pytest.raises(TwilioRestException, match=why):
             app.client().calls.create(**wish)
@@ -188,14 +190,18 @@ def test_another_account_and_a_key_for_events_cannot_touch_a_call(office, app, t
     reader = office.rest("PUT", "api_keys", {"name": "pop-up", "scopes": ["events"]})["api_key"]
     other = TwimlServer(tenant())
     assert app.client(key=reader).calls(call.sid).fetch().status == "in-progress"
-    for client, status in [(app.client(key=reader), 403), (app.client(key=other.key), 401), (other.client(), 404)]:
+    for client, status in [
+        (app.client(key=reader), 403),
+        (app.client(key=other.key), 401),
+        (other.client(), 404),
+    ]:
         with pytest.raises(TwilioRestException) as refused:
             client.calls(call.sid).update(status="completed")
         assert refused.value.status == status
     assert not caller.has_ended
 
 
-def test_no_leg_of_an_emergency_call_or_its_callback_can_be_ended_or_moved(office, app, ask, trunk):
+def test_no_leg_of_an_emergency_call_or_its_callback_can_be_ended_or_moved(office, ask):
     def is_spared():
         legs = [leg["uuid"] for leg in office.cluster.calls()]
         assert len(legs) == 2
@@ -208,6 +214,10 @@ def test_no_leg_of_an_emergency_call_or_its_callback_can_be_ended_or_moved(offic
             ]:
                 assert ask(method, path, data)[0] == 403, (method, path)
 
+    path = f"accounts/{office.provider.id}/resources"
+    for own in office.provider.rest("GET", path):
+        office.provider.rest("PATCH", f"{path}/{own['id']}", {"emergency": True})
+    time.sleep(2)
     caller, dispatcher = office.connect("101", "112")
     is_spared()
     talk(caller, dispatcher)

@@ -1,14 +1,15 @@
 """TwiML on a real switch: what callers hear, and what the application is told."""
 
+import base64
 import hashlib
 import hmac
 import threading
 import time
+from urllib.request import Request, urlopen
 
 import pytest
-from twilio.base.exceptions import TwilioRestException
 
-from calls.twiml_server import TwimlServer
+from calls.twiml_server import TwilioRestException, TwimlServer
 from rig.hearing import hears, talk
 from rig.media import STUDIO
 from rig.peer import RINGS, answers, refuses
@@ -42,9 +43,9 @@ def ends(call):
 
 
 def audio_of(app, url):
-    response = app.client().request("GET", url)
-    assert response.status_code == 200, response.text
-    return response.content
+    login = base64.b64encode(f"AC{app.office.id}:{app.key}".encode()).decode()
+    with urlopen(Request(url, headers={"Authorization": f"Basic {login}"}), timeout=20) as response:
+        return response.read()
 
 
 # Requests

@@ -8,12 +8,15 @@ from http.server import BaseHTTPRequestHandler
 from typing import NamedTuple
 from urllib.parse import parse_qsl
 
-from twilio.request_validator import RequestValidator
-from twilio.rest import Client
+import pytest
 
 from rig.ports import HOST, address, free_address
 from rig.tenant import step
 from rig.waiting import wait_for
+
+Client = pytest.importorskip("twilio.rest", reason="twilio is not installed").Client
+RequestValidator = pytest.importorskip("twilio.request_validator").RequestValidator
+TwilioRestException = pytest.importorskip("twilio.base.exceptions").TwilioRestException
 
 
 class Asked(NamedTuple):
@@ -48,7 +51,7 @@ class Handler(BaseHTTPRequestHandler):
             self.end_headers()
             self.wfile.write(text.encode())
 
-    do_GET = do_POST  # noqa: N815
+    do_GET = do_POST
 
 
 class TwimlServer(socketserver.ThreadingTCPServer):

@@ -172,7 +172,6 @@ def test_the_previous_release_stores_and_refuses_the_same(client, machines, prev
     errors = [
         ("callflows", {"flow": step("ring_group", endpoints=[{"ID": "x"}])}),
         ("callflows", {"flow": step("ring_group", endpoints=[{"id": "x", "endpoint_type": "U"}])}),
-        ("callflows", {"flow": step("pivot", req_format="twiml")}),
         ("callflows", {"flow": END | {"children": {"1": {}, "2": 7}}, "numbers": [""]}),
         ("menus", {"name": None, "retries": 11, "timeout": 1.5, "hunt": "yes", "record_pin": "1"}),
         ("devices", {"sip": {"username": "a b", "method": "x"}, "timezone": "Europe/Wien"}),

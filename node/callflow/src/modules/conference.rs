@@ -136,7 +136,8 @@ pub(super) fn is_named(data: &Fields) -> bool {
 fn by_name(turn: &Turn<'_>, name: &str) -> Move {
     /// Replaces a tone of the switch's profile.
     const SILENT: &str = "silence_stream://1";
-    const VARIABLES: [&str; 4] = [
+    const VARIABLES: [&str; 5] = [
+        "hangup_after_conference",
         "conference_controls",
         "conference_enter_sound",
         "conference_exit_sound",
@@ -170,7 +171,8 @@ fn by_name(turn: &Turn<'_>, name: &str) -> Move {
         id => sound(turn, id),
     };
     let tone = if settings.beeps() { "" } else { SILENT };
-    let values = ["none", tone, tone, music.as_deref().unwrap_or_default()].map(str::to_owned);
+    let values =
+        ["false", "none", tone, tone, music.as_deref().unwrap_or_default()].map(str::to_owned);
     let application = entry((&room, "default"), &flags, capacity)
         .with_all(VARIABLES.map(str::to_owned).into_iter().zip(values))
         .with_all(after_hangup(turn).map(|callback| callback.variable(&turn.facts.call)));

@@ -13,12 +13,12 @@ use crate::application::results;
 use crate::attempts::Attempts;
 use crate::caller::Caller;
 use crate::carriers::meant;
-use crate::privacy::Privacy;
 use crate::dial::{Leg, Target};
 use crate::dialplan::{is_emergency_call, outside_number};
 use crate::engine::{Application, Cursor, Fields, Move, Node, Route, Stored, Turn, Wanted, states};
 use crate::phones::{Member, add, devices_called_by, ringing};
 use crate::policy::{Actor, Call, Purpose, Verdict, ask, check_caller_id};
+use crate::privacy::Privacy;
 use crate::recording::Recording;
 use crate::schema::{
     self, ANY_TEXT, Branch, BranchKeys, Category, Preset, StepType, Unit, flag, integer, list, text,
@@ -154,8 +154,11 @@ fn with_terms(turn: &Turn<'_>, mut bridge: Application) -> Application {
     let own = [("hangup_after_bridge", ""), (END_KEY, star), (results::DIAL, "")];
     // A leg to a trunk has the number that the policy has chosen.
     let shown = caller_id(turn).filter(|_| !bridge.argument.contains("]sofia/gateway/"));
+    // The caller's name is often his number.
+    let name = caller_id(turn).map(|id| ("effective_caller_id_name".to_owned(), number(id)));
     bridge
         .with_all(own.map(|(name, value)| (name.to_owned(), value.to_owned())))
+        .with_all(name)
         .with_all(shown.map(|id| ("effective_caller_id_number".to_owned(), number(id))))
         .with_all(after_hangup(turn).map(|callback| callback.variable(&turn.facts.call)))
 }
@@ -240,8 +243,10 @@ impl Parties {
 /// The caller for another callflow. It would take a number from `set_cid` for an outside caller's
 /// own, which the policy passes on.
 fn unaltered_caller(turn: &Turn<'_>) -> Caller {
-    let own = Privacy::of_call(turn).hide(Caller::as_called(turn));
-    Caller { number: caller_id(turn).map_or(own.number, number), ..own }
+    match caller_id(turn).map(number) {
+        Some(number) => Caller { name: number.clone(), number },
+        None => Privacy::of_call(turn).hide(Caller::as_called(turn)),
+    }
 }
 
 /// No application calls an emergency number: nobody could tell where the caller is.

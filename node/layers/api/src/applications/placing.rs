@@ -10,12 +10,9 @@ use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, Refusal};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::state::{CallState, Switch, find, on_switch, switches_of};
+use super::state::{CallState, DEADLINE, Switch, find, is_uncertain, on_switch, switches_of};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
-
-/// How long a call is tried while nodes take over, as for any command.
-const DEADLINE: Duration = Duration::from_secs(10);
 
 /// How soon the switch is asked for a new channel. The pause doubles, up to the second figure.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
@@ -56,20 +53,6 @@ impl Placed {
     }
 }
 
-/// Whether only the switch can tell what has become of an attempt.
-fn is_uncertain(refusal: &Refusal) -> bool {
-    use Refusal::{KeyReused, Overloaded, Repeated, SwitchUnavailable, TimedOut, Unreachable};
-    matches!(
-        refusal,
-        KeyReused { .. }
-            | Overloaded { .. }
-            | Repeated { .. }
-            | SwitchUnavailable { .. }
-            | TimedOut { .. }
-            | Unreachable { .. }
-    )
-}
-
 /// The ID of a new call. With a key, it is the same on every node, and differs between accounts.
 pub(crate) fn call_id(
     state: &ApiState,
@@ -84,16 +67,12 @@ pub(crate) fn call_id(
 /// Returns as soon as the switch has the call.
 pub(crate) async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed, Failure> {
     let NewCall { account, id, is_keyed, .. } = &call;
-    if *is_keyed && let Some(earlier) = find(state, account, id).await? {
-        return Ok(Placed {
-            call: Some(earlier),
-            is_repeated: true,
-            attempt: Attempt::Over(Ok(())),
-        });
-    }
     let switches = switches_of(state, account);
     let first = |calls: Calls| async move { calls.first_reached(&switches).await };
     let switch = Switch { state, name: state.ask_calls(first).await? };
+    if *is_keyed && let call @ Some(_) = find_on(&switch, account, id).await? {
+        return Ok(Placed { call, is_repeated: true, attempt: Attempt::Over(Ok(())) });
+    }
     let until = Instant::now() + DEADLINE;
     let placed = loop {
         match attempt(state, &switch, &call, until).await {
@@ -101,14 +80,8 @@ pub(crate) async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed
             done => break done,
         }
         // Never before the switch, its CDR files and the log have all denied the call.
-        let found = loop {
-            sleep(LOOK_PAUSE_MAX).await;
-            match find_on(&switch, account, id).await {
-                Err(_) if Instant::now() < until => {}
-                found => break found,
-            }
-        };
-        if let Some(found) = found.map_err(|_| may_be_placed())? {
+        sleep(LOOK_PAUSE_MAX).await;
+        if let Some(found) = find_on(&switch, account, id).await.map_err(|_| may_be_placed())? {
             let attempt = Attempt::Over(Ok(()));
             break Ok(Placed { call: Some(found), is_repeated: false, attempt });
         }
@@ -127,6 +100,7 @@ fn may_be_placed() -> Failure {
     Failure::new(StatusCode::GATEWAY_TIMEOUT, "timed_out", message)
 }
 
+/// Unlike `find`, waits for this switch even while no node is attached to it.
 async fn find_on(
     switch: &Switch<'_>,
     account: &str,

@@ -101,11 +101,13 @@ impl Tenant {
         })
     }
 
-    /// Fails while a member would mishandle the call's steps.
+    /// Fails while a member would mishandle the call's steps. One that is down runs none.
     pub(super) fn check_members(&self) -> Result<(), Failure> {
-        let behind = self.state.documents.members_behind(APPLICATIONS_FORMAT);
-        let Some(node) = behind.first() else { return Ok(()) };
-        let why = message!("start or upgrade node {0} first: it cannot run such calls", node);
+        let members = self.state.cluster.members().borrow().clone();
+        let mut live = members.all.values().filter(|member| members.is_alive(member.id));
+        let behind = live.find(|member| (1..APPLICATIONS_FORMAT).contains(&member.document_format));
+        let Some(node) = behind else { return Ok(()) };
+        let why = message!("start or upgrade node {0} first: it cannot run such calls", node.name);
         Err(Failure::coded(StatusCode::CONFLICT, "older_member", why))
     }
 

@@ -17,13 +17,46 @@ use fipple_pbx::records::Record;
 use fipple_protocol::peer::Refusal;
 use futures_util::future::try_join_all;
 use serde::Serialize;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
 /// How long a switch may take from a hangup to its CDR file. It shows the channel in neither.
 const REPORTING: Duration = Duration::from_millis(500);
+
+/// How long a switch is tried while nodes take over, as for any command.
+pub(super) const DEADLINE: Duration = Duration::from_secs(10);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+/// Whether only the switch can tell what has become of an attempt.
+pub(super) fn is_uncertain(refusal: &Refusal) -> bool {
+    use Refusal::{KeyReused, Overloaded, Repeated, SwitchUnavailable, TimedOut, Unreachable};
+    matches!(
+        refusal,
+        KeyReused { .. }
+            | Overloaded { .. }
+            | Repeated { .. }
+            | SwitchUnavailable { .. }
+            | TimedOut { .. }
+            | Unreachable { .. }
+    )
+}
+
+/// Repeats a question to a switch through a takeover.
+async fn patiently<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Refusal>
+where
+    Answer: Future<Output = Result<T, Refusal>>,
+{
+    let until = Instant::now() + DEADLINE;
+    loop {
+        match ask().await {
+            Err(refusal) if is_uncertain(&refusal) && Instant::now() < until => {}
+            answer => return answer,
+        }
+        sleep(RETRY_PAUSE).await;
+    }
+}
 
 /// A switch, through whichever node is attached to it.
 pub(crate) struct Switch<'a> {
@@ -45,7 +78,8 @@ impl Switch<'_> {
     /// A channel's headers and variables; none if the switch does not have it.
     pub(crate) async fn dump(&self, uuid: &str) -> Result<Option<Fields>, Refusal> {
         word("call", uuid)?;
-        Ok(serde_json::from_str(&self.api(format!("uuid_dump {uuid} json")).await?).ok())
+        let dump = patiently(|| self.api(format!("uuid_dump {uuid} json"))).await?;
+        Ok(serde_json::from_str(&dump).ok())
     }
 }
 
@@ -206,6 +240,6 @@ pub(crate) async fn on_switch(
         let is_own = Channel(&dump).account() == account;
         return Ok(is_own.then(|| CallState::of_channel(id, &switch.name, Channel(&dump))));
     }
-    let record = switch.state.records.waiting_on((&switch.name, &switch), id).await?;
+    let record = patiently(|| switch.state.records.waiting_on((&switch.name, &switch), id)).await?;
     Ok(record.filter(|record| record.account == account).as_ref().map(CallState::of_record))
 }
