@@ -13,13 +13,14 @@ use serde_json::{Value, json};
 use crate::world::{Event, World};
 
 /// The variables that steps may set besides those with [`PREFIX`].
-const VARIABLES: [&str; 19] = [
+const VARIABLES: [&str; 20] = [
     "bridge_early_media",
     "call_timeout",
     "continue_on_fail",
     "effective_caller_id_name",
     "effective_caller_id_number",
     "execute_on_pre_bridge_fipple",
+    "fipple_app_vars",
     "fail_on_single_reject",
     "fipple_forwarding",
     "fipple_forwards",
