@@ -80,6 +80,8 @@ def test_a_call_has_an_id_at_once_and_its_data_follows_it(office, app, ask, trun
     (listed,) = wait_for("the call is listed", whole, 30)
     assert (listed["id"], listed["dialled"], listed["outcome"]) == (call["id"], MOBILE, "answered")
     assert ask("GET", f"calls/{call['id']}/status")[1]["to"] == MOBILE
+    for leg in office.records():
+        assert leg["custom_application_vars"] == wish["custom_application_vars"]
 
 
 @pytest.mark.parametrize(
@@ -199,6 +201,18 @@ def test_another_account_and_a_key_for_events_cannot_touch_a_call(office, app, t
             client.calls(call.sid).update(status="completed")
         assert refused.value.status == status
     assert not caller.has_ended
+
+
+@pytest.mark.parametrize(("scopes", "is_changed"), [(["calls"], False), (None, True)])
+def test_the_call_of_a_limited_key_changes_no_setting(office, app, ask, scopes, is_changed):
+    office.rest("PATCH", f"api_keys/{app.key_id}", {"scopes": scopes})
+    caller, _ = office.connect("101", "102")
+    (call,) = [it for it in office.cluster.calls() if it["direction"] == "inbound"]
+    flow = step("do_not_disturb", action="activate")
+    assert ask("POST", f"calls/{call['uuid']}", {"flow": flow})[0] == 200
+    wait_for("the call ends", lambda: caller.has_ended, 20)
+    user = office.rest("GET", f"users/{office.users['101']}")
+    assert user.get("do_not_disturb", {}).get("enabled", False) == is_changed
 
 
 def test_no_leg_of_an_emergency_call_or_its_callback_can_be_ended_or_moved(office, ask):

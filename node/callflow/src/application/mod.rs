@@ -13,3 +13,7 @@ pub use callback::{Callback, Occasion};
 pub(crate) use request::Server;
 pub use request::{ARRIVED, Report, Request, request_id, unreported};
 pub use status::Status;
+
+/// The channel variable of a call that an API key with scopes has placed or moved. Such a key cannot
+/// change settings, so neither can the call's steps.
+pub const LIMITED: &str = "fipple_limited";

@@ -9,7 +9,7 @@ use super::device::RING_MAX_S;
 use super::pivot::after_hangup;
 use super::resources::try_route;
 use super::{Module, Problem};
-use crate::application::results;
+use crate::application::{LIMITED, results};
 use crate::attempts::Attempts;
 use crate::caller::Caller;
 use crate::carriers::meant;
@@ -217,7 +217,10 @@ impl Parties {
         let (mut ringing, mut cause) = (ringing(turn, &self.phones, false, 0), "SUBSCRIBER_ABSENT");
         for number in self.callflows {
             // Otherwise the switch would take the caller out of the step when the loopback bridges.
-            let variables = vec!["loopback_bowout=false".to_owned()];
+            let mut variables = vec!["loopback_bowout=false".to_owned()];
+            if !turn.facts.variable(LIMITED).is_empty() {
+                variables.push(format!("{LIMITED}=true"));
+            }
             let caller = Some(unaltered_caller(turn));
             add(
                 &mut ringing.legs,

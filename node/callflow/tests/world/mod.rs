@@ -85,6 +85,7 @@ impl World {
             Wanted::DevicesOf(user) => {
                 self.all("device", |fields| fipple_callflow::user_of(fields) == user)
             }
+            Wanted::Login(name) => self.all("device", |one| one["sip"]["username"] == **name),
             Wanted::Hotdesk(number) => self.all("user", |fields| {
                 fields.get("hotdesk").is_some_and(|one| one["id"] == **number)
             }),

@@ -22,7 +22,7 @@ use serde_json::json;
 
 use super::placing::{NewCall, call_id, place};
 use super::state::{CallState, get};
-use super::steering::PHONE_CONTEXT;
+use super::steering::{PHONE_CONTEXT, limits_of};
 use crate::calls::dry_run::authorize_placed;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
@@ -40,6 +40,7 @@ const URL_MAX_BYTES: usize = 2_048;
 /// An account whose application sends a request.
 pub(super) struct Tenant {
     pub(super) state: Arc<ApiState>,
+    pub(super) caller: Caller,
     pub(super) account: String,
     pub(super) realm: String,
     /// The key that signs requests to its servers; empty for none.
@@ -94,6 +95,7 @@ impl Tenant {
         let view = Account::new(account, &fields);
         Ok(Self {
             state: state.clone(),
+            caller: caller.clone(),
             account: account.to_owned(),
             realm: view.realm().to_owned(),
             api_key_id: key.map(|entry| entry.document.clone()).unwrap_or_default(),
@@ -173,6 +175,7 @@ impl Tenant {
             let request = Request { fields: fields.unwrap_or_default(), api_key_id, ..request };
             Callback::new(request, &occasions).variable(&id)
         }));
+        variables.extend(limits_of(&self.caller));
         variables.push((Staged::VARIABLE.to_owned(), steps.place()));
         // Otherwise the switch would end the loopback, and with it the steps, when they bridge.
         variables.push(("loopback_bowout".to_owned(), "false".to_owned()));

@@ -1,14 +1,17 @@
 //! Gives a call that is up new steps, or ends it.
 
 use axum::http::StatusCode;
+use fipple_callflow::application::LIMITED;
 use fipple_callflow::engine::Fields;
 use fipple_callflow::number::normalized;
 use fipple_control::calls::Calls;
 use fipple_control::switch::scripts::Link;
+use fipple_pbx::accounts::Caller;
 use fipple_pbx::emergency_numbers::may_be_emergency;
 use fipple_pbx::routing::Staged;
 use fipple_protocol::peer::{ChannelCommand, IdempotencyKey};
 
+use super::requests::Tenant;
 use super::state::{CallState, Channel, Switch};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
@@ -35,6 +38,24 @@ pub(crate) async fn spare_emergency(
     }
 }
 
+/// Gives a call that a client is about to move no more rights than that client has.
+pub(crate) async fn pass_on_limits(
+    state: &ApiState,
+    caller: &Caller,
+    (switch, uuid): (&str, &str),
+) -> Result<(), Failure> {
+    if caller.is_limited() {
+        let switch = Switch { state, name: switch.to_owned() };
+        switch.api(format!("uuid_setvar {uuid} {LIMITED} true")).await?;
+    }
+    Ok(())
+}
+
+/// The same for a new call, as its variable.
+pub(crate) fn limits_of(caller: &Caller) -> Option<(String, String)> {
+    caller.is_limited().then(|| (LIMITED.to_owned(), "true".to_owned()))
+}
+
 fn not_in_progress() -> Failure {
     let message = "The call has ended, or its party has not answered yet.";
     Failure::new(StatusCode::CONFLICT, "not_in_progress", message)
@@ -54,9 +75,9 @@ pub(crate) async fn end(state: &ApiState, call: &CallState) -> Result<(), Failur
 }
 
 /// Takes a call out of whatever it does, and runs these steps. Its peer is hung up.
-pub(crate) async fn redirect(
-    state: &ApiState,
-    (account, call): (&str, &CallState),
+pub(super) async fn redirect(
+    Tenant { state, account, caller, .. }: &Tenant,
+    call: &CallState,
     steps: Fields,
     key: Option<IdempotencyKey>,
 ) -> Result<(), Failure> {
@@ -64,6 +85,7 @@ pub(crate) async fn redirect(
         return Err(not_in_progress());
     }
     spare_emergency(state, &call.switch, &call.id).await?;
+    pass_on_limits(state, caller, (&call.switch, &call.id)).await?;
     let country = state.accounts.country(account).await?;
     let (switch, number) =
         (Switch { state, name: call.switch.clone() }, normalized(&call.to, &country));

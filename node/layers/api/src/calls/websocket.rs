@@ -14,7 +14,7 @@ use fipple_base::Error;
 use fipple_base::fair_share::{Share, Who};
 use fipple_control::calls::Calls;
 use fipple_model::Scope;
-use fipple_pbx::accounts::Rights;
+use fipple_pbx::accounts::{Caller, Rights};
 use fipple_pbx::events::{EventId, Filter, LiveEvent, MISSED};
 use fipple_protocol::peer::ChannelCommand;
 use serde::Deserialize;
@@ -246,7 +246,12 @@ impl Client {
             let done = self.state.ask_calls(run).await.map_err(|refusal| refusal.to_string())?;
             return Ok(json!({ "result": done.result }));
         }
-        let done = control_channel(&self.state, account, &uuid, &said.data.command).await;
+        let caller = match self.state.admin_key.matches(said.auth_token.as_bytes()) {
+            true => Ok(Caller::Operator),
+            false => self.state.accounts.authenticate(&said.auth_token).await,
+        };
+        let sender = (&caller.map_err(|error| error.to_string())?, &**account);
+        let done = control_channel(&self.state, sender, &uuid, &said.data.command).await;
         done.map(|()| json!({})).map_err(|failure| failure.message)
     }
 

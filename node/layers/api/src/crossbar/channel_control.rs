@@ -5,12 +5,12 @@ use fipple_control::calls::Calls;
 use fipple_control::switch::commands::word;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Fields, view};
-use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
-use crate::applications::steering::{PHONE_CONTEXT, spare_emergency};
+use crate::applications::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
 use crate::calls::dry_run::authorize_transfer;
 #[cfg(feature = "server")]
 use crate::calls::streams::{self, Afterwards};
@@ -60,7 +60,7 @@ pub(super) async fn channel(
 /// `module`, below another `data`.
 pub(crate) async fn control_channel(
     state: &ApiState,
-    account: &str,
+    (caller, account): (&Caller, &str),
     uuid: &str,
     fields: &Fields,
 ) -> Result<(), Failure> {
@@ -99,6 +99,7 @@ pub(crate) async fn control_channel(
     let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
     if let ChannelCommand::Transfer { extension, .. } = &command {
         word("extension", extension)?;
+        pass_on_limits(state, caller, (&own.switch, &uuid)).await?;
         if let Ok(leg) = channel(state, account, &uuid).await {
             prepare_transfer(state, account, leg, extension).await?;
         }

@@ -16,6 +16,7 @@ use super::channel_control::{channel, control_channel};
 use super::registrations::{Devices, devices};
 use crate::accounts::request::AccountRequest;
 use crate::applications::placing::{self, NewCall, call_id};
+use crate::applications::steering::limits_of;
 use crate::calls::dry_run::authorize_call;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
@@ -193,7 +194,7 @@ pub(crate) fn places_in(answer: &str) -> impl Iterator<Item = (&str, &str)> {
 /// `POST` and `PUT` on a channel.
 async fn control(request: AccountRequest) -> Result<Response, Failure> {
     let (state, fields) = (&request.state, request.fields()?);
-    control_channel(state, request.account(), uuid(&request), &fields).await?;
+    control_channel(state, (request.caller()?, request.account()), uuid(&request), &fields).await?;
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
@@ -244,8 +245,11 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
 /// Starts a call. GET responds at once, other methods when the first phone is answered.
 pub(super) async fn start_call(
     request: &AccountRequest,
-    originate: OriginateCommand,
+    mut originate: OriginateCommand,
 ) -> Result<Response, Failure> {
+    if let Some(dials) = &mut originate.dials {
+        dials.variables.extend(limits_of(request.caller()?));
+    }
     let state = request.state.clone();
     let (account, id) = (request.account().to_owned(), call_id(&state, request.account(), None)?);
     // If several phones ring, each channel has an ID of its own.

@@ -12,7 +12,8 @@ use super::variables::{
 const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// What the second leg of a loopback channel gets from the first.
-const LOOPBACK_VARIABLES: &str = ",media_mix_inbound_outbound_codecs=true,export_vars=media_mix_inbound_outbound_codecs,\
+const LOOPBACK_VARIABLES: &str = ",media_mix_inbound_outbound_codecs=true,\
+     export_vars='media_mix_inbound_outbound_codecs\\,fipple_app_vars',\
      loopback_export='fipple_account\\,fipple_device\\,export_vars\\,\
      media_mix_inbound_outbound_codecs'";
 

@@ -37,6 +37,7 @@ pub use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
+use fipple_callflow::application::LIMITED;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::{
     Account, Application, Cursor, Decision, Facts, Fields, Interruption, Node, Outcome, Program,
@@ -245,6 +246,14 @@ impl Router {
                 let (account, number) = (&program.account.id, &denial.number);
                 tracing::info!(call = facts.call, account, number, "call refused: {denial}");
                 result.denial = format!("{number} {denial}");
+            }
+            if writes.iter().any(|it| !it.is_new) && call.switch.variable(LIMITED).await?.is_some()
+            {
+                tracing::info!(
+                    call = facts.call,
+                    "a limited API key's call cannot change settings"
+                );
+                return Ok(hang_up(&cursor, "CALL_REJECTED"));
             }
             for write in writes {
                 match self.write(&program.account.id, write).await {

@@ -156,7 +156,7 @@ pub(super) async fn update(asked: Asked) -> Result<Response, Failure> {
         None => {
             let tenant = asked.tenant().await?;
             tenant.check_members()?;
-            asked.steps(&tenant).await?
+            asked.steps(&tenant).await?.map(|steps| (tenant, steps))
         }
     };
     asked.form.finish()?;
@@ -165,9 +165,7 @@ pub(super) async fn update(asked: Asked) -> Result<Response, Failure> {
     }
     let mut call = asked.call().await?;
     match steps {
-        Some(steps) => {
-            steering::redirect(state, (&asked.account, &call), steps, asked.key()?).await?
-        }
+        Some((tenant, steps)) => steering::redirect(&tenant, &call, steps, asked.key()?).await?,
         // Voice agents expect this if the caller has hung up first.
         None if !call.is_up() => {
             return Err(Rejection::Unknown("such call in progress".into()).into());
