@@ -25,6 +25,9 @@ const FOR_ALL: &str = "webhooks";
 /// not in the account, because resellers can write that.
 const FOR_ONE: &str = "allowed.";
 
+/// In an account's list, this stands for every port of an address.
+const ANY_PORT: u16 = 0;
+
 /// For whom the node connects.
 #[derive(Clone, Copy, Debug)]
 pub enum Purpose<'a> {
@@ -101,7 +104,8 @@ pub async fn permitted(
         let own = allowed(documents, account).await?;
         addresses.retain(|address| {
             let ip = address.ip();
-            is_public(ip) || own.contains(address) || networks.iter().any(|it| it.contains(ip))
+            let is_own = own.contains(address) || own.contains(&SocketAddr::new(ip, ANY_PORT));
+            is_public(ip) || is_own || networks.iter().any(|it| it.contains(ip))
         });
     }
     Ok(addresses)
