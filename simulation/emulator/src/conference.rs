@@ -9,6 +9,7 @@ use crate::applications::media::duration_of;
 use crate::channel::{Doing, Uuid};
 use crate::custom::{Contents, Origin};
 use crate::fire::Extra;
+use crate::party::Note;
 use crate::switch::{Switch, Timer};
 use crate::time::Time;
 
@@ -101,6 +102,8 @@ impl Switch {
         room.members.insert(number, member);
         let origin = ("conference_member.c", "conference_member_add", "962");
         self.tell_member(name, number, &Deed { origin, action: "add-member", more: &[] });
+        self.introduce_members(name, uuid);
+        self.tell_parties_in(name, uuid, Note::Meets);
         self.turn_conference_at(name, now + FLOOR_LAG);
         Started::Runs(Doing::Conference { name: name.to_owned(), member: number }, None)
     }
@@ -145,6 +148,7 @@ impl Switch {
         let last = room.members.is_empty();
         let origin = ("conference_member.c", "conference_member_del", "1355");
         self.tell_gone(name, number, &member, &Deed { origin, action: "del-member", more: &[] });
+        self.tell_parties_in(name, &member.uuid, Note::Parts);
         if last {
             self.end_conference(name);
         } else {

@@ -52,6 +52,9 @@ pub struct Config {
     /// What dialled phones do from the beginning, by the patterns of their numbers or addresses:
     /// those that were set last count first, and before `destinations` and `scripts`.
     pub habits: Vec<(String, Vec<Step>)>,
+    /// What parties behind the gateways of trunks do, unless they have habits. With `None`, those
+    /// gateways never start, though calls pass them.
+    pub pstn: Option<Vec<Step>>,
     /// What dialled phones say they are, by the patterns of their destinations; the others are bare
     /// testers.
     pub user_agents: Vec<(String, String)>,
@@ -163,6 +166,7 @@ impl Default for Config {
             },
             scripts: Vec::new(),
             habits: Vec::new(),
+            pstn: None,
             user_agents: Vec::new(),
             directory: Vec::new(),
             bindings: Vec::new(),

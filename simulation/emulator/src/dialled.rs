@@ -9,6 +9,7 @@ use crate::config::Answer;
 use crate::dial_string::{DialLeg, value_of};
 use crate::far_end::{Act, Script, Step, steps_of, unanswered};
 use crate::ledger::HungUpBy;
+use crate::party::Note;
 use crate::sip;
 use crate::switch::{Switch, Timer};
 
@@ -32,7 +33,12 @@ impl Switch {
         if let Some(at) = gives_up_at {
             self.arm(at, Timer::Attempt(attempt));
         }
-        let mut steps = self.steps_of_callee(uuid);
+        let originator = match self.attempts.purpose(attempt) {
+            Some(DialPurpose::Bridge { originator }) => Some(originator.clone()),
+            _ => None,
+        };
+        let of_party = self.tell_parties_of_dial(uuid, originator.as_ref());
+        let mut steps = of_party.unwrap_or_else(|| self.steps_of_callee(uuid));
         if let Some(first) = steps.first_mut() {
             first.after += Duration::from_secs(delay);
         }
@@ -50,7 +56,8 @@ impl Switch {
         if self.vanished.contains(address) || habits.is_some_and(<[Step]>::is_empty) {
             return unanswered(self.profile_of(uuid).reply_timeout());
         }
-        if let Some(steps) = habits {
+        let is_outside = channel.variables.get("sip_gateway_name").is_some();
+        if let Some(steps) = habits.or(self.config.pstn.as_deref().filter(|_| is_outside)) {
             return steps.to_vec();
         }
         let mut steps = match (channel.endpoint, self.config.answer_of(destination, address)) {
@@ -100,6 +107,7 @@ impl Switch {
             let cause = Cause::named("DESTINATION_OUT_OF_ORDER");
             return self.hang_up(uuid, cause, HungUpBy::Switch);
         }
+        self.tell_party(uuid, || Note::Hears(file));
         self.modify(uuid, |channel| {
             if let Some(dialling) = &mut channel.dialling {
                 dialling.key = Some(key);

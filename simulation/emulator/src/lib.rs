@@ -45,6 +45,7 @@ mod outbox;
 mod pattern;
 mod permissions;
 mod profile;
+mod pstn;
 mod records;
 mod redirect;
 mod refer;
@@ -75,6 +76,7 @@ pub mod ledger;
 pub mod limits;
 #[cfg(feature = "measure")]
 pub mod measure;
+pub mod party;
 pub mod random;
 pub mod registrar;
 pub mod server;

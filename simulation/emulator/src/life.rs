@@ -310,6 +310,7 @@ impl Switch {
         });
         self.answer_other_half(uuid);
         self.ledger.answered(uuid, self.now);
+        self.tell_parties_of_answer(uuid);
         self.fire_channel(uuid, "CHANNEL_ANSWER", &[], &[]);
         self.set_call_state(uuid, CallState::Active);
         let Some(channel) = self.channels.get_mut(uuid) else { return };
@@ -364,6 +365,7 @@ impl Switch {
         channel.answer_state = "hangup";
         channel.next_state = State::Hangup;
         self.ledger.hung_up(uuid, cause.name(), by);
+        self.tell_parties_of_hangup(uuid, cause.name(), by);
         self.tell_partner_why(partner.as_ref(), why, cause);
         if let Some(partner) = partner.filter(|_| has_refused) {
             for (name, value) in refusal {

@@ -284,6 +284,8 @@ impl Switch {
         self.scripts = Default::default();
         self.config.globals.clone_from(&self.configured_globals);
         self.restart_tie_lines();
+        self.gateways.clear();
+        self.start_gateways(None);
         self.forget_timers();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
         // The startup-script that `fipple switch install` adds to lua.conf.xml.

@@ -26,6 +26,7 @@ pub use crate::ledger::{LEDGER_ENDED_CALLS_MAX, LEDGER_EXECUTIONS_MAX};
 pub use crate::lua::command::SCRIPT_DEPTH_MAX;
 pub use crate::lua::state::{SCRIPT_INSTRUCTIONS_MAX, SCRIPT_MEMORY_MAX_BYTES};
 pub use crate::lua::{SCRIPT_SLEEP_MAX, SCRIPT_STATES_IDLE_MAX};
+pub use crate::party::PARTY_NOTES_MAX;
 pub use crate::registrar::REGISTRATIONS_MAX;
 pub use crate::schedule::TASKS_MAX;
 pub use crate::scope::VARIABLES_MAX;

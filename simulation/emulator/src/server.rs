@@ -40,6 +40,7 @@ pub trait Watcher: Send + 'static {
 
 /// What can be asked of the task that owns the switch.
 enum Request {
+    With(Box<dyn FnOnce(&mut Switch) + Send>),
     Watch(Box<dyn Watcher>, oneshot::Sender<()>),
     Connect(Box<dyn Stream>, oneshot::Sender<ConnectionId>),
     Refuse(Box<dyn Stream>, oneshot::Sender<ConnectionId>),
@@ -113,6 +114,19 @@ impl SwitchHandle {
         S: Stream + 'static,
     {
         self.ask(|reply| Request::Refuse(Box::new(stream), reply)).await
+    }
+
+    /// Whether both handles lead to the same switch.
+    pub fn is(&self, other: &Self) -> bool {
+        self.requests.same_channel(&other.requests)
+    }
+
+    /// Does something with the switch at the present time, while nothing else happens to it.
+    pub async fn with<R: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Switch) -> R + Send + 'static,
+    ) -> Result<R, Error> {
+        self.ask(|reply| Request::With(Box::new(|switch| drop(reply.send(work(switch)))))).await
     }
 
     /// A call comes in; gives the uuid of its channel.
@@ -291,6 +305,10 @@ impl Server {
         let now = self.now();
         // The requester may be gone; the request is carried out anyway.
         match request {
+            Request::With(work) => {
+                self.switch.on_timeout(now);
+                work(&mut self.switch);
+            }
             Request::Watch(watcher, reply) => {
                 self.switch.keep_journal();
                 self.watcher = Some(watcher);

@@ -26,7 +26,9 @@ use crate::ledger::Ledger;
 use crate::lifecycle::{Life, Paused, Track};
 use crate::login::{Logins, Reply};
 use crate::lua::Scripts;
+use crate::party::Parties;
 use crate::pattern::Patterns;
+use crate::pstn::Gateways;
 use crate::random::Random;
 use crate::registrar::{RegistrationKey, Registrations};
 use crate::schedule::Schedule;
@@ -215,6 +217,8 @@ pub struct Switch {
     pub(crate) is_inline: bool,
     pub(crate) patterns: Patterns,
     pub(crate) tie_lines: TieLines,
+    pub(crate) gateways: Gateways,
+    pub(crate) parties: Parties,
     /// See [`Switch::set_slowness`].
     pub(crate) slowness: u32,
     /// What commands have cost for which nobody has waited yet.
@@ -299,6 +303,8 @@ impl Switch {
             is_inline: false,
             patterns: Patterns::default(),
             tie_lines: TieLines::default(),
+            gateways: Gateways::new(),
+            parties: Parties::default(),
             slowness: 0,
             owed: Duration::ZERO,
             ledger: Ledger::default(),

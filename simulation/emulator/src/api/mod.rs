@@ -108,6 +108,7 @@ impl Switch {
             "hash_dump" if self.config.mod_hash => self.hash.dump(argument),
             "create_uuid" => self.random.uuid(),
             "sofia" => self.api_sofia(argument),
+            "sofia_gateway_data" if self.config.pstn.is_some() => self.api_gateway_data(argument),
             "conference" => self.api_conference(argument),
             "fifo" => self.api_fifo(argument),
             "fifo_member" => self.api_fifo_member(argument),

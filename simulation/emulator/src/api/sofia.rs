@@ -31,7 +31,7 @@ const PROFILE_MEDIA: [(&str, &str); 14] = [
 impl Switch {
     pub(super) fn api_sofia(&mut self, argument: &str) -> String {
         let words: Vec<&str> = argument.split_ascii_whitespace().collect();
-        if let Some(reply) = self.api_tie_lines(&words) {
+        if let Some(reply) = self.api_tie_lines(&words).or_else(|| self.api_gateways(&words)) {
             return reply;
         }
         match words.as_slice() {
@@ -53,6 +53,7 @@ impl Switch {
             }
             ["profile", name, "rescan", ..] => {
                 self.rescan(name);
+                self.start_gateways(None);
                 "Reload XML [Success]\n+OK scan complete\n".into()
             }
             ["recover"] => match self.recover() {

@@ -114,6 +114,11 @@ impl Collection {
         }
     }
 
+    /// Whether its prompt is over, and no key has come yet.
+    pub(crate) fn awaits_first(&self) -> bool {
+        matches!(self.phase, Phase::Waits) && !self.complete && self.collected.is_empty()
+    }
+
     /// Whether keys that come now are its business at once.
     fn listens(&self) -> bool {
         !matches!(self.phase, Phase::Complains(_))
@@ -301,6 +306,11 @@ impl Switch {
         self.digits_for_dialled(&uuid);
         self.digits_for_fifo(&uuid, digits);
         self.make_runnable(&uuid);
+        // A bridge passes them on, and a loopback hands them to its other half.
+        let behind = self.leg_behind(&uuid);
+        if source == "RTP" && behind != uuid {
+            self.receive_digits(&behind, digits, "ENDPOINT");
+        }
         true
     }
 }

@@ -9,6 +9,7 @@ use crate::config::Config;
 use crate::custom::{Contents, Origin};
 use crate::event::EventName;
 use crate::ledger::HungUpBy;
+use crate::party::Note;
 use crate::switch::Switch;
 use crate::time::Time;
 
@@ -21,6 +22,9 @@ const SAMPLES_PER_MS: u64 = 8;
 /// Longest recording of `record` without a limit of its own, in seconds. Its caller may hang up or
 /// be interrupted long before.
 const RECORD_MAX_SECONDS: u64 = 3_600;
+
+/// How many repetitions of a file a party is told about. They come all at once.
+const PARTY_LOOPS_MAX: u32 = 10;
 
 /// What can sit on a channel's sound (a media bug).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -91,6 +95,7 @@ impl Switch {
             return Started::Done(Some("FILE NOT FOUND"));
         }
         let length = duration_of(path, &self.config);
+        self.tell_party(uuid, || Note::Hears(path.to_owned()));
         self.fire_channel(uuid, "PLAYBACK_START", &[], &[("Playback-File-Path", path)]);
         let until = length.filter(|_| !endless).map(|length| self.now + length);
         let length_ms = length.map_or(0, |length| length.as_millis() as u64);
@@ -104,6 +109,9 @@ impl Switch {
         let times = times.parse::<u32>().unwrap_or(1);
         match self.start_playback(uuid, path.trim(), false) {
             Started::Runs(doing, Some(until)) => {
+                for _ in 1..times.min(PARTY_LOOPS_MAX) {
+                    self.tell_party(uuid, || Note::Hears(path.trim().to_owned()));
+                }
                 let once = Duration::from_micros(until.micros_since(self.now));
                 Started::Runs(doing, Some(self.now + once.saturating_mul(times)))
             }
@@ -141,25 +149,24 @@ impl Switch {
     /// `record <path> [<time limit s>] [<silence threshold>] [<silence hits s>]`. The callers of
     /// the emulated switch are silent, so silence hits end it when they are given.
     pub(super) fn start_record(&mut self, uuid: &Uuid, argument: &str) -> Started {
-        let mut words = argument.split_ascii_whitespace();
-        let path = words.next().unwrap_or_default();
+        let path = argument.split_ascii_whitespace().next().unwrap_or_default();
         if self.cannot_record(uuid, path) {
             return Started::Done(None);
         }
-        let mut number =
-            || words.next().and_then(|word| word.parse::<u64>().ok()).filter(|&number| number > 0);
-        let limit = number().unwrap_or(RECORD_MAX_SECONDS);
-        let silence = number().and_then(|_| number()).unwrap_or(limit);
+        let (limit, silence) = record_limits(argument);
         let origin = ("switch_ivr_play_say.c", "switch_ivr_record_file_event", "770");
         self.tell_record(uuid, "RECORD_START", origin, &[("Record-File-Path", path)]);
-        let until = self.now + Duration::from_secs(limit.min(silence));
+        let until = self.now + limit.min(silence);
         Started::Runs(Doing::Record { path: path.to_owned(), since: self.now }, Some(until))
     }
 
     pub(super) fn end_record(&mut self, uuid: &Uuid, path: &str, since: Time) {
-        self.disk.write(path, recording(path));
         let recorded_ms = self.now.micros_since(since) / 1000;
         let samples = recorded_ms * SAMPLES_PER_MS;
+        let file =
+            if self.party_at(uuid).is_some() { tone(samples) } else { recording(path).into() };
+        self.disk.write(path, file);
+        self.tell_party(uuid, || Note::Recorded(Duration::from_millis(recorded_ms)));
         let size = file_size_bytes(samples).to_string();
         for (name, value) in [
             ("silence_hits_exhausted", "false"),
@@ -252,6 +259,28 @@ fn recording(path: &str) -> String {
     let end = path.len().saturating_sub(60);
     let text = path.get(end..).unwrap_or_default();
     format!("RIFF@\0\0\0WAVE{text:<60}")
+}
+
+/// The longest time of a `record` with this argument, and the silence that ends it.
+pub(crate) fn record_limits(argument: &str) -> (Duration, Duration) {
+    let mut words = argument.split_ascii_whitespace().skip(1);
+    let mut number =
+        || words.next().and_then(|word| word.parse::<u64>().ok()).filter(|&number| number > 0);
+    let limit = number().unwrap_or(RECORD_MAX_SECONDS);
+    let silence = number().and_then(|_| number()).unwrap_or(limit);
+    (Duration::from_secs(limit), Duration::from_secs(silence))
+}
+
+/// A party's recording, which an application may download and play: a square wave of 400 Hz.
+fn tone(samples: u64) -> Vec<u8> {
+    let bytes = (samples * 2) as u32;
+    let format = b"WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x80\x3e\0\0\x02\0\x10\0data";
+    let mut file =
+        [&b"RIFF"[..], &(bytes + 36).to_le_bytes(), format, &bytes.to_le_bytes()].concat();
+    file.extend(
+        (0..samples).flat_map(|at| if at % 20 < 10 { 2_000_i16 } else { -2_000 }.to_le_bytes()),
+    );
+    file
 }
 
 /// A WAV file: 44 bytes of header and two bytes a sample.

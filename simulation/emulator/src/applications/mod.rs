@@ -21,6 +21,7 @@ use crate::cause::Cause;
 use crate::channel::{Channel, CommandAction, Doing, Frame, PrivateCommand, Uuid};
 use crate::dialplan::Action;
 use crate::ledger::{Execution, HungUpBy};
+use crate::party::Note;
 use crate::scope;
 use crate::switch::{ConnectionId, Switch};
 use crate::time::Time;
@@ -168,6 +169,7 @@ impl Switch {
         connection: Option<ConnectionId>,
     ) {
         self.counts.executions += 1;
+        self.tell_party(uuid, || Note::Runs(action.application.clone(), action.argument.clone()));
         self.note_step_run(uuid, &action.application, application_uuid);
         self.ledger.started(
             uuid,
