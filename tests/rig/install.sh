@@ -58,6 +58,10 @@ install_for() {
             XDG_CACHE_HOME=$cache "$repository/deploy/speech/serve" --download-only ||
                 echo "The tests of deploy/speech will be skipped." >&2
             ;;
+        sandbox)
+            # shellcheck disable=SC2046 # One package on each line.
+            pip_install "$1" $(cat "$repository/docs/examples/twilio/requirements.txt")
+            ;;
         rabbitmq) pip_install "$1" 'pika==1.*' ;;
         numbering)
             pip_install "$1" 'mypy==1.*' \
@@ -78,6 +82,8 @@ install_all() {
     apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
         curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
         kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark
-    for name in base numbering rabbitmq openapi bots storage speech; do install_for $name; done
+    for name in base numbering rabbitmq sandbox openapi bots storage speech; do
+        install_for $name
+    done
     bash "$repository/tests/console/run" install
 }

@@ -124,6 +124,21 @@ impl Language {
             .map(|(name, _)| *name)
     }
 
+    /// What a stock file such as `digits/4.wav` says; none if no prompt has it.
+    pub fn stock_text(file: &str) -> Option<String> {
+        let name = file.strip_suffix(".wav")?;
+        let letter = name.strip_prefix("ascii/").and_then(|code| code.parse::<u8>().ok());
+        if let Some(letter) = letter.filter(u8::is_ascii_alphabetic) {
+            return Some(char::from(letter.to_ascii_uppercase()).into());
+        }
+        let mark = format!("<{name}>");
+        let forms = Self::english().entries.values().flat_map(|entry| &entry.forms);
+        let before = forms.filter_map(|form| form.text.split_once(&mark)).map(|(before, _)| before);
+        let texts = before.filter_map(|before| before.rsplit(['>', '}', '[']).next());
+        // Where a word ends a sentence, it has a period.
+        texts.map(str::trim).filter(|it| !it.is_empty()).min_by_key(|it| it.len()).map(Into::into)
+    }
+
     /// Whether an account's media can replace this entry.
     fn is_replaceable(&self, name: &str) -> bool {
         self.entries.get(name).is_some_and(|entry| ["prompts", "parts"].contains(&entry.section))

@@ -8,6 +8,7 @@
 
 pub mod accounts;
 pub mod ancestors;
+pub mod captions;
 pub mod carriers;
 pub mod catalog;
 pub mod changes;

@@ -5,9 +5,11 @@ use std::time::Duration;
 use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::{Error, InboundCall, SwitchHandle};
 use futures_util::future::try_join_all;
+use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::office::{Employee, MAIN_NUMBER, direct_number};
+use super::nodes::{NodeStatus, running};
+use super::office::{Employee, MAIN_NUMBER, Office, direct_number};
 
 const CUSTOMERS: [&str; 7] = [
     "Olivia Grant",
@@ -69,14 +71,24 @@ pub(super) async fn register(switch: &SwitchHandle, staff: &[Employee]) -> Resul
     try_join_all(all).await.map(drop)
 }
 
-/// Repeats the schedule, and renews the registrations, until the switch stops.
-pub(super) async fn keep_calling(switch: SwitchHandle, staff: Vec<Employee>) {
+/// Repeats the schedule, and renews the registrations, until the switch stops. Nobody calls without
+/// the nodes and the ID of an `account`, or while it has an application.
+pub(super) async fn keep_calling(
+    switch: SwitchHandle,
+    staff: Vec<Employee>,
+    account: Option<(watch::Receiver<Vec<NodeStatus>>, String)>,
+) {
     let mut customers = CUSTOMERS.into_iter().zip(141..).cycle();
     loop {
         for ((call, length_s, pause_s), (name, line)) in SCHEDULE.into_iter().zip(&mut customers) {
             let customer = (name, &*format!("+14155550{line}"));
-            // The visitor can change the office, so a call that it refuses is no fault.
-            let _refused = place(&switch, &staff, call, customer, length_s).await;
+            if let Some((nodes, account)) = &account
+                && let Some(node) = running(nodes).first()
+                && matches!(Office::has_application(&node.client, account).await, Ok(false))
+            {
+                // The visitor can change the office, so a call that it refuses is no fault.
+                let _refused = place(&switch, &staff, call, customer, length_s).await;
+            }
             sleep(Duration::from_secs(pause_s)).await;
         }
         if register(&switch, &staff).await.is_err() {

@@ -151,7 +151,9 @@ pub(super) async fn kill(
     nodes: &mut Nodes,
     traffic: &mut Traffic,
 ) -> Result<(), Error> {
-    let view = ClusterView::of(nodes).await?;
+    // A scripted call has chosen this moment, so ask the cluster only if there are test calls.
+    let is_idle = traffic.under_way() == 0;
+    let view = if is_idle { ClusterView::default() } else { ClusterView::of(nodes).await? };
     let calls_of =
         |node: &&str| view.owned_by(node).iter().filter(|uuid| traffic.has(uuid)).count();
     let busiest = nodes.alive().map(|node| node.name.as_str()).max_by_key(calls_of);

@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use fipple_cluster::net::{Host, Listener};
 use fipple_emulator::dialplan::{Action, Dialplan};
+use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::ledger::CallRecord;
 use fipple_emulator::{
     Binding, Config, Connecting, Connector, Counts, InboundCall, Stream, SwitchHandle, Time,
     serve_with,
 };
+use fipple_pbx::captions::CAPTIONS;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -21,6 +23,12 @@ const FLOW: &str = "welcome";
 /// How long a directory lookup may take. The usual 2 s are short for a debug build on a busy
 /// machine, and the switch has no second address to try.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long each prompt plays. Tests should not wait for speech that nobody hears.
+const PLAYBACK: Duration = Duration::from_millis(500);
+
+/// What a number behind the trunk does without a script, each after so many milliseconds.
+const PSTN_PARTY: [(u64, Act); 3] = [(50, Act::Rings), (500, Act::Answers), (3_000, Act::HangsUp)];
 
 /// An emulated switch, which stops when this is dropped.
 pub(super) struct EmulatedSwitch {
@@ -42,13 +50,18 @@ impl EmulatedSwitch {
     ) -> Result<Self, Error> {
         let name = format!("switch-{number}");
         let binding = Binding::new(directory.to_string(), &name, Config::default().password);
-        let config = Config {
+        let mut config = Config {
             switch_name: name.clone(),
             wall_clock_at_start_micros: host.clock.unix_ms() * 1000,
             dialplan: dialplan(),
             panics_on_lua_error: false,
+            default_playback: PLAYBACK,
+            pstn: Some(
+                PSTN_PARTY.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).into(),
+            ),
             ..Config::with_phones(vec![Binding { timeout: LOOKUP_TIMEOUT, ..binding }])
         };
+        config.globals.push(("tts_engine".into(), CAPTIONS.into()));
         let listen = || Error::io(format!("open a port for the emulated {name}"));
         let listener =
             host.network.listen_tcp((Ipv4Addr::LOCALHOST, 0).into()).await.map_err(listen())?;

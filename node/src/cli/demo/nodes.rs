@@ -50,12 +50,39 @@ pub(super) enum NodeState {
 /// What the console knows of a node.
 #[derive(Clone, Serialize)]
 pub(super) struct NodeStatus {
-    name: String,
+    pub(super) name: String,
     pub(super) state: NodeState,
     #[serde(skip)]
-    pub(super) api: SocketAddr,
+    pub(super) client: Client,
     #[serde(skip)]
-    pub(super) started_at: Instant,
+    started_at: Instant,
+}
+
+/// The nodes that are running, the oldest first: a restarted one may still be catching up.
+pub(super) fn running(nodes: &watch::Receiver<Vec<NodeStatus>>) -> Vec<NodeStatus> {
+    let mut nodes = nodes.borrow().clone();
+    nodes.retain(|node| node.state == NodeState::Running);
+    nodes.sort_by_key(|node| node.started_at);
+    nodes
+}
+
+/// Waits until every running node has the document at this REST path.
+pub(super) async fn replicate(
+    nodes: &watch::Receiver<Vec<NodeStatus>>,
+    path: &str,
+) -> Result<(), Error> {
+    let give_up_at = Instant::now() + DEMO_START_TIMEOUT;
+    'again: loop {
+        for NodeStatus { name, client, .. } in running(nodes) {
+            let Err(error) = client.get(path).await else { continue };
+            if Instant::now() > give_up_at {
+                return Err(Error::Demo(format!("the office has not reached {name}: {error}")));
+            }
+            sleep(START_POLL).await;
+            continue 'again;
+        }
+        return Ok(());
+    }
 }
 
 /// One node process.
@@ -160,7 +187,7 @@ impl Nodes {
         let statuses = self.all.iter().map(|node| NodeStatus {
             name: node.name.clone(),
             state: node.state,
-            api: node.client.address().0,
+            client: node.client.clone(),
             started_at: node.started_at,
         });
         self.statuses.send_replace(statuses.collect());

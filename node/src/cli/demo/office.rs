@@ -4,10 +4,15 @@ use std::time::Duration;
 
 use fipple_emulator::far_end::{Act, Step};
 use fipple_emulator::registrar::Phone;
+use fipple_pbx::carriers::ADDRESSES;
+use fipple_rest::account::GatewayState;
+use fipple_store::documents::database_of;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Map, Value, json};
+use tokio::time::{Instant, sleep};
 
+use super::show::DEMO_START_TIMEOUT;
 use crate::Error;
 use crate::cli::terminal::client::Client;
 
@@ -19,6 +24,15 @@ pub(super) const CALL_MAX: Duration = Duration::from_secs(600);
 
 /// Long enough for a visitor to kill a node before pressing a digit.
 const IVR_TIMEOUT_MS: u32 = 30_000;
+
+/// The carrier's server. Only the console's trunk test sends anything there, so it is on loopback.
+const CARRIER: &str = "127.0.0.2";
+
+/// How often the demo asks whether the trunk is up.
+const TRUNK_POLL: Duration = Duration::from_millis(100);
+
+/// The modules that hand a call to an application.
+const APPLICATION_MODULES: [&str; 3] = ["pivot", "stream", "listen"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Team {
@@ -41,6 +55,8 @@ const STAFF: [(u16, &str, &str, Team, Option<u64>); 8] = [
 
 /// The company, once its documents are written.
 pub(super) struct Office {
+    pub(super) account_id: String,
+    pub(super) key: ApiKey,
     pub(super) staff: Vec<Employee>,
     /// The REST path of the document that was written last.
     pub(super) last_document: String,
@@ -55,8 +71,19 @@ pub(super) struct Employee {
 }
 
 #[derive(Deserialize)]
-struct Created {
-    id: String,
+pub(super) struct Created {
+    pub(super) id: String,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ApiKey {
+    pub(super) id: String,
+    pub(super) api_key: String,
+}
+
+#[derive(Deserialize)]
+struct ListedCallflow {
+    modules: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -100,12 +127,42 @@ impl Office {
         });
         let Created { id } = parse(client.put("/v2/accounts", account).await?)?;
         let mut account = Account { client, path: format!("/v2/accounts/{id}"), staff: Vec::new() };
+        // First, because the switches take a second to start it.
+        account.add_trunk(&id).await?;
+        let loopback = json!({ "addresses": ["127.0.0.1:0", "[::1]:0"] });
+        client.post(&format!("{}/allowed_addresses", account.path), loopback).await?;
+        let key = parse(account.put("api_keys", json!({ "name": "Sandbox" })).await?)?;
         account.add_staff().await?;
         let alerted: Vec<_> = account.team(Team::Other).collect();
         client.patch(&account.path, json!({ "emergency_alerts": { "users": alerted } })).await?;
         let callflow = account.add_main_number().await?;
         let last_document = format!("{}/callflows/{callflow}", account.path);
-        Ok(Self { staff: account.staff, last_document })
+        Ok(Self { account_id: id, key, staff: account.staff, last_document })
+    }
+
+    /// Waits until every switch can call out.
+    pub(super) async fn wait_for_trunk(client: &Client, account: &str) -> Result<(), Error> {
+        let give_up_at = Instant::now() + DEMO_START_TIMEOUT;
+        loop {
+            let states = client.get(&format!("/v2/accounts/{account}/resources/status")).await?;
+            match parse::<Vec<GatewayState>>(states)?.into_iter().find(|it| it.state != "up") {
+                None => return Ok(()),
+                Some(GatewayState { state, why, .. }) if Instant::now() > give_up_at => {
+                    let why = why.unwrap_or_default();
+                    return Err(Error::Demo(format!("the office's trunk is {state}: {why}")));
+                }
+                Some(_) => sleep(TRUNK_POLL).await,
+            }
+        }
+    }
+
+    /// Whether a call could reach somebody's application, or its webhook.
+    pub(super) async fn has_application(client: &Client, account: &str) -> Result<bool, Error> {
+        let list = async |what| client.get(&format!("/v2/accounts/{account}/{what}")).await;
+        let callflows: Vec<ListedCallflow> = parse(list("callflows?paginate=false").await?)?;
+        let mut modules = callflows.iter().flat_map(|callflow| &callflow.modules);
+        Ok(modules.any(|module| APPLICATION_MODULES.contains(&module.as_str()))
+            || !parse::<Vec<IgnoredAny>>(list("webhooks").await?)?.is_empty())
     }
 }
 
@@ -128,6 +185,18 @@ impl Account<'_> {
 
     fn team(&self, team: Team) -> impl Iterator<Item = &String> {
         self.staff.iter().filter(move |one| one.team == team).map(|one| &one.id)
+    }
+
+    /// An IP-authenticated trunk, and the callflow that sends outbound calls there.
+    async fn add_trunk(&self, account: &str) -> Result<(), Error> {
+        let gateway = json!({ "server": CARRIER, "register": false });
+        let trunk = json!({ "name": "Emulated PSTN", "gateways": [gateway], "switches": [] });
+        let trunk = self.create("resources", trunk).await?;
+        let document = format!("/v2/databases/{}/documents/{trunk}", database_of(account));
+        self.client.patch(&document, json!({ ADDRESSES: [CARRIER] })).await?;
+        let flow = json!({ "module": "resources", "data": {} });
+        let outside = json!({ "name": "Outside", "numbers": ["no_match"], "flow": flow });
+        self.create("callflows", outside).await.map(drop)
     }
 
     async fn add_staff(&mut self) -> Result<(), Error> {

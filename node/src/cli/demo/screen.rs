@@ -19,6 +19,8 @@ use crate::cli::terminal::table::{Table, or_dash};
 pub(super) struct Screen {
     /// Standard output may be reserved for JSON.
     to_stderr: bool,
+    /// A scripted call prints only its transcript.
+    is_muted: bool,
     /// Whether it can update the table in place.
     redraws: bool,
     /// Height of the last table.
@@ -45,11 +47,17 @@ impl Screen {
     pub(super) fn new(json: bool) -> Self {
         Self {
             to_stderr: json,
+            is_muted: false,
             redraws: !json && io::stdout().is_terminal(),
             lines: 0,
             last_events: 0,
             kills_shown: 0,
         }
+    }
+
+    /// One that prints nothing.
+    pub(super) fn muted() -> Self {
+        Self { is_muted: true, ..Self::new(false) }
     }
 
     /// Prints a line that stays.
@@ -85,6 +93,9 @@ impl Screen {
 
     /// If the output has been closed, the demo still goes on.
     fn write(&self, text: &str) {
+        if self.is_muted {
+            return;
+        }
         let _unseen = if self.to_stderr {
             io::stderr().write_all(text.as_bytes())
         } else {

@@ -10,9 +10,10 @@ use tokio::time::{Instant, MissedTickBehavior, interval, interval_at, sleep};
 use super::console::controls::{Action, Order};
 use super::console::{Console, Port};
 use super::emulated::EmulatedSwitch;
-use super::nodes::{NodeState, Nodes, seed_address};
+use super::nodes::{NodeState, Nodes, replicate, seed_address};
 use super::observe::ClusterView;
-use super::office::{Employee, Office};
+use super::office::{MAIN_NUMBER, Office};
+use super::sandbox::{Access, EnvFile, Sandbox};
 use super::screen::{Moment, Screen, Summary};
 use super::traffic::Traffic;
 use super::{DemoArguments, callers, chaos};
@@ -47,16 +48,16 @@ pub(super) async fn perform(
     stop: &mut StopSignals,
 ) -> Result<Summary, Error> {
     let interrupted = || Error::Demo("interrupted before the cluster was ready".into());
-    let (mut traffic, mut console, staff) = tokio::select! {
+    let Started { mut traffic, mut console, sandbox, office } = tokio::select! {
         biased;
         () = stop.next() => return Err(interrupted()),
         started = start(arguments, nodes, screen) => started?,
     };
     let started_at = Instant::now();
-    let mut office = JoinSet::new();
-    office.spawn(callers::keep_calling(traffic.switches[0].handle.clone(), staff));
+    let env_file = arguments.env_file.as_ref().map(|path| EnvFile::write(path, &sandbox));
+    let env_file = env_file.transpose()?;
     run(arguments, nodes, &mut traffic, &mut console, screen, stop).await?;
-    drop((office, console));
+    drop((env_file, office, console));
     let lasted = started_at.elapsed();
     screen.note("no more new calls; waiting for the active ones to end");
     tokio::select! {
@@ -73,19 +74,49 @@ pub(super) async fn perform(
     Ok(Summary { lasted, nodes: nodes.all.len(), killed: nodes.kills, traffic })
 }
 
+/// Runs the demo without any output for as long as `guest` uses it, and returns the guest's result.
+pub(super) async fn host(
+    arguments: &DemoArguments,
+    nodes: &mut Nodes,
+    stop: &mut StopSignals,
+    guest: impl AsyncFnOnce(Access) -> Result<(), Error>,
+) -> Result<Result<(), Error>, Error> {
+    let (screen, interrupted) = (&mut Screen::muted(), Err(Error::Demo("interrupted".into())));
+    let mut started = tokio::select! {
+        biased;
+        () = stop.next() => return Ok(interrupted),
+        started = start(arguments, nodes, screen) => started?,
+    };
+    let Started { traffic, console, sandbox, .. } = &mut started;
+    tokio::select! {
+        biased;
+        ran = run(arguments, nodes, traffic, console, screen, stop) => ran.map(|()| interrupted),
+        result = guest(sandbox.access()) => Ok(result),
+    }
+}
+
+/// A demo that is ready. Dropping it stops all but the nodes.
+struct Started {
+    traffic: Traffic,
+    console: Console,
+    sandbox: Sandbox,
+    /// Keeps the office busy.
+    office: JoinSet<()>,
+}
+
 /// Starts the switches, then the nodes, and opens the office when the cluster is complete.
 async fn start(
     arguments: &DemoArguments,
     nodes: &mut Nodes,
     screen: &mut Screen,
-) -> Result<(Traffic, Console, Vec<Employee>), Error> {
+) -> Result<Started, Error> {
     let host = nodes.host()?;
     let port = Port::open(&host).await?;
     let mut switches = Vec::new();
     for number in 1..=arguments.switches {
         switches.push(EmulatedSwitch::start(&host, number, port.address).await?);
     }
-    let console = port.serve(&host, nodes, &switches[0]);
+    let console = port.serve(&host, nodes, &switches);
     let flags: Vec<_> =
         switches.iter().map(|switch| format!("{}={}", switch.name, switch.address)).collect();
     screen.note(&format!("emulated switches: {}", flags.join(", ")));
@@ -108,30 +139,24 @@ async fn start(
     ));
     let client = nodes.setup_client()?;
     let link = console.invite(&client).await?;
-    let Office { staff, last_document } = Office::furnish(&client).await?;
-    replicate(nodes, &last_document).await?;
+    let Office { account_id, key, staff, last_document } = Office::furnish(&client).await?;
+    replicate(&nodes.watch(), &last_document).await?;
+    Office::wait_for_trunk(&client, &account_id).await?;
     // Emulated switches cannot call each other.
     let switch = &switches[0];
     callers::register(&switch.handle, &staff).await.map_err(|error| switch.failed(&error))?;
     screen.note(&format!(
         "\nOpen the live office (real nodes, emulated switch, no audio):\n\n    {link}\n"
     ));
-    Ok((Traffic::new(switches), console, staff))
-}
-
-/// Waits until every node has the document at this REST path.
-async fn replicate(nodes: &Nodes, path: &str) -> Result<(), Error> {
-    let give_up_at = Instant::now() + DEMO_START_TIMEOUT;
-    for node in &nodes.all {
-        while let Err(error) = node.client.get(path).await {
-            if Instant::now() > give_up_at {
-                let name = &node.name;
-                return Err(Error::Demo(format!("the office has not reached {name}: {error}")));
-            }
-            sleep(LOOK_EVERY).await;
-        }
-    }
-    Ok(())
+    let (address, did) = (console.address, MAIN_NUMBER.to_owned());
+    let sandbox = Sandbox { address, account_id, api_key: key.api_key, api_key_id: key.id, did };
+    console.stage.sandbox.get_or_init(|| sandbox.clone());
+    let exports = sandbox.exports("    ");
+    screen.note(&format!("To test an application there, see `fipple demo call`:\n\n{exports}"));
+    let mut office = JoinSet::new();
+    let account = arguments.has_traffic().then(|| (nodes.watch(), sandbox.account_id.clone()));
+    office.spawn(callers::keep_calling(switch.handle.clone(), staff, account));
+    Ok(Started { traffic: Traffic::new(switches), console, sandbox, office })
 }
 
 async fn assemble(nodes: &Nodes, switches: usize) -> Result<(), Error> {
@@ -170,8 +195,9 @@ async fn run(
 ) -> Result<(), Error> {
     let started_at = Instant::now();
     let kill_after = arguments.duration.map_or(KILL_AFTER, |duration| duration / 2);
+    let has_traffic = arguments.has_traffic();
     // With a single node there is no other to take over its calls.
-    let kills = !arguments.no_chaos && arguments.nodes > 1;
+    let kills = has_traffic && !arguments.no_chaos && arguments.nodes > 1;
     let end = async {
         match arguments.duration {
             Some(duration) => sleep(duration).await,
@@ -179,7 +205,8 @@ async fn run(
         }
     };
     tokio::pin!(end);
-    let mut next_call = interval(Duration::from_secs_f64(1.0 / arguments.rate));
+    let pause_s = if has_traffic { 1.0 / arguments.rate } else { 1.0 };
+    let mut next_call = interval(Duration::from_secs_f64(pause_s));
     let mut next_look = interval(FOLLOW_EVERY);
     let mut next_picture = interval_at(started_at + DRAW_EVERY, DRAW_EVERY);
     next_look.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -204,7 +231,7 @@ async fn run(
                     }
                 });
             }
-            _ = next_picture.tick() => {
+            _ = next_picture.tick(), if has_traffic => {
                 let view = ClusterView::of(nodes).await;
                 let elapsed = started_at.elapsed();
                 let counts = traffic.counts().await?;
@@ -212,7 +239,7 @@ async fn run(
             }
             _ = next_look.tick() => traffic.follow().await?,
             // Last, because on a slow machine the next call is always due.
-            _ = next_call.tick() => traffic.place_call().await?,
+            _ = next_call.tick(), if has_traffic => traffic.place_call().await?,
         }
     }
 }

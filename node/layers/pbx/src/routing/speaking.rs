@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Router;
 use super::lookups::BEFORE_RINGING_WAIT;
+use crate::captions::Caption;
 use crate::records::steps::Step as Remark;
 use crate::speech::{Destination, Rendered};
 
@@ -92,6 +93,10 @@ impl Router {
             && let Some(own) = speaker(call).await?
             && (own != FLITE || is_english || engine.is_none())
         {
+            if Caption::is_wanted_by(&own) {
+                let caption = Caption::Speech(utterance.text.clone());
+                return Ok((vec![(caption.path(), Fields::new())], None));
+            }
             return Ok(Found::default());
         }
         if let Some(stored) = stored
@@ -125,6 +130,9 @@ impl Router {
             None => Err(message!("this node cannot download audio")),
         };
         match files {
+            Ok(_) if cfg!(feature = "server") && wants_captions(call).await => {
+                (vec![(Caption::Url(without_credentials(url)).path(), Fields::new())], None)
+            }
             Ok(files) => (files.into_iter().map(|file| (file, Fields::new())).collect(), None),
             Err(Message { value: reason, codes }) => {
                 let url = without_credentials(url);
@@ -145,6 +153,10 @@ impl Router {
         let path = stored.and_then(|it| crate::media::path_of_copy(folder, &it.hash));
         Ok(Vec::from_iter(path.map(|path| (path, Fields::new()))))
     }
+}
+
+async fn wants_captions(call: &AccountCall<'_>) -> bool {
+    call.switch.global("tts_engine").await.is_ok_and(|engine| Caption::is_wanted_by(&engine))
 }
 
 /// See [`Wanted::Speaker`].

@@ -1,11 +1,12 @@
 //! The address of the demo's console. It belongs to the demo's own process, so it outlives every
-//! node. Requests under `/demo` are the visitor's `controls`; the `proxy` passes all others to a
-//! running node.
+//! node. Requests under `/demo` are the visitor's `controls`, or scripted calls. The `proxy` passes
+//! all others to a running node.
 
 pub(super) mod controls;
 mod proxy;
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 
 use axum::Router;
 use axum::body::Body;
@@ -28,6 +29,7 @@ use tokio::time::sleep;
 
 use super::emulated::EmulatedSwitch;
 use super::nodes::Nodes;
+use super::scripted::stage::Stage;
 use crate::Error;
 use crate::cli::terminal::client::Client;
 
@@ -47,7 +49,8 @@ pub(super) struct Port {
 pub(super) struct Console {
     /// What the visitor wants done to the nodes.
     pub(super) orders: mpsc::Receiver<Order>,
-    address: SocketAddr,
+    pub(super) address: SocketAddr,
+    pub(super) stage: Arc<Stage>,
     proxy: Proxy,
     _server: JoinSet<()>,
 }
@@ -61,15 +64,18 @@ impl Port {
         Ok(Self { address: listener.local_address().map_err(failed())?, listener })
     }
 
-    /// Starts to serve. The visitor's calls arrive at `switch`.
-    pub(super) fn serve(self, host: &Host, nodes: &Nodes, switch: &EmulatedSwitch) -> Console {
+    /// Starts to serve. The visitor's calls arrive at the first switch.
+    pub(super) fn serve(self, host: &Host, nodes: &Nodes, switches: &[EmulatedSwitch]) -> Console {
         let proxy = Proxy { host: host.clone(), nodes: nodes.watch() };
         // Further orders wait in their connections.
         let (sender, orders) = mpsc::channel(1);
-        let router = controls::router(proxy.clone(), switch.handle.clone(), sender);
+        let switches = Vec::from_iter(switches.iter().map(|switch| switch.handle.clone()));
+        let controls = controls::router(proxy.clone(), switches[0].clone(), sender.clone());
+        let stage = Stage::new(host.clone(), switches, nodes.watch(), sender);
+        let router = controls.merge(stage.clone().router());
         let mut server = JoinSet::new();
         server.spawn(accept(self.listener, router));
-        Console { orders, address: self.address, proxy, _server: server }
+        Console { orders, address: self.address, stage, proxy, _server: server }
     }
 }
 

@@ -10,7 +10,7 @@ use fipple_cluster::net::Host;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::cli::demo::nodes::{NodeState, NodeStatus};
+use crate::cli::demo::nodes::{NodeStatus, running};
 use crate::cli::terminal::client::CLIENT_ANSWER_TIMEOUT;
 
 #[derive(Clone)]
@@ -20,14 +20,10 @@ pub(super) struct Proxy {
 }
 
 impl Proxy {
-    /// Prefers the node that has run longest, because a restarted one may still be catching up.
     pub(super) async fn forward(&self, request: Request) -> Response {
-        let mut nodes = self.nodes.borrow().clone();
-        nodes.retain(|node| node.state == NodeState::Running);
-        nodes.sort_by_key(|node| node.started_at);
         let (head, mut body) = request.into_parts();
-        for node in nodes {
-            let Ok(stream) = self.host.network.connect_tcp(node.api).await else { continue };
+        for (address, _) in running(&self.nodes).into_iter().map(|node| node.client.address()) {
+            let Ok(stream) = self.host.network.connect_tcp(address).await else { continue };
             let request = Request::from_parts(head.clone(), std::mem::take(&mut body));
             match timeout(CLIENT_ANSWER_TIMEOUT, send_once(stream, request)).await {
                 Ok(Ok(response)) => return response.map(Body::new),
