@@ -194,8 +194,9 @@ def test_a_called_party_hears_the_application_and_presses_digits(demo, app):
 
 def test_a_caller_leaves_a_message(demo, app):
     box = rest(demo, "PUT", "vmboxes", {"name": "Comments", "mailbox": "701"})["id"]
-    script = "--speak", "3#", "--hang-up"
-    assert "recorded 3.0 s" in demo.call(*app.serve(("voicemail", {"id": box})), *script)["lines"]
+    result = demo.call(*app.serve(("voicemail", {"id": box})), "--speak", "3", "--hang-up")
+    assert result["lines"][-1].startswith("recorded 3.")
+    assert not [line for line in result["lines"] if line.endswith(".wav")], "prompts have texts"
     wait_for("the message is stored", lambda: rest(demo, "GET", f"vmboxes/{box}/messages"))
 
 

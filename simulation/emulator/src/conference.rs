@@ -9,7 +9,6 @@ use crate::applications::media::duration_of;
 use crate::channel::{Doing, Uuid};
 use crate::custom::{Contents, Origin};
 use crate::fire::Extra;
-use crate::party::Note;
 use crate::switch::{Switch, Timer};
 use crate::time::Time;
 
@@ -43,6 +42,8 @@ pub(crate) struct Conference {
     pub(crate) members: BTreeMap<u64, Member>,
     pub(crate) floor: Option<u64>,
     pub(crate) locked: bool,
+    /// Its first member had the flag `wait-mod`, and no moderator has joined yet.
+    pub(crate) awaits_moderator: bool,
     /// Files that are recorded, with the moments they began.
     pub(crate) recordings: Vec<(String, Time)>,
     /// Files that are played, with the moments they began and end.
@@ -57,6 +58,9 @@ pub(crate) struct Member {
     pub(crate) uuid: Uuid,
     pub(crate) hears: bool,
     pub(crate) speaks: bool,
+    pub(crate) is_moderator: bool,
+    /// The flag `endconf`: the conference ends when the last such member leaves.
+    pub(crate) ends_conference: bool,
     pub(crate) energy: i64,
     pub(crate) volume_in: i64,
     pub(crate) volume_out: i64,
@@ -74,12 +78,12 @@ pub(crate) struct Deed<'a> {
 }
 
 impl Switch {
-    /// `conference <name>[@<profile>][+flags{mute|deaf}]`
+    /// `conference <name>[@<profile>][+flags{mute|deaf|moderator|endconf|wait-mod}]`
     pub(crate) fn start_conference(&mut self, uuid: &Uuid, argument: &str) -> Started {
         let (room, flags) = argument.split_once('+').unwrap_or((argument, ""));
         let (name, profile) = room.trim().split_once('@').unwrap_or((room.trim(), "default"));
         self.answer(uuid);
-        if name.is_empty() || !self.open_conference(name, profile) {
+        if name.is_empty() || !self.open_conference(name, profile, flags.contains("wait-mod")) {
             return Started::Done(None);
         }
         let now = self.now;
@@ -93,23 +97,26 @@ impl Switch {
             uuid: uuid.clone(),
             hears: !flags.contains("deaf"),
             speaks: !flags.contains("mute"),
+            is_moderator: flags.contains("moderator"),
+            ends_conference: flags.contains("endconf"),
             energy: 100,
             volume_in: 0,
             volume_out: 0,
             joined: now,
             kicked: false,
         };
+        let was_waiting = room.awaits_moderator;
+        room.awaits_moderator &= !member.is_moderator;
         room.members.insert(number, member);
         let origin = ("conference_member.c", "conference_member_add", "962");
         self.tell_member(name, number, &Deed { origin, action: "add-member", more: &[] });
-        self.introduce_members(name, uuid);
-        self.tell_parties_in(name, uuid, Note::Meets);
+        self.tell_parties_of_entry(name, uuid, was_waiting);
         self.turn_conference_at(name, now + FLOOR_LAG);
         Started::Runs(Doing::Conference { name: name.to_owned(), member: number }, None)
     }
 
     /// Makes a conference, unless it is there; `false` if there can be no more.
-    fn open_conference(&mut self, name: &str, profile: &str) -> bool {
+    fn open_conference(&mut self, name: &str, profile: &str, awaits_moderator: bool) -> bool {
         if self.conferences.rooms.contains_key(name) {
             return true;
         }
@@ -126,6 +133,7 @@ impl Switch {
             members: BTreeMap::new(),
             floor: None,
             locked: false,
+            awaits_moderator,
             recordings: Vec::new(),
             playing: Vec::new(),
             turn_at: None,
@@ -146,15 +154,34 @@ impl Switch {
         let Some(room) = self.conferences.rooms.get_mut(name) else { return };
         let Some(member) = room.members.remove(&number) else { return };
         let last = room.members.is_empty();
+        let ends = member.ends_conference && !room.members.values().any(|it| it.ends_conference);
+        let others = Vec::from_iter(room.members.keys().copied().filter(|_| ends));
         let origin = ("conference_member.c", "conference_member_del", "1355");
         self.tell_gone(name, number, &member, &Deed { origin, action: "del-member", more: &[] });
-        self.tell_parties_in(name, &member.uuid, Note::Parts);
+        self.tell_parties_of_exit(name, &member.uuid);
+        for other in others {
+            self.end_membership(name, other);
+        }
         if last {
             self.end_conference(name);
         } else {
             let at = self.now + FLOOR_LAG;
             self.turn_conference_at(name, at);
         }
+    }
+
+    /// Ends a member's application.
+    pub(crate) fn end_membership(&mut self, name: &str, number: u64) {
+        let member = self.conferences.rooms.get(name).and_then(|room| room.members.get(&number));
+        let Some(uuid) = member.map(|member| member.uuid.clone()) else { return };
+        self.modify(&uuid, |channel| {
+            for frame in &mut channel.stack {
+                if let Doing::Conference { member, .. } = frame.doing {
+                    frame.interrupted |= member == number;
+                }
+            }
+        });
+        self.make_runnable(&uuid);
     }
 
     fn end_conference(&mut self, name: &str) {
@@ -387,7 +414,7 @@ fn headers_of_member(number: u64, member: &Member) -> Vec<(String, String)> {
         ("Mute-Detect", "false".into()),
         ("Hold", "false".into()),
         ("Member-ID", number.to_string()),
-        ("Member-Type", "member".into()),
+        ("Member-Type", if member.is_moderator { "moderator" } else { "member" }.into()),
         ("Member-Ghost", "false".into()),
         ("Energy-Level", member.energy.to_string()),
         ("Current-Energy", "0".into()),

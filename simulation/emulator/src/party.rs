@@ -41,6 +41,8 @@ pub enum Note {
     Reaches(String),
     /// That number's leg ends, with this cause.
     Loses(String, &'static str),
+    /// Its conference has only music until a moderator joins.
+    AwaitsModerator,
     /// This number is in its conference, or joins it.
     Meets(String),
     /// This number leaves its conference.
@@ -210,8 +212,11 @@ impl Switch {
     /// The party who hears this leg's applications.
     pub(crate) fn party_at(&self, uuid: &Uuid) -> Option<PartyId> {
         let hears = |leg: &Uuid| self.legs_behind(leg).any(|behind| behind == uuid);
-        let mut all = self.parties.all.iter();
-        all.find(|(_, party)| party.leg.as_ref().is_some_and(hears)).map(|(id, _)| *id)
+        // After a hangup, no bridge leads to the loopback any more.
+        let is_own = |party: &Party| {
+            party.loopback.as_ref() == Some(uuid) || party.leg.as_ref().is_some_and(hears)
+        };
+        self.parties.all.iter().find(|(_, party)| is_own(party)).map(|(id, _)| *id)
     }
 
     /// Tells the party who hears this leg, if there is one.
@@ -277,27 +282,34 @@ impl Switch {
         }
     }
 
-    /// Tells each other member of a conference about this leg, by its far end's number.
-    pub(crate) fn tell_parties_in(&mut self, room: &str, uuid: &Uuid, note: fn(String) -> Note) {
-        for other in self.others_in(room, uuid) {
+    /// A leg has joined a conference. Members meet once the room waits for no moderator.
+    pub(crate) fn tell_parties_of_entry(&mut self, room: &str, uuid: &Uuid, was_waiting: bool) {
+        if self.conferences.rooms.get(room).is_some_and(|room| room.awaits_moderator) {
+            return self.tell_party(uuid, || Note::AwaitsModerator);
+        }
+        let members = self.conferees(room);
+        for one in &members {
+            let is_new = |other: &&Uuid| was_waiting || one == uuid || *other == uuid;
+            for other in members.iter().filter(|other| *other != one).filter(is_new) {
+                let number = self.number_of(other);
+                self.tell_party(one, || Note::Meets(number));
+            }
+        }
+    }
+
+    pub(crate) fn tell_parties_of_exit(&mut self, room: &str, uuid: &Uuid) {
+        for other in self.conferees(room) {
             let number = self.number_of(uuid);
-            self.tell_party(&other, || note(number));
+            self.tell_party(&other, || Note::Parts(number));
         }
     }
 
-    /// Tells a new member who is in its conference.
-    pub(crate) fn introduce_members(&mut self, room: &str, uuid: &Uuid) {
-        for other in self.others_in(room, uuid) {
-            let number = self.number_of(&other);
-            self.tell_party(uuid, || Note::Meets(number));
-        }
-    }
-
-    /// Nobody if the switch has no parties, so that a large conference costs nothing.
-    fn others_in(&self, room: &str, uuid: &Uuid) -> Vec<Uuid> {
+    /// Those who hear each other. Nobody if the switch has no parties, so that a large conference
+    /// costs nothing.
+    fn conferees(&self, room: &str) -> Vec<Uuid> {
         let room = self.conferences.rooms.get(room).filter(|_| !self.parties.all.is_empty());
-        let members = room.into_iter().flat_map(|room| room.members.values());
-        members.map(|member| member.uuid.clone()).filter(|other| other != uuid).collect()
+        let rooms = room.into_iter().filter(|room| !room.awaits_moderator);
+        rooms.flat_map(|room| room.members.values()).map(|member| member.uuid.clone()).collect()
     }
 
     fn number_of(&self, uuid: &Uuid) -> String {

@@ -134,9 +134,15 @@ impl Language {
         let mark = format!("<{name}>");
         let forms = Self::english().entries.values().flat_map(|entry| &entry.forms);
         let before = forms.filter_map(|form| form.text.split_once(&mark)).map(|(before, _)| before);
-        let texts = before.filter_map(|before| before.rsplit(['>', '}', '[']).next());
-        // Where a word ends a sentence, it has a period.
-        texts.map(str::trim).filter(|it| !it.is_empty()).min_by_key(|it| it.len()).map(Into::into)
+        // Values, and parts with files of their own, are not in this file.
+        let part = |name: &str| {
+            let text = Self::english().form(name, 0).map(|form| form.text.clone());
+            Some(text.filter(|text| !text.contains(['<', '{'])).unwrap_or_default())
+        };
+        let texts = before.filter_map(|before| before.rsplit(['>', '[']).next());
+        let texts = texts.map(|text| fill(text, part).trim().to_owned());
+        // The shortest has no period from the end of a sentence.
+        texts.filter(|text| !text.is_empty()).min_by_key(String::len)
     }
 
     /// Whether an account's media can replace this entry.

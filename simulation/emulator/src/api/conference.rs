@@ -138,18 +138,9 @@ impl Switch {
     /// A member that was kicked leaves as its application ends.
     fn end_kicked(&mut self, name: &str, number: u64) {
         let member = self.conferences.rooms.get(name).and_then(|room| room.members.get(&number));
-        let Some(uuid) = member.filter(|member| member.kicked).map(|member| member.uuid.clone())
-        else {
-            return;
-        };
-        self.modify(&uuid, |channel| {
-            for frame in &mut channel.stack {
-                if let crate::channel::Doing::Conference { member, .. } = frame.doing {
-                    frame.interrupted |= member == number;
-                }
-            }
-        });
-        self.make_runnable(&uuid);
+        if member.is_some_and(|member| member.kicked) {
+            self.end_membership(name, number);
+        }
     }
 
     fn end_recordings(&mut self, name: &str, which: &str) -> String {
@@ -409,8 +400,8 @@ fn flags_of(room: &Conference, number: u64, member: &Member) -> [(&'static str, 
         ("has_video", false),
         ("video_bridge", false),
         ("has_floor", room.floor == Some(number)),
-        ("is_moderator", false),
-        ("end_conference", false),
+        ("is_moderator", member.is_moderator),
+        ("end_conference", member.ends_conference),
         ("mandatory_member_end_conference", false),
     ]
 }

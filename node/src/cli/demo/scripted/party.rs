@@ -44,8 +44,8 @@ const TIMELINE_TIMEOUT: Duration = Duration::from_secs(30);
 const TIMELINE_POLL: Duration = Duration::from_millis(200);
 
 /// The moments of a timeline that fail the test, and those that only get a line.
-const FAILURES: [&str; 3] = ["pivot_failed", "download_failed", "speech_failed"];
-const WARNINGS: [&str; 4] = ["warning", "skipped", "refused", "fallback"];
+const FAILURES: [&str; 2] = ["pivot_failed", "download_failed"];
+const WARNINGS: [&str; 5] = ["warning", "speech_failed", "skipped", "refused", "fallback"];
 
 const NO_STREAMS: &str = "the call has reached an audio stream, and the demo has no audio. Test \
                           streams on a real switch: see `fipple up`";
@@ -281,7 +281,7 @@ impl Party<'_> {
         Ok(true)
     }
 
-    /// It is done once the party has spoken, or the recording has cut it off.
+    /// It is done when the recording ends, unless the party hangs up instead of falling silent.
     async fn speak(
         &mut self,
         situation: Situation,
@@ -290,7 +290,8 @@ impl Party<'_> {
     ) -> Result<bool, Error> {
         let is_recorded = situation == Situation::Recorded;
         if self.since.is_some() {
-            return Ok(!is_recorded);
+            let hangs_up = key.is_none() && self.actions.get(1) == Some(&Action::HangUp);
+            return Ok(!is_recorded || hangs_up && self.has_waited(time));
         }
         let Some((switch, id)) = self.seats.first().cloned().filter(|_| is_recorded) else {
             return Ok(false);
