@@ -12,6 +12,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl
 
 import pytest
+
 from rig.installed import FIPPLE, environment
 from rig.sandbox import Party, sandbox
 from rig.waiting import wait_for

@@ -1,5 +1,6 @@
 """The Twilio examples and the tutorial of the manual, with and without a killed node."""
 
+import base64
 import contextlib
 import os
 import re
@@ -8,9 +9,12 @@ import subprocess
 import sys
 import urllib.error
 import urllib.request
+import wave
+from functools import partial
 from pathlib import Path
 
 import pytest
+
 from rig.installed import FIPPLE, REPOSITORY, environment
 from rig.sandbox import sandbox
 from rig.waiting import wait_for
@@ -124,7 +128,14 @@ def test_survey(demo, apps, kill):
     result = demo.call(apps["survey"].url, *script)
     assert result["said"][-1] == "You answered 5 and 3. Thank you!" and len(result["said"]) == 4
     assert "recorded 2." in " ".join(result["lines"]) and kills(result) == 2 * len(kill)
-    assert "/Recordings/" in apps["survey"].prints("5 and 3, 2 s at http")
+    url = apps["survey"].prints("5 and 3, 2 s at http").split()[-1]
+    assert url.startswith(demo.variables["API_URL"])
+    login = base64.b64encode("AC{ACCOUNT_ID}:{API_KEY}".format(**demo.variables).encode()).decode()
+    request = urllib.request.Request(url, headers={"Authorization": f"Basic {login}"})
+    download = partial(urllib.request.urlopen, request, timeout=30)
+    with wait_for("the comment is stored", download, despite=urllib.error.HTTPError) as response:
+        comment = wave.open(response)
+        assert round(comment.getnframes() / comment.getframerate()) == 2
 
 
 @with_and_without_kill
@@ -151,7 +162,9 @@ def test_the_tutorial(tmp_path):
     (code,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     assert len(code.splitlines()) <= 20
     (tmp_path / "app.py").write_text(code)
-    path = os.pathsep.join(map(str, [FIPPLE.parent, Path(sys.executable).parent, *os.get_exec_path()]))
+    path = os.pathsep.join(
+        map(str, [FIPPLE.parent, Path(sys.executable).parent, *os.get_exec_path()])
+    )
     sessions = re.findall(r"```console\n\$ (fipple demo call (?:.*\\\n)*.*)\n([^`]*)```", page)
     assert len(sessions) == 3
     for command, shown in sessions:

@@ -1,6 +1,6 @@
-"""Asks two questions, and records a comment. The answers so far are in a cookie.
+r"""Asks two questions, and records a comment. The answers so far are in a cookie.
 
-fipple demo call http://localhost:5000/voice --press 5 --press 3 --speak '2#' \\
+fipple demo call http://localhost:5000/voice --press 5 --press 3 --speak '2#' \
     -- flask --app survey run
 """
 

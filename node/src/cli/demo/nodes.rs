@@ -32,6 +32,8 @@ pub(super) struct Nodes {
     program: PathBuf,
     /// The values of `--switch`.
     switches: Vec<String>,
+    /// The demo's own port, so that a recording's URL outlives its node.
+    api_url: String,
     statuses: watch::Sender<Vec<NodeStatus>>,
     pub(super) all: Vec<Node>,
     /// How many times a node has been killed.
@@ -107,7 +109,8 @@ impl Nodes {
         let program =
             std::env::current_exe().map_err(Error::io("find the file of this program"))?;
         let statuses = watch::Sender::default();
-        Ok(Self { directory, program, switches: Vec::new(), statuses, all: Vec::new(), kills: 0 })
+        let (switches, api_url) = (Vec::new(), String::new());
+        Ok(Self { directory, program, switches, api_url, statuses, all: Vec::new(), kills: 0 })
     }
 
     /// This machine, for what runs in the process of the demo.
@@ -116,8 +119,12 @@ impl Nodes {
     }
 
     /// Creates a cluster and starts its first node.
-    pub(super) async fn start_first(&mut self, switches: Vec<String>) -> Result<(), Error> {
-        self.switches = switches;
+    pub(super) async fn start_first(
+        &mut self,
+        switches: Vec<String>,
+        api: SocketAddr,
+    ) -> Result<(), Error> {
+        (self.switches, self.api_url) = (switches, format!("http://{api}"));
         let data = self.directory.join("node-1");
         self.finish(["init", "--name", "node-1", "--cluster-name", "demo"], &data)?;
         let token = self.token_file();
@@ -210,6 +217,7 @@ impl Nodes {
         let mut command = self.command(&data);
         command
             .args(["node", "--name", &name, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0"])
+            .args(["--api-url", &self.api_url])
             .args(join);
         command.args(self.switches.iter().flat_map(|switch| ["--switch", switch]));
         command.stdout(Stdio::null()).stderr(Stdio::from(log_file));

@@ -120,7 +120,7 @@ async fn start(
     let flags: Vec<_> =
         switches.iter().map(|switch| format!("{}={}", switch.name, switch.address)).collect();
     screen.note(&format!("emulated switches: {}", flags.join(", ")));
-    nodes.start_first(flags).await?;
+    nodes.start_first(flags, console.address).await?;
     let seed = seed_address(&nodes.all[0]).await?;
     screen.note(&format!("node-1 (pid {}) has created a cluster at {seed}", nodes.all[0].pid()));
     for _ in 1..arguments.nodes {
