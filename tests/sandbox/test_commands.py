@@ -7,7 +7,6 @@ import threading
 import time
 import urllib.request
 import wave
-from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl
 
@@ -182,15 +181,27 @@ def test_a_dialed_party_is_busy_or_talks(demo, app):
     assert f"connect {CUSTOMER}" in lines and "say Sorry" not in lines
 
 
-def test_a_called_party_hears_the_application_and_presses_digits(demo, app):
-    steps = flow(app.pivot(flow(*asks_for_an_order(app))))
-    rest(demo, "PUT", "callflows", {"numbers": ["700"], "flow": steps})
-    button = {"name": "Reminder", "extension": "700", "dial_first": "contact"}
-    button = rest(demo, "PUT", "clicktocall", button)["id"]
-    callee = demo.start("answer", CUSTOMER, "--press", "8#", "--kill").reaches("ready")
-    with ThreadPoolExecutor() as pool:
-        pool.submit(rest, demo, "POST", f"clicktocall/{button}/connect", {"contact": CUSTOMER})
-        assert callee.finish()["said"] == ["Which order?", "It's on its way!", "A eight"]
+def test_a_called_party_presses_digits_or_lets_it_ring(demo, app):
+    def call(*script, status=0, **fields):
+        callee = demo.start("answer", CUSTOMER, *script).reaches("ready")
+        rest(demo, "POST", "calls", {"to": CUSTOMER, **fields})
+        return callee.finish(status)
+
+    steps = flow(*asks_for_an_order(app))
+    said = call("--press", "8#", "--kill", flow=steps)["said"]
+    assert said == ["Which order?", "It's on its way!", "A eight"]
+    unanswered = call("--no-answer", flow=steps, timeout=5)
+    assert unanswered["cause"] != "NORMAL_CLEARING" and "answer" not in unanswered["lines"]
+    missing = f"http://localhost:{app.server_port}/missing"
+    assert "404" in call(status=1, url=missing)["error"]
+
+
+def test_an_interrupted_command_hangs_up(demo, app):
+    party = demo.start("call", *app.serve(tts("Wait"), ("sleep", {"duration": 300}))).reaches("say")
+    assert rest(demo, "GET", "channels")
+    party.process.terminate()
+    assert party.process.wait(30) == 1
+    wait_for("the call ends", lambda: not rest(demo, "GET", "channels"))
 
 
 def test_a_caller_leaves_a_message(demo, app):

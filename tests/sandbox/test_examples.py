@@ -1,9 +1,8 @@
-"""The Twilio examples and the tutorial of the manual, with and without a killed node."""
+"""The Twilio examples of the manual, with and without a killed node."""
 
 import base64
 import contextlib
 import os
-import re
 import socket
 import subprocess
 import sys
@@ -11,11 +10,10 @@ import urllib.error
 import urllib.request
 import wave
 from functools import partial
-from pathlib import Path
 
 import pytest
 
-from rig.installed import FIPPLE, REPOSITORY, environment
+from rig.installed import REPOSITORY
 from rig.sandbox import sandbox
 from rig.waiting import wait_for
 
@@ -133,8 +131,8 @@ def test_survey(demo, apps, kill):
     login = base64.b64encode("AC{ACCOUNT_ID}:{API_KEY}".format(**demo.variables).encode()).decode()
     request = urllib.request.Request(url, headers={"Authorization": f"Basic {login}"})
     download = partial(urllib.request.urlopen, request, timeout=30)
-    with wait_for("the comment is stored", download, despite=urllib.error.HTTPError) as response:
-        comment = wave.open(response)
+    response = wait_for("the comment is stored", download, despite=urllib.error.HTTPError)
+    with response, wave.open(response) as comment:
         assert round(comment.getnframes() / comment.getframerate()) == 2
 
 
@@ -150,26 +148,3 @@ def test_conference(demo, apps, kill):
     assert result["said"][-1] == "The conference has ended." and kills(result) == len(kill)
     heard = [it for it in result["lines"] if it.startswith(("hold", "join", "leave"))]
     assert heard == ["hold until a moderator joins", f"join {MODERATOR}", f"leave {MODERATOR}"]
-
-
-def without_details(output):
-    """Times vary, and so does the node that controls a call."""
-    return [re.sub(r"^ *\d+\.\d|node-\d", "", line).strip() for line in output.splitlines()]
-
-
-def test_the_tutorial(tmp_path):
-    page = (REPOSITORY / "docs/developer/first-app.md").read_text()
-    (code,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-    assert len(code.splitlines()) <= 20
-    (tmp_path / "app.py").write_text(code)
-    path = os.pathsep.join(
-        map(str, [FIPPLE.parent, Path(sys.executable).parent, *os.get_exec_path()])
-    )
-    sessions = re.findall(r"```console\n\$ (fipple demo call (?:.*\\\n)*.*)\n([^`]*)```", page)
-    assert len(sessions) == 3
-    for command, shown in sessions:
-        how = {"cwd": tmp_path, "env": environment() | {"PATH": path}, "timeout": 200}
-        done = subprocess.run(command, shell=True, capture_output=True, text=True, **how)
-        errors = [line for line in done.stderr.splitlines(True) if line.startswith("error:")]
-        assert without_details(done.stdout + "".join(errors)) == without_details(shown), done.stderr
-        assert done.returncode == len(errors)

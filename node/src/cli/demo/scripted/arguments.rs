@@ -77,7 +77,8 @@ pub(in crate::cli::demo) struct Answer {
 #[derive(Args, Clone, Debug)]
 pub(in crate::cli::demo) struct Common {
     /// Fail if the call has not ended by then
-    #[arg(long, value_name = "SECONDS", default_value = "60", value_parser = seconds)]
+    // Longer than the minute for which a call rings by default.
+    #[arg(long, value_name = "SECONDS", default_value = "90", value_parser = seconds)]
     timeout: Duration,
     /// Use this running demo. Without one, the command starts and removes its own
     #[arg(long, value_name = "KEY@ADDRESS", env = DEMO_VARIABLE, hide_env_values = true)]
@@ -165,7 +166,7 @@ type Parser = fn(&str) -> Result<Action, String>;
 const ACTIONS: [(&str, Option<&str>, Parser, &str); 7] = [
     ("press", Some("DIGITS"), press, "Press these digits when the call next waits for some"),
     ("no-input", None, |_| Ok(Action::NoInput), "Let the next wait for digits time out"),
-    ("speak", Some("SECONDS[#]"), speak, "Speak into the next recording, and with # end it so"),
+    ("speak", Some("SECONDS[#]"), speak, "Speak into the next recording, then press # if given"),
     ("expect", Some("TEXT"), expect, "Wait for a further line of the transcript with this text"),
     ("wait", Some("SECONDS"), |text| seconds(text).map(Action::Wait), "Do nothing for this long"),
     ("kill", None, |_| Ok(Action::Kill), "Kill the node that controls the answered call"),
