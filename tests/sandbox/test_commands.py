@@ -131,13 +131,14 @@ def test_the_transcript_is_in_order_and_survives_each_kill(demo, app):
 
 def test_each_failure_has_its_reason(demo, app):
     missing = f"http://localhost:{app.server_port}/missing"
-    hello = app.serve(tts("Hello"))
+    hello, order = app.serve(tts("Hello")), app.serve(*asks_for_an_order(app))
     cases = {
         "pivot_failed: The pivot request to": (missing, "--format", "kazoo"),
         "download_failed: The audio at": app.serve(("play", {"id": missing})),
         "the demo has no audio": app.serve(("stream", {"url": "ws://localhost:9/"})),
         "ended before --press 1": (*hello, "--press", "1"),
         'ended before --expect "Goodbye"': (*hello, "--expect", "Hello", "--expect", "Goodbye"),
+        'before --expect "Which"': (*order, "--press", "1#", "--expect", "Which"),
         "has not ended in 1 s": (*app.serve(("sleep", {"duration": 30})), "--timeout", "1"),
         "no callflow for this number": ("+19995550100",),
         "cannot point +12125550100": (*hello, "--to", "+12125550100"),
@@ -214,7 +215,7 @@ def test_a_caller_leaves_a_message(demo, app):
 
 def test_the_command_starts_and_removes_its_own_sandbox(app, tmp_path):
     words = "call", *app.serve(*asks_for_an_order(app)), "--press", "5#", "--kill"
-    assert Party(words, {"TMPDIR": str(tmp_path)}).finish()["said"][-1] == "A five"
+    assert Party(words, {"TMPDIR": str(tmp_path), "FIPPLE_DEMO": ""}).finish()["said"][-1] == "A five"
     assert not list(tmp_path.iterdir())
 
 

@@ -3,7 +3,7 @@ r"""A conference that starts when its moderator joins, and ends when they leave.
 flask --app conference run &
 fipple demo call http://localhost:5000/voice --press '#' &
 fipple demo call http://localhost:5000/voice --from +14155550124 --press '2468#' \
-    --expect join --wait 2 --hang-up
+    --expect 'join +' --wait 2 --hang-up
 """
 
 import os

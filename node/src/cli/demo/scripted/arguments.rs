@@ -10,6 +10,7 @@ use super::script::{Action, Format, Method, Pivot, Response, Role, Script};
 use crate::Error;
 use crate::cli::demo::office::CALL_MAX;
 use crate::cli::demo::sandbox::{Access, DEMO_VARIABLE};
+use crate::config::ignore_empty_variables;
 
 const CALL_EXAMPLES: &str = "\
 Examples:
@@ -75,6 +76,7 @@ pub(in crate::cli::demo) struct Answer {
 }
 
 #[derive(Args, Clone, Debug)]
+#[command(r#defer = ignore_empty_variables)]
 pub(in crate::cli::demo) struct Common {
     /// Fail if the call has not ended by then
     // Longer than the minute for which a call rings by default.
@@ -167,7 +169,7 @@ const ACTIONS: [(&str, Option<&str>, Parser, &str); 7] = [
     ("press", Some("DIGITS"), press, "Press these digits when the call next waits for some"),
     ("no-input", None, |_| Ok(Action::NoInput), "Let the next wait for digits time out"),
     ("speak", Some("SECONDS[#]"), speak, "Speak into the next recording, then press # if given"),
-    ("expect", Some("TEXT"), expect, "Wait for a further line of the transcript with this text"),
+    ("expect", Some("TEXT"), expect, "Wait for a new line of the transcript with this text"),
     ("wait", Some("SECONDS"), |text| seconds(text).map(Action::Wait), "Do nothing for this long"),
     ("kill", None, |_| Ok(Action::Kill), "Kill the node that controls the answered call"),
     ("hang-up", None, |_| Ok(Action::HangUp), "Hang up"),

@@ -117,7 +117,7 @@ struct Party<'a> {
     /// When the present wait, silence or conversation began.
     since: Option<Instant>,
     lines: Vec<Line>,
-    /// How many lines `--expect` has passed.
+    /// `--expect` reads the lines from this one on: after its last match, and the last digits.
     expected: usize,
     /// The node that it has to restart.
     killed: Option<String>,
@@ -273,6 +273,7 @@ impl Party<'_> {
             return Ok(false);
         }
         self.write(Kind::Press, digits.clone()).await;
+        self.expected = self.lines.len();
         self.does(Act::Presses(digits)).await?;
         if let Some(node) = victim {
             self.actions.pop_front();
