@@ -32,6 +32,8 @@ pub(super) struct Nodes {
     program: PathBuf,
     /// The values of `--switch`.
     switches: Vec<String>,
+    /// The demo's own port, so that a recording's URL outlives its node.
+    api_url: String,
     statuses: watch::Sender<Vec<NodeStatus>>,
     pub(super) all: Vec<Node>,
     /// How many times a node has been killed.
@@ -50,12 +52,39 @@ pub(super) enum NodeState {
 /// What the console knows of a node.
 #[derive(Clone, Serialize)]
 pub(super) struct NodeStatus {
-    name: String,
+    pub(super) name: String,
     pub(super) state: NodeState,
     #[serde(skip)]
-    pub(super) api: SocketAddr,
+    pub(super) client: Client,
     #[serde(skip)]
-    pub(super) started_at: Instant,
+    started_at: Instant,
+}
+
+/// The nodes that are running, the oldest first: a restarted one may still be catching up.
+pub(super) fn running(nodes: &watch::Receiver<Vec<NodeStatus>>) -> Vec<NodeStatus> {
+    let mut nodes = nodes.borrow().clone();
+    nodes.retain(|node| node.state == NodeState::Running);
+    nodes.sort_by_key(|node| node.started_at);
+    nodes
+}
+
+/// Waits until every running node has the document at this REST path.
+pub(super) async fn replicate(
+    nodes: &watch::Receiver<Vec<NodeStatus>>,
+    path: &str,
+) -> Result<(), Error> {
+    let give_up_at = Instant::now() + DEMO_START_TIMEOUT;
+    'again: loop {
+        for NodeStatus { name, client, .. } in running(nodes) {
+            let Err(error) = client.get(path).await else { continue };
+            if Instant::now() > give_up_at {
+                return Err(Error::Demo(format!("the office has not reached {name}: {error}")));
+            }
+            sleep(START_POLL).await;
+            continue 'again;
+        }
+        return Ok(());
+    }
 }
 
 /// One node process.
@@ -80,7 +109,8 @@ impl Nodes {
         let program =
             std::env::current_exe().map_err(Error::io("find the file of this program"))?;
         let statuses = watch::Sender::default();
-        Ok(Self { directory, program, switches: Vec::new(), statuses, all: Vec::new(), kills: 0 })
+        let (switches, api_url) = (Vec::new(), String::new());
+        Ok(Self { directory, program, switches, api_url, statuses, all: Vec::new(), kills: 0 })
     }
 
     /// This machine, for what runs in the process of the demo.
@@ -89,8 +119,12 @@ impl Nodes {
     }
 
     /// Creates a cluster and starts its first node.
-    pub(super) async fn start_first(&mut self, switches: Vec<String>) -> Result<(), Error> {
-        self.switches = switches;
+    pub(super) async fn start_first(
+        &mut self,
+        switches: Vec<String>,
+        api: SocketAddr,
+    ) -> Result<(), Error> {
+        (self.switches, self.api_url) = (switches, format!("http://{api}"));
         let data = self.directory.join("node-1");
         self.finish(["init", "--name", "node-1", "--cluster-name", "demo"], &data)?;
         let token = self.token_file();
@@ -160,7 +194,7 @@ impl Nodes {
         let statuses = self.all.iter().map(|node| NodeStatus {
             name: node.name.clone(),
             state: node.state,
-            api: node.client.address().0,
+            client: node.client.clone(),
             started_at: node.started_at,
         });
         self.statuses.send_replace(statuses.collect());
@@ -183,6 +217,7 @@ impl Nodes {
         let mut command = self.command(&data);
         command
             .args(["node", "--name", &name, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0"])
+            .args(["--api-url", &self.api_url])
             .args(join);
         command.args(self.switches.iter().flat_map(|switch| ["--switch", switch]));
         command.stdout(Stdio::null()).stderr(Stdio::from(log_file));
