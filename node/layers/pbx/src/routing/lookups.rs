@@ -7,11 +7,11 @@ use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Feature;
-use fipple_model::{Audio, Device, Mailbox, Media, Trunk, User};
+use fipple_model::{Audio, Device, Document, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::Value;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Router;
 use crate::ancestors::{line_of, trunks_of};
@@ -23,7 +23,31 @@ use crate::stream_ticket::seal;
 /// copying then continues for later calls.
 pub(super) const BEFORE_RINGING_WAIT: Duration = Duration::from_millis(500);
 
+/// How long a step waits for a new recording to be collected. One that takes longer is unlikely to
+/// move just as it is opened.
+const COLLECTION_WAIT: Duration = Duration::from_secs(2);
+
 impl Router {
+    /// A document. Applications play a recording at once, which is when a node moves its file.
+    async fn once_collected(
+        &self,
+        database: &str,
+        id: &str,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        let is_moving = |(_, fields): &(String, Fields)| {
+            Document(fields).is_a("recording") && Audio(fields).uncollected_on().is_some()
+        };
+        let (mut changed, until) = (self.documents.changed(), Instant::now() + COLLECTION_WAIT);
+        loop {
+            let found = self.one(database, Some(id)).await?;
+            if !found.iter().any(is_moving)
+                || !matches!(timeout_at(until, changed.changed()).await, Ok(Ok(())))
+            {
+                return Ok(found);
+            }
+        }
+    }
+
     /// The path of a recording's copy on a switch, if there is one.
     pub(super) async fn copy_of(
         &self,
@@ -127,7 +151,7 @@ impl Router {
         let switch = call.map_or("", |call| call.channel.switch.as_str());
         let database = database_of(&account.id);
         let mut found = match wanted {
-            Wanted::Document(id) => self.one(&database, Some(id)).await?,
+            Wanted::Document(id) => self.once_collected(&database, id).await?,
             Wanted::DevicesOf(user) => {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
             }
