@@ -215,7 +215,8 @@ def test_a_caller_leaves_a_message(demo, app):
 
 def test_the_command_starts_and_removes_its_own_sandbox(app, tmp_path):
     words = "call", *app.serve(*asks_for_an_order(app)), "--press", "5#", "--kill"
-    assert Party(words, {"TMPDIR": str(tmp_path), "FIPPLE_DEMO": ""}).finish()["said"][-1] == "A five"
+    variables = {"TMPDIR": str(tmp_path), "FIPPLE_DEMO": ""}
+    assert Party(words, variables).finish()["said"][-1] == "A five"
     assert not list(tmp_path.iterdir())
 
 

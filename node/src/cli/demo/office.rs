@@ -158,11 +158,11 @@ impl Office {
 
     /// Whether a call could reach somebody's application, or its webhook.
     pub(super) async fn has_application(client: &Client, account: &str) -> Result<bool, Error> {
-        let list = async |what| client.get(&format!("/v2/accounts/{account}/{what}")).await;
-        let callflows: Vec<ListedCallflow> = parse(list("callflows?paginate=false").await?)?;
+        let fetch = async |what| client.get(&format!("/v2/accounts/{account}/{what}")).await;
+        let callflows: Vec<ListedCallflow> = parse(fetch("callflows?paginate=false").await?)?;
         let mut modules = callflows.iter().flat_map(|callflow| &callflow.modules);
         Ok(modules.any(|module| APPLICATION_MODULES.contains(&module.as_str()))
-            || !parse::<Vec<IgnoredAny>>(list("webhooks").await?)?.is_empty())
+            || !parse::<Vec<IgnoredAny>>(fetch("webhooks").await?)?.is_empty())
     }
 }
 
