@@ -191,9 +191,12 @@ fn markup() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn any_markup_gives_an_error_or_steps_that_exist(verbs in prop::collection::vec(markup(), 0..4)) {
-        if let Ok(Translation { first, .. }) = translated(&format!("<Response>{}</Response>", verbs.concat())) {
-            let is_structural = |fault: &&String| !fault.contains("data.") || fault.contains("unknown");
+    fn any_markup_gives_an_error_or_steps_that_exist(
+        verbs in prop::collection::vec(markup(), 0..4),
+    ) {
+        let text = format!("<Response>{}</Response>", verbs.concat());
+        if let Ok(Translation { first, .. }) = translated(&text) {
+            let is_structural = |it: &&String| !it.contains("data.") || it.contains("unknown");
             prop_assert_eq!(faults(&first).iter().find(is_structural).cloned(), None);
         }
     }

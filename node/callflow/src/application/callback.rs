@@ -155,7 +155,7 @@ impl Callback {
             fields.insert("Hangup-Cause".to_owned(), cdr.hangup_cause().into());
         }
         if occasion == Occasion::Action {
-            id = request_id(leg, self.done, Some(cdr.named(ARRIVED)).filter(|it| !it.is_empty()));
+            id = request_id(leg, self.done, cdr.named(ARRIVED));
         }
         Some((id, request))
     }

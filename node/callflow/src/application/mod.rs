@@ -14,6 +14,6 @@ pub(crate) use request::Server;
 pub use request::{ARRIVED, Report, Request, request_id, unreported};
 pub use status::Status;
 
-/// The channel variable of a call that an API key with scopes has placed or moved. Such a key cannot
-/// change settings, so neither can the call's steps.
+/// The channel variable of a call that an API key with scopes has placed or moved. Such a key
+/// cannot change settings, so neither can the call's steps.
 pub const LIMITED: &str = "fipple_limited";

@@ -98,9 +98,9 @@ view! {
 }
 
 /// The ID of the request after so many steps. Every node that asks gives the same one.
-pub fn request_id(call: &str, done: u32, arrived: Option<&str>) -> String {
-    let transfer = arrived.map(|epoch| format!("-{epoch}")).unwrap_or_default();
-    format!("{call}-{done}{transfer}")
+pub fn request_id(call: &str, done: u32, arrived: &str) -> String {
+    let dash = if arrived.is_empty() { "" } else { "-" };
+    format!("{call}-{done}{dash}{arrived}")
 }
 
 /// The channel variables with what the next request of a call would report.
@@ -133,7 +133,7 @@ impl Server<'_> {
         let mut fields = call_fields(turn, self.is_twiml);
         fields.extend(variables(turn, self.is_twiml));
         fields.insert("Custom-SIP-Headers".to_owned(), headers(turn).into());
-        fields.extend(results::fields(channel));
+        fields.extend(results::fields(turn.facts));
         let mut consumed = Vec::from(unreported(&turn.facts.call));
         // Kazoo's servers get earlier digits again, as a variable.
         consumed.extend(self.is_twiml.then(|| format!("{PREFIX}{DEFAULT_COLLECTION}")));

@@ -1,11 +1,9 @@
 //! The results of steps. Channel variables keep them until a pivot has reported them.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
 use super::Status;
-use crate::engine::Fields;
+use crate::engine::{Facts, Fields};
 
 /// `CAUSE SECONDS LEG`.
 pub(crate) const DIAL: &str = "fipple_result_dial";
@@ -28,10 +26,13 @@ pub(crate) fn recording(id: &str, seconds: u64, digit: &str) -> String {
 }
 
 /// What a request says about the results in these variables.
-pub(super) fn fields(channel: &BTreeMap<String, String>) -> Fields {
-    let mut all = channel.get(DIAL).map(|it| of_dial(it)).unwrap_or_default();
-    all.extend(channel.get(RECORDING).map(|it| of_recording(it)).unwrap_or_default());
-    all
+pub(super) fn fields(facts: &Facts) -> Fields {
+    let result = |name| Some(facts.variable(name)).filter(|it| !it.is_empty());
+    [result(DIAL).map(of_dial), result(RECORDING).map(of_recording)]
+        .into_iter()
+        .flatten()
+        .flatten()
+        .collect()
 }
 
 pub(super) fn of_dial(result: &str) -> Fields {

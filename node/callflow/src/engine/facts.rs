@@ -145,7 +145,7 @@ pub struct Facts {
 
 impl Facts {
     /// A channel variable; empty if it is not set.
-    pub(crate) fn variable(&self, name: &str) -> &str {
+    pub fn variable(&self, name: &str) -> &str {
         self.channel.get(name).map_or("", String::as_str)
     }
 

@@ -43,7 +43,7 @@ enum Attempt {
 }
 
 impl Placed {
-    /// Waits until the first party answers. A call that rings through a takeover counts as answered.
+    /// Waits until the first party answers. One that rings through a takeover counts as answered.
     pub(crate) async fn answered(self) -> Result<(), Refusal> {
         let result = match self.attempt {
             Attempt::Running(task) => task.await.unwrap_or(Ok(())),

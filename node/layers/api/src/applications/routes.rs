@@ -29,7 +29,7 @@ pub(crate) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::POST, ALL, AccountAdmin, start, "Place a call")
             .in_scope(Scope::Calls)
-            .describe("Responds before it rings. A repeated `Idempotency-Key` gives 200 and the same call.")
+            .describe("Responds before it rings, and with 200 to a repeated `Idempotency-Key`.")
             .parameters(&["IdempotencyKey"])
             .takes("CallToPlace")
             .creates("CallStatus")

@@ -2,8 +2,8 @@
 //!
 //! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
 //! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
-//! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for texts.
-//! `placing` prepares the steps that applications send. The decision itself is made by
+//! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for
+//! texts. `placing` prepares the steps that applications send. The decision itself is made by
 //! [`fipple_callflow::engine`], also for a `dry_run`.
 
 mod arrival;

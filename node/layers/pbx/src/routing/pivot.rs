@@ -141,8 +141,7 @@ impl Router {
 
     /// The first step with which a server answers. Programs of the account hear why there is none.
     pub(super) async fn pivot(&self, account: &str, request: &Request, facts: &Facts) -> Answer {
-        let arrived = facts.channel.get(ARRIVED).map(String::as_str);
-        let id = request_id(&facts.call, facts.step.saturating_sub(1), arrived);
+        let id = request_id(&facts.call, facts.step.saturating_sub(1), facts.variable(ARRIVED));
         let ask = async || {
             let began = Instant::now();
             let reply = match cfg!(feature = "server") {

@@ -1,7 +1,7 @@
 //! Prepares the steps that an application sends for a new call, or for one that is up.
 //!
-//! They are stored on the call's switch like any callflow, and the dialplan starts the call at their
-//! cursor. So no node has to stay up for them.
+//! They are stored on the call's switch like any callflow, and the dialplan starts the call at
+//! their cursor. So no node has to stay up for them.
 
 use fipple_base::Error;
 use fipple_callflow::engine::{Cursor, Fields, Program, Route};
@@ -85,7 +85,7 @@ impl Router {
         let (name, text) = programs::encode_for(&program, call)?;
         let (account, rule) = (program.account.clone(), Rule::Callflow(String::new()));
         let first = Selection { rule, program, number: to.to_owned() };
-        // The policy would pass on the caller's own number, and the application has chosen this one.
+        // The policy would pass on a caller's own number, but the application chose this one.
         let run = self.run_from(&account, first, Trial { caller_number: "", ..trial }).await?;
         Ok((Staged { call: call.to_owned(), text, cursor: placed_cursor(&name, to) }, run))
     }

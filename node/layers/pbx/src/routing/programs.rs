@@ -53,7 +53,7 @@ pub(super) fn encode(program: &Program) -> Result<(String, String), TooLarge> {
     Ok((name, text))
 }
 
-/// The same for the steps of one call. The switch deletes them after it, so no other may share them.
+/// The same for the steps of one call. The switch deletes them after it, so they are not shared.
 pub(super) fn encode_for(program: &Program, call: &str) -> Result<(String, String), TooLarge> {
     let (hash, text) = encode(program)?;
     Ok((name_of(format!("{hash}{call}").as_bytes()), text))

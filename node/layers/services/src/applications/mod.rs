@@ -79,7 +79,7 @@ impl Applications {
         url.clone().or_else(named).or_else(own).unwrap_or_default()
     }
 
-    /// Sends a callback. The queue gets only final outcomes: one dead URL must not pause the others.
+    /// Sends a callback. The queue gets only final outcomes, so a dead URL pauses no other.
     pub(crate) async fn call_back(
         &self,
         account: &str,

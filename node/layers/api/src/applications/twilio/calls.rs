@@ -95,7 +95,9 @@ impl Asked {
             "parent_call_sid": null,
             "price": null,
             "uri": self.path(&format!("Calls/{sid}.json")),
-            "subresource_uris": { "recordings": self.path(&format!("Calls/{sid}/Recordings.json")) },
+            "subresource_uris": {
+                "recordings": self.path(&format!("Calls/{sid}/Recordings.json")),
+            },
         })
     }
 }
