@@ -27,14 +27,9 @@ pub fn parameters(fields: &Fields, api: &str) -> BTreeMap<String, String> {
     set("CallSid", &sid::of_call(report.call()));
     set("CallStatus", &report.status());
     set("Direction", &direction);
+    // No empty `FromCity` and the like: a form parser that drops them would reject the signature.
     for (names, number) in [(["From", "Caller"], report.from()), (["To", "Called"], report.to())] {
-        for name in names {
-            set(name, &number);
-        }
-        // Twilio sends these empty if it does not know them, and applications index them.
-        for part in ["City", "State", "Zip", "Country"] {
-            names.into_iter().for_each(|name| set(&format!("{name}{part}"), &""));
-        }
+        names.into_iter().for_each(|name| set(name, &number));
     }
     if !report.caller_name().is_empty() {
         set("CallerName", &report.caller_name());

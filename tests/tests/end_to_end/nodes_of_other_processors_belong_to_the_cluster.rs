@@ -3,6 +3,7 @@
 //! with `;` between them.
 
 use std::fs::File;
+use std::io::Write;
 use std::path::Path;
 
 use fipple::Node;
@@ -11,6 +12,9 @@ use fipple::net::Host;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually, faults_of};
 use serde_json::{Value, json};
 use tokio::runtime::Builder;
+
+use crate::office::{dial, wait_for};
+use crate::servers_decide_calls_and_wallboards_show_them::{office_with_pivot, request};
 
 /// The steps of the flow `welcome`.
 const WELCOME: [&str; 3] = ["answer", "playback", "hangup"];
@@ -141,6 +145,32 @@ fn they_own_calls_take_them_over_and_outlive_the_others() {
         let ended = |uuid: &String| ledger.call(uuid).is_some_and(|call| call.cause == "USER_BUSY");
         if inherited.iter().all(ended) { Ok(()) } else { Err("not yet".to_owned()) }
     });
+}
+
+#[test]
+#[ignore = "needs cross builds: use deploy/cross/check"]
+fn their_calls_reach_a_pivot() {
+    for words in foreign_builds() {
+        let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 23);
+        let mut cluster = TestCluster::start(1, &[&switch]);
+        cluster.start_foreign_node(&words);
+        cluster.wait_until_whole();
+        let (office, server) = office_with_pivot(&switch, &cluster);
+        let is_foreign = |_| {
+            let call = dial(&switch, &office.phones[0], "600");
+            let (lines, mut stream) = request(&server);
+            assert!(lines[0].contains(&format!("Call-ID={call}")), "{lines:?}");
+            let path = format!("/v2/channels/{call}");
+            let channel = eventually("it has an owner", || cluster.nodes[0].data(&path));
+            let steps = json!({ "module": "echo", "data": {} }).to_string();
+            let length = steps.len();
+            write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {length}\r\n\r\n{steps}").unwrap();
+            wait_for(&switch, &call, "echo");
+            command(&cluster.nodes[0], &call, json!({"action": "hangup"}));
+            channel["owner"] == cluster.ids()[1]
+        };
+        assert!((0..30).any(is_foreign), "it owns one of them");
+    }
 }
 
 /// Lets a node of this process run on the data of one that was a process of its own, for as long as

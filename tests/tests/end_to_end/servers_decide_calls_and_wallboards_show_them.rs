@@ -12,7 +12,7 @@ use tungstenite::{Message, client};
 use crate::office::{Office, dial, wait_for};
 
 /// Waits for a request without a body. Returns its lines, and the connection for the answer.
-fn request(server: &TcpListener) -> (Vec<String>, TcpStream) {
+pub(crate) fn request(server: &TcpListener) -> (Vec<String>, TcpStream) {
     server.set_nonblocking(true).unwrap();
     let (stream, _) = eventually("a node asks", || server.accept().map_err(|why| why.to_string()));
     stream.set_nonblocking(false).unwrap();
@@ -36,13 +36,14 @@ fn register(switch: &TestSwitch, office: &Office) {
     }
 }
 
-#[test]
-fn a_server_decides_a_call_although_its_owner_dies() {
+/// An office on two nodes, whose extension 600 asks this server.
+pub(crate) fn office_with_pivot(
+    switch: &TestSwitch,
+    cluster: &TestCluster,
+) -> (Office, TcpListener) {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = server.local_addr().unwrap().to_string();
-    let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 48);
-    let mut cluster = TestCluster::start(2, &[&switch]);
-    switch.ask_nodes_of(&cluster);
+    switch.ask_nodes_of(cluster);
     let (node, office) = (&cluster.nodes[0], Office::found(&cluster.nodes[0], "pivot", 7_481));
     NodeProcess::run(node.data_directory(), &["account", "allow", "pivot", &address]);
     let data = json!({ "voice_url": format!("http://{address}/"), "req_timeout_ms": 10_000 });
@@ -56,9 +57,16 @@ fn a_server_decides_a_call_although_its_owner_dies() {
         let keys = cluster.nodes[1].data("/v2/backup/keys")?;
         (!keys[0].is_null()).then_some(()).ok_or(keys.to_string())
     });
-    register(&switch, &office);
+    register(switch, &office);
+    (office, server)
+}
 
-    let call = dial(&switch, &office.phones[0], "600");
+#[test]
+fn a_server_decides_a_call_although_its_owner_dies() {
+    let switch = TestSwitch::start_with(TestSwitch::with_phones("fs1"), 48);
+    let mut cluster = TestCluster::start(2, &[&switch]);
+    let (office, server) = office_with_pivot(&switch, &cluster);
+    let (node, call) = (&cluster.nodes[0], dial(&switch, &office.phones[0], "600"));
     let (first, _unanswered) = request(&server);
     assert!(first[0].contains(&format!("Call-ID={call}")) && first[0].contains("To=600"));
     let channel = eventually("it has an owner", || node.data(&format!("/v2/channels/{call}")));

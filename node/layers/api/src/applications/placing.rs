@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use fipple_control::calls::Calls;
-use fipple_pbx::routing::Staged;
+use fipple_pbx::routing::{Staged, note_attempt, was_attempted};
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, Refusal};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::state::{CallState, DEADLINE, Switch, find, is_uncertain, on_switch, switches_of};
+use super::state::{
+    CallState, DEADLINE, Switch, find, in_log, is_uncertain, on_switch, patiently, switches_of,
+};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
@@ -70,7 +72,7 @@ pub(crate) async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed
     let switches = switches_of(state, account);
     let first = |calls: Calls| async move { calls.first_reached(&switches).await };
     let switch = Switch { state, name: state.ask_calls(first).await? };
-    if *is_keyed && let call @ Some(_) = find_on(&switch, account, id).await? {
+    if *is_keyed && let call @ Some(_) = earlier(&switch, account, id).await? {
         return Ok(Placed { call, is_repeated: true, attempt: Attempt::Over(Ok(())) });
     }
     let until = Instant::now() + DEADLINE;
@@ -98,6 +100,31 @@ fn may_be_placed() -> Failure {
     let message = "The switch does not answer, and may have placed the call. Only a request with \
                    an Idempotency-Key can be repeated safely.";
     Failure::new(StatusCode::GATEWAY_TIMEOUT, "timed_out", message)
+}
+
+/// The call that an earlier request with the same key has placed. If there is none, this request
+/// is noted on the switch, in case the only CDR ends up on a node that then dies.
+async fn earlier(
+    switch: &Switch<'_>,
+    account: &str,
+    id: &str,
+) -> Result<Option<CallState>, Failure> {
+    if let found @ Some(_) = find_on(switch, account, id).await? {
+        return Ok(found);
+    }
+    if patiently(|| was_attempted(switch, id)).await? {
+        match in_log(switch.state, account, id).await? {
+            (None, true) => {}
+            (None, false) => {
+                let message = "This Idempotency-Key may have placed its call, but a node that \
+                               could tell does not answer. Repeat the request later.";
+                return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "unreachable", message));
+            }
+            (found, _) => return Ok(found),
+        }
+    }
+    patiently(|| note_attempt(switch, id, switch.state.host.clock.unix_ms())).await?;
+    Ok(None)
 }
 
 /// Unlike `find`, waits for this switch even while no node is attached to it.

@@ -44,7 +44,7 @@ pub(super) fn is_uncertain(refusal: &Refusal) -> bool {
 }
 
 /// Repeats a question to a switch through a takeover.
-async fn patiently<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Refusal>
+pub(super) async fn patiently<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Refusal>
 where
     Answer: Future<Output = Result<T, Refusal>>,
 {
@@ -217,9 +217,18 @@ pub(crate) async fn find(
     if let Some(found) = try_join_all(asked).await?.into_iter().flatten().next() {
         return Ok(Some(found));
     }
-    let (call, _) = History(&state.records).call(Some(account), id).await?;
+    Ok(in_log(state, account, id).await?.0)
+}
+
+/// A call that has ended, and whether all members that could have its CDR have answered.
+pub(super) async fn in_log(
+    state: &ApiState,
+    account: &str,
+    id: &str,
+) -> Result<(Option<CallState>, bool), Failure> {
+    let (call, unanswered) = History(&state.records).call(Some(account), id).await?;
     let legs = call.iter().flat_map(|call| &call.legs);
-    Ok(legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record))
+    Ok((legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record), unanswered.is_empty()))
 }
 
 /// The same, for a call that the client believes to exist.

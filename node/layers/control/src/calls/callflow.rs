@@ -20,6 +20,7 @@ use crate::attached::claims::Deciders;
 use crate::switch::Fallback;
 use crate::switch::scripts::{Feature, Features, Link};
 use crate::switch::stored::CALLFLOWS_REALM;
+use crate::switch::variables::EPOCH_VARIABLE;
 
 const BRIDGED_TIME: &str = "Caller-Channel-Bridged-Time";
 
@@ -196,13 +197,24 @@ impl SwitchStore<'_> {
     /// All channel variables, and how many seconds ago the call's last bridge began.
     ///
     /// # Errors
-    /// If the switch cannot be reached.
-    pub async fn variables_and_bridge(&self) -> Result<(BTreeMap<String, String>, u64), Refusal> {
-        let dump = self.dump().await?;
+    /// If the switch cannot be reached, or the call has ended or left this epoch. A former owner
+    /// would otherwise repeat its pivot with the digits of a later question.
+    pub async fn variables_and_bridge(
+        &self,
+        epoch: u64,
+    ) -> Result<(BTreeMap<String, String>, u64), Refusal> {
+        let (dump, call) = (self.dump().await?, self.call.to_owned());
+        let variables = variables_in(&dump, "");
+        let current = variables.get(EPOCH_VARIABLE).and_then(|it| it.parse().ok()).unwrap_or(0);
+        if dump.is_empty() {
+            return Err(Refusal::UnknownChannel { channel: call });
+        } else if current > epoch {
+            return Err(Refusal::Fenced { call, epoch, current });
+        }
         let time_us = |name| dump.get(name)?.as_str()?.parse::<u64>().ok().filter(|us| *us > 0);
         let times = time_us(names::EVENT_DATE_TIMESTAMP).zip(time_us(BRIDGED_TIME));
         let seconds = times.map(|(now, since)| now.saturating_sub(since) / 1_000_000);
-        Ok((variables_in(&dump, ""), seconds.unwrap_or_default()))
+        Ok((variables, seconds.unwrap_or_default()))
     }
 
     async fn dump(&self) -> Result<Map<String, Value>, Refusal> {

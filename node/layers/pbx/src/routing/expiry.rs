@@ -15,7 +15,7 @@ use tokio::time::{Instant, interval, interval_at};
 
 /// How long a switch keeps a callflow after the last start, in seconds. The longest pause in a
 /// callflow is a day.
-const KEPT_SECONDS: u64 = 25 * 3_600;
+pub(super) const KEPT_SECONDS: u64 = 25 * 3_600;
 
 /// How often the attached node looks for old callflows.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(3_600);

@@ -32,7 +32,7 @@ impl Router {
     async fn once_collected(
         &self,
         database: &str,
-        id: &str,
+        id: &String,
     ) -> Result<Vec<(String, Fields)>, Error> {
         let is_moving = |(_, fields): &(String, Fields)| {
             Document(fields).is_a("recording") && Audio(fields).uncollected_on().is_some()

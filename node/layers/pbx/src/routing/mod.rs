@@ -53,7 +53,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
-pub use placing::Staged;
+pub use placing::{Staged, note_attempt, was_attempted};
 use programs::Programs;
 pub use selection::Rule;
 use selection::Selection;
@@ -354,7 +354,7 @@ impl Router {
             && !number.starts_with('+');
         let (mut all, bridged_seconds) =
             match uses_variables || may_have_forms || is_mid_speech(program, cursor) {
-                true => call.switch.variables_and_bridge().await?,
+                true => call.switch.variables_and_bridge(channel.epoch).await?,
                 false => Default::default(),
             };
         let forms = all.get(caller_forms::VARIABLE);

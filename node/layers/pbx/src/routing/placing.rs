@@ -11,8 +11,31 @@ use fipple_control::switch::scripts::Link;
 use fipple_protocol::call::Place;
 use fipple_protocol::peer::Refusal;
 
+use super::expiry::KEPT_SECONDS;
 use super::selection::{Rule, Selection};
 use super::{DryRun, Router, Trial, programs};
+
+/// How long a switch remembers the ID of a placed call at least, in seconds. Clients have given up
+/// repeating a request by then.
+const ATTEMPT_KEPT_SECONDS: u64 = 3_600;
+
+/// Notes on a switch that a call is about to be placed there. The note expires like a callflow.
+///
+/// # Errors
+/// If the switch cannot be reached.
+pub async fn note_attempt(switch: &impl Link, call: &str, now_ms: u64) -> Result<(), Refusal> {
+    let started = (now_ms / 1_000 + ATTEMPT_KEPT_SECONDS).saturating_sub(KEPT_SECONDS);
+    switch.api(format!("hash insert/{}/{call}/{started}", SwitchStore::STARTS)).await.map(drop)
+}
+
+/// Whether the switch has such a note.
+///
+/// # Errors
+/// If the switch cannot be reached.
+pub async fn was_attempted(switch: &impl Link, call: &str) -> Result<bool, Refusal> {
+    let started = switch.api(format!("hash select/{}/{call}", SwitchStore::STARTS)).await?;
+    Ok(started.trim().parse::<u64>().is_ok())
+}
 
 /// Steps for one call.
 pub struct Staged {
