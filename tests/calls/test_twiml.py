@@ -71,6 +71,13 @@ def test_a_menu_gets_twilios_parameters_digits_and_cookies(office, app, speech):
     assert [it.headers["Cookie"] for it in app.requests] == [None, "visit=7", "visit=7"]
 
 
+def test_a_query_is_signed_as_a_framework_rebuilds_it(office, app):
+    verbs = '<Gather action="/menu" method="GET" numDigits="1"><Say>music</Say></Gather>'
+    hears(call := office.call("customer", app.answers(verbs)), "music", 0.2)
+    call.sound.press("*")
+    assert app.gets("/menu")["Digits"] == "*"
+
+
 def test_silence_continues_with_the_next_verb(office, app):
     verbs = '<Gather timeout="1" action="/menu"><Say>music</Say></Gather><Say>ambulance</Say>'
     call = office.call("101", app.answers(verbs))

@@ -17,6 +17,7 @@ from rig.waiting import wait_for
 Client = pytest.importorskip("twilio.rest", reason="twilio is not installed").Client
 RequestValidator = pytest.importorskip("twilio.request_validator").RequestValidator
 TwilioRestException = pytest.importorskip("twilio.base.exceptions").TwilioRestException
+uri_to_iri = pytest.importorskip("werkzeug.urls").uri_to_iri
 
 
 class Asked(NamedTuple):
@@ -36,7 +37,11 @@ class Handler(BaseHTTPRequestHandler):
         path, _, query = self.path.partition("?")
         is_json = body.startswith(b"{")
         form = json.loads(body) if is_json else dict(parse_qsl(body.decode(), True))
-        signature, url = self.headers.get("X-Twilio-Signature", ""), server.url + self.path
+        # As Flask's `request.url`.
+        signature, url = (
+            self.headers.get("X-Twilio-Signature", ""),
+            uri_to_iri(server.url + self.path),
+        )
         is_signed = not is_json and RequestValidator(server.key).validate(url, form, signature)
         asked = Asked(path, dict(parse_qsl(query, True)) | form, self.headers, body, is_signed)
         server.requests.append(asked)

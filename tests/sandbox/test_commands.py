@@ -52,7 +52,8 @@ class Application(ThreadingHTTPServer):
 
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
-        fields = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()))
+        text = self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()
+        fields = json.loads(text) if text.startswith("{") else dict(parse_qsl(text))
         self.server.requests.append(fields)
         page = self.server.pages.get(self.path)
         page = page(fields) if callable(page) else page
@@ -191,7 +192,9 @@ def test_a_called_party_presses_digits_or_lets_it_ring(demo, app):
     steps = flow(*asks_for_an_order(app))
     said = call("--press", "8#", "--kill", flow=steps)["said"]
     assert said == ["Which order?", "It's on its way!", "A eight"]
-    unanswered = call("--no-answer", flow=steps, timeout=5)
+    told = {"status_url": app.add({}), "status_events": ["ringing"]}
+    unanswered = call("--no-answer", flow=steps, timeout=5, **told)
+    assert app.requests[-1]["Call-Status"] == "ringing"
     assert unanswered["cause"] != "NORMAL_CLEARING" and "answer" not in unanswered["lines"]
     missing = f"http://localhost:{app.server_port}/missing"
     assert "404" in call(status=1, url=missing)["error"]

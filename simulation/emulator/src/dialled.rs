@@ -210,7 +210,7 @@ impl Switch {
         let originator = originator.clone();
         let unheard = |channel: &crate::channel::Channel| {
             let times = channel.profile.as_ref().map(|profile| &profile.times);
-            channel.endpoint == Endpoint::Sofia
+            (channel.endpoint == Endpoint::Sofia || channel.loopback_half.is_some())
                 && !channel.outbound
                 && times.is_some_and(|times| {
                     times.answered + times.progress + times.progress_media == 0

@@ -79,9 +79,7 @@ states! {
         Arrived = "",
         /// Both halves of a placed call's loopback begin here.
         Placing = "placing",
-        /// It has rung parties of several kinds.
-        Rung = "rung",
-        /// It has tried the permit's route with this index.
+        /// It has tried the permit's route with this index, or has rung parties of several kinds.
         Tried(route: usize) = "",
     }
 }
@@ -207,7 +205,7 @@ impl Parties {
             ([], [], [number], _) => {
                 try_route(turn, verdict(turn, number), None, (timeout, "", false))
             }
-            (.., Some(State::Rung)) => Move::Failed(turn.outcome.disposition.clone()),
+            (.., Some(State::Tried(_))) => Move::Failed(turn.outcome.disposition.clone()),
             _ => self.ring_together(turn, timeout),
         }
     }
@@ -237,7 +235,7 @@ impl Parties {
             }
         }
         match Attempts::default().bridge(turn, ringing).application(turn) {
-            Some(bridge) => Move::run(bridge, State::Rung),
+            Some(bridge) => Move::run(bridge, State::Tried(0)),
             None => Move::Failed(cause.to_owned()),
         }
     }

@@ -118,7 +118,11 @@ async fn earlier(
             (None, false) => {
                 let message = "This Idempotency-Key may have placed its call, but a node that \
                                could tell does not answer. Repeat the request later.";
-                return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "unreachable", message));
+                return Err(Failure::new(
+                    StatusCode::SERVICE_UNAVAILABLE,
+                    "node_unreachable",
+                    message,
+                ));
             }
             (found, _) => return Ok(found),
         }

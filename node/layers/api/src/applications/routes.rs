@@ -159,7 +159,8 @@ async fn redirect(request: AccountRequest) -> Result<Response, Failure> {
     let (steps, key) = (steps(&tenant, flow, url).await?, key_in(&request.headers)?);
     let call = call(&request).await?;
     to_the_end(async move {
-        steering::redirect(&tenant, &call, steps, key).await?;
+        steering::redirect(&tenant.state, (&tenant.caller, &tenant.account), &call, steps, key)
+            .await?;
         Ok(Success::ok(&call)?.into_response())
     })
     .await

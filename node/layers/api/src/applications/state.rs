@@ -220,7 +220,7 @@ pub(crate) async fn find(
     Ok(in_log(state, account, id).await?.0)
 }
 
-/// A call that has ended, and whether all members that could have its CDR have answered.
+/// A call that has ended, and whether all members have answered.
 pub(super) async fn in_log(
     state: &ApiState,
     account: &str,
@@ -228,7 +228,10 @@ pub(super) async fn in_log(
 ) -> Result<(Option<CallState>, bool), Failure> {
     let (call, unanswered) = History(&state.records).call(Some(account), id).await?;
     let legs = call.iter().flat_map(|call| &call.legs);
-    Ok((legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record), unanswered.is_empty()))
+    let members = state.cluster.members().borrow().clone();
+    // A member that is down may have stored the CDR while this node was away.
+    let is_whole = unanswered.is_empty() && members.all.keys().all(|it| members.is_alive(*it));
+    Ok((legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record), is_whole))
 }
 
 /// The same, for a call that the client believes to exist.

@@ -11,7 +11,6 @@ use fipple_pbx::emergency_numbers::may_be_emergency;
 use fipple_pbx::routing::Staged;
 use fipple_protocol::peer::{ChannelCommand, IdempotencyKey};
 
-use super::requests::Tenant;
 use super::state::{CallState, Channel, Switch};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
@@ -76,7 +75,8 @@ pub(crate) async fn end(state: &ApiState, call: &CallState) -> Result<(), Failur
 
 /// Takes a call out of whatever it does, and runs these steps. Its peer is hung up.
 pub(super) async fn redirect(
-    Tenant { state, account, caller, .. }: &Tenant,
+    state: &ApiState,
+    (caller, account): (&Caller, &str),
     call: &CallState,
     steps: Fields,
     key: Option<IdempotencyKey>,

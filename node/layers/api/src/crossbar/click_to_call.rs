@@ -60,7 +60,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .may_need_token()
         .parameters(&["ContactNumber"])
-        .accepts("StartedCall")
+        .accepts("ClickedCall")
         .errors(&[409, 429, 503])
     };
     vec![

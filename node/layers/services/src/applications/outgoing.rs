@@ -16,6 +16,15 @@ use crate::webhooks::request::{ID, SIGNATURE, Target, form, head, signature, tar
 const TWILIO_ID: &str = "i-twilio-idempotency-token";
 const TWILIO_SIGNATURE: &str = "x-twilio-signature";
 
+/// Decodes what a query can have literally. Flask does so before an application checks the URL's
+/// signature.
+fn as_rebuilt(query: String) -> String {
+    let literal = |query: String, byte: u8| {
+        query.replace(&format!("%{byte:02X}"), char::from(byte).encode_utf8(&mut [0]))
+    };
+    b"!$'()*,/:?@".iter().copied().fold(query, literal)
+}
+
 /// `api` is the base URL of REST.
 pub(super) fn build(
     request: &Request,
@@ -33,7 +42,8 @@ pub(super) fn build(
     let mut path = uri.path_and_query().map_or("/", |path| path.as_str()).to_owned();
     let (method, body, kind) = match (request.http_verb.as_str(), request.format.as_str()) {
         ("get", _) => {
-            path = format!("{path}{}{}", if path.contains('?') { '&' } else { '?' }, form(&fields));
+            let query = if request.is_twiml { as_rebuilt(form(&fields)) } else { form(&fields) };
+            path = format!("{path}{}{query}", if path.contains('?') { '&' } else { '?' });
             (Method::GET, String::new(), None)
         }
         (_, "json") => (Method::POST, Value::from(fields).to_string(), Some("application/json")),

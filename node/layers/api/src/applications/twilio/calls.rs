@@ -167,7 +167,10 @@ pub(super) async fn update(asked: Asked) -> Result<Response, Failure> {
     }
     let mut call = asked.call().await?;
     match steps {
-        Some((tenant, steps)) => steering::redirect(&tenant, &call, steps, asked.key()?).await?,
+        Some((tenant, steps)) => {
+            steering::redirect(state, (&tenant.caller, &tenant.account), &call, steps, asked.key()?)
+                .await?
+        }
         // Voice agents expect this if the caller has hung up first.
         None if !call.is_up() => {
             return Err(Rejection::Unknown("such call in progress".into()).into());
