@@ -18,6 +18,7 @@ SHARES = {
     "managed": 200,
     "credit": 200,
     "streams": 200,
+    "applications": 100,
     "everything": 100,
     "archive": 100,
     "features": 100,

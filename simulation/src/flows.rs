@@ -6,6 +6,7 @@ use std::time::Duration;
 use fipple_emulator::XmlDialplan;
 use fipple_emulator::config::CalleeScript;
 use fipple_emulator::far_end::{Act, Step};
+use fipple_emulator::ledger::CallRecord;
 use fipple_protocol::call::Flow;
 use serde::Deserialize;
 
@@ -30,6 +31,11 @@ pub(crate) const DESK: &str = "sofia/external/desk@pbx";
 
 /// What a call's thread sets when it has come to the operator's fallback.
 pub(crate) const FALLBACK_REACHED: &str = "fallback=reached";
+
+/// Whether a call has gone to the fallback.
+pub(crate) fn has_fallen_back(call: &CallRecord) -> bool {
+    call.executions.iter().any(|execution| execution.argument == FALLBACK_REACHED)
+}
 
 /// The flows that not every node knows by itself: short steps and long ones, digits, recordings and
 /// bridges.

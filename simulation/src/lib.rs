@@ -4,6 +4,7 @@
 //! [`World`] is the engine, with machines that can be killed, cut off and set to the wrong time.
 
 mod agenda;
+mod applications;
 mod archive;
 mod cases;
 mod checkers;
@@ -60,8 +61,8 @@ pub use pair::{Overspend, PairBug, PairPlan, PairReport, PairViolation, play_pai
 pub use rules::Rule;
 pub use run::{Report, explain, run};
 pub use scenario::{
-    Archive, ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams, TimedFault,
-    Workload,
+    Applications, Archive, ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams,
+    TimedFault, Workload,
 };
 pub use situations::situations;
 pub use speed::{Speed, measure_speed};

@@ -24,6 +24,9 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
                 world.rewrite(Place::Node(node), Place::Client, fail);
             }
         }
+        PlantedBug::LostDigits => world.rewrite(Place::Node(0), Place::Client, hide_digits),
+        PlantedBug::OwnTokens => world.rewrite(Place::Node(0), Place::Client, mark_token),
+        PlantedBug::IgnoredKey => world.rewrite(Place::Client, Place::Node(0), hide_key),
         PlantedBug::ForgottenLeases => rewrite_commands(world, ask_instead_of_renewing),
         PlantedBug::ShortLeases => rewrite_commands(world, renew_for_three_seconds),
         PlantedBug::FloodedQueue => rewrite_commands(world, play_often),
@@ -340,6 +343,19 @@ fn renew_for_three_seconds(bytes: &[u8]) -> Option<Vec<u8>> {
 /// Makes a success of REST a failure.
 fn fail(bytes: &[u8]) -> Option<Vec<u8>> {
     replace_all(bytes, &[("HTTP/1.1 200 OK", "HTTP/1.1 500 NO")])
+}
+
+fn hide_digits(bytes: &[u8]) -> Option<Vec<u8>> {
+    replace_all(bytes, &[("&Digits=", "&Hidden=")])
+}
+
+fn hide_key(bytes: &[u8]) -> Option<Vec<u8>> {
+    replace_all(bytes, &[("idempotency-key:", "idempotency-off:")])
+}
+
+/// Makes the space before a token its first character.
+fn mark_token(bytes: &[u8]) -> Option<Vec<u8>> {
+    replace_all(bytes, &[("idempotency-token: ", "idempotency-token:1")])
 }
 
 /// Repeats the commands that play something, more often than a call's private queue holds.

@@ -13,6 +13,7 @@ use fipple_emulator::{Binding, Config, Disorder, Time};
 use serde::{Deserialize, Serialize};
 
 use crate::agenda::Agenda;
+use crate::applications::{self, Application};
 use crate::archive::{self, Archivist, Tally};
 use crate::cases::{self, Cases};
 use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation};
@@ -135,6 +136,7 @@ fn play(
         .into_iter()
         .chain(prepaid::RULES)
         .chain(archive::RULES)
+        .chain(applications::RULES)
         .for_each(cases::declare);
     cases::judged(NO_PANICS);
     panics::watch();
@@ -159,6 +161,7 @@ fn play(
     let mut edits = LongHistory::new(scenario.neighbours.edits_of_one_document, &full_members);
     let mut customer = Customer::of(scenario, seed, &full_members);
     let mut callers = Callers::of(scenario, seed, &mut world);
+    let mut application = Application::of(scenario, seed, &mut world);
     let mut texts = Texts::new(scenario, seed, full_members.clone());
     let mut archivist = Archivist::of(scenario, seed);
     let mut next_sample = Time(0);
@@ -190,6 +193,9 @@ fn play(
         if let Some(Err((rule, what))) = callers.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
+        if let Some(Err((rule, what))) = application.as_mut().map(|it| it.act(&mut world)) {
+            checks.violated(rule, world.now(), what);
+        }
         if let Some(archivist) = &mut archivist
             && let Err((rule, what)) = archivist.act(&mut world, &played.faults)
         {
@@ -201,6 +207,7 @@ fn play(
             people.answered(&answer);
             texts.answered(&answer);
             customer.iter_mut().for_each(|customer| customer.answered(&answer));
+            application.iter_mut().for_each(|application| application.answered(&answer));
             checks.answered(&answer);
         }
         if world.now() >= next_sample {
@@ -239,6 +246,11 @@ fn play(
     {
         checks.violated(rule, world.now(), what);
     }
+    if let Some(application) = application.as_ref().filter(|_| checks.violation().is_none())
+        && let Err((rule, what)) = application.at_rest(&world)
+    {
+        checks.violated(rule, world.now(), what);
+    }
     if checks.violation().is_none() {
         let acknowledged = workload.acknowledged().clone();
         let quiet_since = played.last_ended;
@@ -271,6 +283,7 @@ fn play(
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
     report.calls += feature_calls + people.ties.take().map_or(0, ties::Ties::finish);
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
+    report.calls += application.as_ref().map_or(0, Application::calls);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     report.rules = cases::take();
     beliefs.sample(&mut world);
@@ -327,7 +340,13 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             lua_pause_ms: 0..=scenario.script_pause_ms,
             xml_dialplan: xml_dialplan.clone(),
             scripts: scripts.clone(),
-            habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
+            habits: [
+                office::habits(),
+                prepaid::habits(),
+                streams::habits(),
+                applications::habits(),
+            ]
+            .concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
             // A checker reports it, with the story of the run.

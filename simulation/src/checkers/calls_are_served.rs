@@ -16,7 +16,7 @@ use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict, directory};
 use crate::cases;
 use crate::engine::{Place, Seen};
-use crate::flows::{FALLBACK_REACHED, steps_by_number};
+use crate::flows::{has_fallen_back, steps_by_number};
 use crate::office::{EMERGENCY, EXTENSIONS, FEATURE_CODES, RefusedCall};
 
 pub(super) struct CallsAreServed {
@@ -139,7 +139,7 @@ impl CallsAreServed {
 
 /// Why a call need not have reached the end of its flow.
 fn cut_short(call: &CallRecord, is_over: bool) -> Option<&'static str> {
-    if call.executions.iter().any(|execution| execution.argument == FALLBACK_REACHED) {
+    if has_fallen_back(call) {
         Some("fallback")
     } else if call.cause == "CRASH" {
         Some("switch crashed")

@@ -112,7 +112,7 @@ impl Fault {
     }
 
     /// Whether this drops all packets between two machines, in one direction or both.
-    pub(super) fn cuts(&self, one: Place, other: Place) -> bool {
+    pub(crate) fn cuts(&self, one: Place, other: Place) -> bool {
         [(one, other), (other, one)].iter().any(|(one, other)| match self {
             Self::Partition { away } => away.contains(one) && !away.contains(other),
             Self::Split { some, others } => some.contains(one) && others.contains(other),

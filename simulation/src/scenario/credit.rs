@@ -43,6 +43,8 @@ impl Scenario {
             return self.with_replacements(seed).drawn(seed);
         } else if std::mem::take(&mut self.streams.draws_faults) {
             return self.with_faults_of_streams(seed).drawn(seed);
+        } else if std::mem::take(&mut self.applications.draws_faults) {
+            return self.with_faults_of_applications(seed).drawn(seed);
         } else if !std::mem::take(&mut self.prepaid.draws_faults) {
             return self;
         }

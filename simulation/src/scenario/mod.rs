@@ -1,5 +1,6 @@
 //! Scenarios: the machines, the workload and the faults of a run, from a TOML file or a seed.
 
+mod applications;
 mod archive;
 mod credit;
 mod fault;
@@ -21,6 +22,7 @@ use crate::network::links::LATENCY_MAX_MS;
 use crate::office::ties;
 use crate::rules::{Rule, Rules};
 
+pub use applications::Applications;
 pub use archive::Archive;
 pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
@@ -96,6 +98,9 @@ pub struct Scenario {
     pub prepaid: Prepaid,
     /// Calls that a program answers.
     pub streams: Streams,
+    /// What an account's application does.
+    #[serde(skip_serializing_if = "Applications::is_off")]
+    pub applications: Applications,
     /// What a tenant stores and reads back.
     #[serde(skip_serializing_if = "Archive::is_off")]
     pub archive: Archive,
@@ -332,6 +337,12 @@ pub enum PlantedBug {
     MisroutedCallback,
     /// A switch never sends a call through a third one
     NoRelay,
+    /// The requests of the first node to an application lack the caller's digits
+    LostDigits,
+    /// The first node gives its requests other idempotency tokens than the other nodes
+    OwnTokens,
+    /// The first node ignores idempotency keys
+    IgnoredKey,
 }
 
 impl Default for Scenario {
@@ -357,6 +368,7 @@ impl Default for Scenario {
             neighbours: Neighbours::default(),
             prepaid: Prepaid::default(),
             streams: Streams::default(),
+            applications: Applications::default(),
             archive: Archive::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
@@ -446,6 +458,9 @@ impl Scenario {
     fn check_numbers(&self) -> Result<(), String> {
         within("nodes", self.nodes as u64, 1..=NODES_MAX as u64)?;
         within("streams.calls_per_100_s", self.streams.calls_per_100_s, 0..=PER_100_S_MAX)?;
+        let Applications { surveys_per_100_s, placed_per_100_s, .. } = self.applications;
+        within("surveys_per_100_s", surveys_per_100_s, 0..=PER_100_S_MAX)?;
+        within("placed_per_100_s", placed_per_100_s, 0..=PER_100_S_MAX)?;
         self.prepaid.rates().try_for_each(|(name, rate)| within(name, rate, 0..=PER_100_S_MAX))?;
         // The first node creates the cluster and lets the others join.
         self.edges

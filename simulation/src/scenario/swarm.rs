@@ -102,6 +102,7 @@ pub(super) fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) ->
         workload,
         neighbours: super::Neighbours::default(),
         prepaid: super::Prepaid::default(),
+        applications: super::Applications::default(),
         archive: super::Archive::default(),
         streams: super::Streams::default(),
         clocks,

@@ -1,0 +1,160 @@
+//! A client places calls, each to another number, which is also its idempotency key. It repeats the
+//! request on any node until one succeeds, and a few times at random. Each number rings once, except
+//! that each side of a partition can call it from its own switch.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use fipple_determinism::Stream;
+use fipple_emulator::Time;
+use serde_json::json;
+
+use super::{ACCOUNT, CALLEES, DID};
+use crate::agenda::Agenda;
+use crate::cases;
+use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
+use crate::flows::has_fallen_back;
+use crate::scenario::{Scenario, TimedFault};
+
+pub(super) const RULE: &str = "no call is placed twice";
+
+/// Counts the requests after each key's first.
+const REPEATS: &str = "no call is placed twice (repeats)";
+
+/// How soon a request that has failed is repeated.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// How late a repetition may come, in milliseconds: during the first request, during the call, or
+/// when only its CDR is left.
+const REPEATED_WITHIN_MS: [u64; 3] = [100, 4_000, 20_000];
+
+/// How long after a partition a call can ring that was placed during it: members have to meet
+/// again, and a node tries for ten seconds.
+const AFTER_PARTITION_MS: u64 = 10_000;
+
+/// What has become of a key.
+#[derive(Default)]
+struct Key {
+    requests: usize,
+    has_succeeded: bool,
+    last_failure: String,
+    /// The switch of each leg to the trunk, by its UUID.
+    legs: BTreeMap<String, usize>,
+}
+
+pub(super) struct Placer {
+    draw: Stream,
+    faults: Vec<TimedFault>,
+    /// The numbers to send a request for.
+    agenda: Agenda<String>,
+    keys: BTreeMap<String, Key>,
+}
+
+impl Placer {
+    pub(super) fn new(scenario: &Scenario, seed: u64) -> Self {
+        let (agenda, keys) = Default::default();
+        Self { draw: Stream::new(seed, "placing"), faults: scenario.faults.clone(), agenda, keys }
+    }
+
+    pub(super) fn calls(&self) -> u64 {
+        self.keys.values().map(|key| key.legs.len() as u64).sum()
+    }
+
+    pub(super) fn begin(&mut self, now: Time) {
+        let number = format!("{CALLEES}{:04}", self.keys.len());
+        self.agenda.add(now, number.clone());
+        for most_ms in REPEATED_WITHIN_MS {
+            if self.draw.happens(500_000) {
+                let later = Duration::from_millis(self.draw.in_range(0..=most_ms));
+                self.agenda.add(now + later, number.clone());
+            }
+        }
+        self.keys.insert(number, Key::default());
+    }
+
+    pub(super) fn act(&mut self, world: &mut World) -> Result<(), String> {
+        while let Some(number) = self.agenda.next_due(world.now()) {
+            let key = self.keys.entry(number.clone()).or_default();
+            cases::judged_many(REPEATS, key.requests.min(1));
+            key.requests += 1;
+            let flow = json!({ "module": "play", "data": { "id": "silence_stream://1000" } });
+            let request = RestRequest {
+                method: "POST",
+                path: format!("/v2/accounts/{ACCOUNT}/calls"),
+                body: Some(
+                    json!({ "data": { "to": number, "from": DID, "flow": flow } }).to_string(),
+                ),
+                purpose: Purpose::Originate(number),
+            };
+            let node = self.draw.in_range(0..=world.node_count() as u64 - 1) as usize;
+            world.send_rest(node, request);
+        }
+        (0..world.switch_count()).try_for_each(|switch| self.watch(world, switch))
+    }
+
+    pub(super) fn answered(&mut self, answer: &RestAnswer) {
+        let Purpose::Originate(number) = &answer.purpose else { return };
+        let Some(key) = self.keys.get_mut(number) else { return };
+        match &answer.outcome {
+            Ok((200 | 201, _)) => key.has_succeeded = true,
+            _ if key.has_succeeded => {}
+            failure => {
+                key.last_failure = format!("{failure:?}");
+                self.agenda.add(answer.at + RETRY_PAUSE, number.clone());
+            }
+        }
+    }
+
+    /// Judges the new legs to the trunk.
+    fn watch(&mut self, world: &World, at: usize) -> Result<(), String> {
+        let Some(switch) = world.switch(at) else { return Ok(()) };
+        for leg in switch.living_channels().filter_map(|uuid| switch.ledger().call(uuid)) {
+            let (uuid, number) = (&*leg.uuid, &leg.destination);
+            let name = switch.channel_variable(uuid, "channel_name").unwrap_or_default();
+            let is_new =
+                |key: &&mut Key| name.starts_with("sofia/") && !key.legs.contains_key(uuid);
+            let Some(key) = self.keys.get_mut(number).filter(is_new) else { continue };
+            let is_excused = was_partitioned(&self.faults, world)
+                && key.legs.values().all(|earlier| *earlier != at);
+            match key.legs.iter().next() {
+                None => cases::judged(RULE),
+                Some(_) if is_excused => cases::excused(RULE, "partition"),
+                Some((first, there)) => {
+                    let (here, there) = (Place::Switch(at), Place::Switch(*there));
+                    return Err(format!(
+                        "{number} is called by {uuid} on {here}, after {first} on {there}"
+                    ));
+                }
+            }
+            key.legs.insert(uuid.to_owned(), at);
+        }
+        Ok(())
+    }
+
+    pub(super) fn at_rest(&self, world: &World) -> Result<(), String> {
+        for (number, key) in &self.keys {
+            if !key.has_succeeded {
+                return Err(format!("no request for {number} succeeds: {}", key.last_failure));
+            } else if key.legs.is_empty() {
+                let switches = (0..world.switch_count()).filter_map(|it| world.switch(it));
+                let mut legs = switches.flat_map(|switch| switch.ledger().calls());
+                // "No call is trapped" judges whether that was justified.
+                if !legs.any(|leg| leg.destination == *number && has_fallen_back(leg)) {
+                    return Err(format!("a request for {number} has succeeded, but it never rang"));
+                }
+                cases::excused(RULE, "fallback");
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a node has lately been cut off from a member or a switch.
+fn was_partitioned(faults: &[TimedFault], world: &World) -> bool {
+    let nodes = (0..world.node_count()).map(Place::Node);
+    let machines = nodes.clone().chain((0..world.switch_count()).map(Place::Switch));
+    faults.iter().any(|TimedFault { at_ms, for_ms, fault }| {
+        (*at_ms..=at_ms + for_ms + AFTER_PARTITION_MS).contains(&(world.now().0 / 1_000))
+            && nodes.clone().any(|node| machines.clone().any(|other| fault.cuts(node, other)))
+    })
+}
