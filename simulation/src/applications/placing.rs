@@ -1,6 +1,6 @@
 //! A client places calls, each to another number, which is also its idempotency key. It repeats the
-//! request on any node until one succeeds, and a few times at random. Each number rings once, except
-//! that each side of a partition can call it from its own switch.
+//! request on any node until one succeeds, and a few times at random. Each number rings once,
+//! except that each side of a partition can call it from its own switch.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

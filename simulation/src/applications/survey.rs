@@ -52,7 +52,7 @@ impl Caller {
         }
         let (uuid, cause, entered) = (&call.uuid, call.cause, &self.entered);
         Err(format!(
-            "call {uuid} entered {entered:?}, and ended with {cause} before answer {missing} arrived"
+            "call {uuid} entered {entered:?}, and ended with {cause} without answer {missing}"
         ))
     }
 }

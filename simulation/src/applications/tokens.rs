@@ -14,7 +14,7 @@ const REPEATS: &str = "repeated requests keep their token (repeats)";
 #[derive(Default)]
 pub(super) struct Tokens {
     /// By call and question.
-    first: BTreeMap<(String, usize), Request>,
+    latest: BTreeMap<(String, usize), Request>,
     used: BTreeSet<String>,
 }
 
@@ -24,7 +24,7 @@ impl Tokens {
         let call = request.call();
         let name = format!("request {question} of call {call}");
         cases::judged(RULE);
-        let earlier = self.first.insert((call, *question), request.clone());
+        let earlier = self.latest.insert((call, *question), request.clone());
         cases::judged_many(REPEATS, earlier.is_some().into());
         match earlier {
             Some(first) if first == *request => Ok(()),
