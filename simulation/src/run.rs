@@ -340,13 +340,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
             lua_pause_ms: 0..=scenario.script_pause_ms,
             xml_dialplan: xml_dialplan.clone(),
             scripts: scripts.clone(),
-            habits: [
-                office::habits(),
-                prepaid::habits(),
-                streams::habits(),
-                applications::habits(),
-            ]
-            .concat(),
+            habits: [office::habits(), prepaid::habits(), streams::habits()].concat(),
             destinations: destinations.clone(),
             default_playback: PROMPT,
             // A checker reports it, with the story of the run.

@@ -11,7 +11,6 @@ use std::time::Duration;
 use fipple::documents::CLUSTER_DATABASE;
 use fipple_determinism::Stream;
 use fipple_emulator::Time;
-use fipple_emulator::far_end::{Act, Step};
 use serde_json::{Value, json};
 
 use crate::engine::{Api, CLIENT_ADDRESS, Pending, RestAnswer, World};
@@ -27,9 +26,6 @@ const ACCOUNT: &str = "clinic";
 const DID: &str = "+13125550900";
 const GATEWAY: &str = "clinic-telco-1";
 
-/// What the numbers that the application calls begin with.
-const CALLEES: &str = "+1417555";
-
 /// When the account is created, and when every member has it.
 const SET_UP: Time = Time(3_000_000);
 const FIRST_CALL: Time = Time(9_000_000);
@@ -39,13 +35,6 @@ const TICK: Duration = Duration::from_millis(20);
 
 /// The rule that was broken, and how.
 type Verdict = Result<(), (&'static str, String)>;
-
-/// What the people do whom the application calls.
-pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
-    let acts = [(50, Act::Rings), (1_000, Act::Answers), (3_000, Act::HangsUp)];
-    let steps = acts.map(|(ms, act)| Step::new(Duration::from_millis(ms), act));
-    vec![(format!("{CALLEES}*"), steps.into())]
-}
 
 /// The application of one run, and its callers.
 pub(crate) struct Application {

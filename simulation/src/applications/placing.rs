@@ -9,7 +9,7 @@ use fipple_determinism::Stream;
 use fipple_emulator::Time;
 use serde_json::json;
 
-use super::{ACCOUNT, CALLEES, DID};
+use super::{ACCOUNT, DID};
 use crate::agenda::Agenda;
 use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
@@ -20,6 +20,9 @@ pub(super) const RULE: &str = "no call is placed twice";
 
 /// Counts the requests after each key's first.
 const REPEATS: &str = "no call is placed twice (repeats)";
+
+/// What the numbers that the client calls begin with.
+const CALLEES: &str = "+1417555";
 
 /// How soon a request that has failed is repeated.
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
@@ -77,7 +80,7 @@ impl Placer {
             let key = self.keys.entry(number.clone()).or_default();
             cases::judged_many(REPEATS, key.requests.min(1));
             key.requests += 1;
-            let flow = json!({ "module": "play", "data": { "id": "silence_stream://1000" } });
+            let flow = json!({ "module": "play", "data": { "id": "silence_stream://2000" } });
             let request = RestRequest {
                 method: "POST",
                 path: format!("/v2/accounts/{ACCOUNT}/calls"),
