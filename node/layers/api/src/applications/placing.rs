@@ -5,17 +5,16 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use fipple_control::calls::Calls;
-use fipple_pbx::routing::Staged;
+use fipple_pbx::routing::{Staged, note_attempt, was_attempted};
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, Refusal};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::state::{CallState, Switch, find, on_switch, switches_of};
+use super::state::{
+    CallState, DEADLINE, Switch, find, in_log, is_uncertain, on_switch, patiently, switches_of,
+};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
-
-/// How long a call is tried while nodes take over, as for any command.
-const DEADLINE: Duration = Duration::from_secs(10);
 
 /// How soon the switch is asked for a new channel. The pause doubles, up to the second figure.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
@@ -46,7 +45,7 @@ enum Attempt {
 }
 
 impl Placed {
-    /// Waits until the first party answers. A call that rings through a takeover counts as answered.
+    /// Waits until the first party answers. One that rings through a takeover counts as answered.
     pub(crate) async fn answered(self) -> Result<(), Refusal> {
         let result = match self.attempt {
             Attempt::Running(task) => task.await.unwrap_or(Ok(())),
@@ -54,20 +53,6 @@ impl Placed {
         };
         result.or_else(|refusal| if is_uncertain(&refusal) { Ok(()) } else { Err(refusal) })
     }
-}
-
-/// Whether only the switch can tell what has become of an attempt.
-fn is_uncertain(refusal: &Refusal) -> bool {
-    use Refusal::{KeyReused, Overloaded, Repeated, SwitchUnavailable, TimedOut, Unreachable};
-    matches!(
-        refusal,
-        KeyReused { .. }
-            | Overloaded { .. }
-            | Repeated { .. }
-            | SwitchUnavailable { .. }
-            | TimedOut { .. }
-            | Unreachable { .. }
-    )
 }
 
 /// The ID of a new call. With a key, it is the same on every node, and differs between accounts.
@@ -84,16 +69,12 @@ pub(crate) fn call_id(
 /// Returns as soon as the switch has the call.
 pub(crate) async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed, Failure> {
     let NewCall { account, id, is_keyed, .. } = &call;
-    if *is_keyed && let Some(earlier) = find(state, account, id).await? {
-        return Ok(Placed {
-            call: Some(earlier),
-            is_repeated: true,
-            attempt: Attempt::Over(Ok(())),
-        });
-    }
     let switches = switches_of(state, account);
     let first = |calls: Calls| async move { calls.first_reached(&switches).await };
     let switch = Switch { state, name: state.ask_calls(first).await? };
+    if *is_keyed && let call @ Some(_) = earlier(&switch, account, id).await? {
+        return Ok(Placed { call, is_repeated: true, attempt: Attempt::Over(Ok(())) });
+    }
     let until = Instant::now() + DEADLINE;
     let placed = loop {
         match attempt(state, &switch, &call, until).await {
@@ -101,14 +82,8 @@ pub(crate) async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed
             done => break done,
         }
         // Never before the switch, its CDR files and the log have all denied the call.
-        let found = loop {
-            sleep(LOOK_PAUSE_MAX).await;
-            match find_on(&switch, account, id).await {
-                Err(_) if Instant::now() < until => {}
-                found => break found,
-            }
-        };
-        if let Some(found) = found.map_err(|_| may_be_placed())? {
+        sleep(LOOK_PAUSE_MAX).await;
+        if let Some(found) = find_on(&switch, account, id).await.map_err(|_| may_be_placed())? {
             let attempt = Attempt::Over(Ok(()));
             break Ok(Placed { call: Some(found), is_repeated: false, attempt });
         }
@@ -127,6 +102,32 @@ fn may_be_placed() -> Failure {
     Failure::new(StatusCode::GATEWAY_TIMEOUT, "timed_out", message)
 }
 
+/// The call that an earlier request with the same key has placed. If there is none, this request
+/// is noted on the switch, in case the only CDR ends up on a node that then dies.
+async fn earlier(
+    switch: &Switch<'_>,
+    account: &str,
+    id: &str,
+) -> Result<Option<CallState>, Failure> {
+    if let found @ Some(_) = find_on(switch, account, id).await? {
+        return Ok(found);
+    }
+    if patiently(|| was_attempted(switch, id)).await? {
+        match in_log(switch.state, account, id).await? {
+            (None, true) => {}
+            (None, false) => {
+                let message = "This Idempotency-Key may have placed its call, but a node that \
+                               could tell does not answer. Repeat the request later.";
+                return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "unreachable", message));
+            }
+            (found, _) => return Ok(found),
+        }
+    }
+    patiently(|| note_attempt(switch, id, switch.state.host.clock.unix_ms())).await?;
+    Ok(None)
+}
+
+/// Unlike `find`, waits for this switch even while no node is attached to it.
 async fn find_on(
     switch: &Switch<'_>,
     account: &str,

@@ -22,7 +22,7 @@ use serde_json::json;
 
 use super::placing::{NewCall, call_id, place};
 use super::state::{CallState, get};
-use super::steering::PHONE_CONTEXT;
+use super::steering::{PHONE_CONTEXT, limits_of};
 use crate::calls::dry_run::authorize_placed;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
@@ -40,6 +40,7 @@ const URL_MAX_BYTES: usize = 2_048;
 /// An account whose application sends a request.
 pub(super) struct Tenant {
     pub(super) state: Arc<ApiState>,
+    pub(super) caller: Caller,
     pub(super) account: String,
     pub(super) realm: String,
     /// The key that signs requests to its servers; empty for none.
@@ -94,6 +95,7 @@ impl Tenant {
         let view = Account::new(account, &fields);
         Ok(Self {
             state: state.clone(),
+            caller: caller.clone(),
             account: account.to_owned(),
             realm: view.realm().to_owned(),
             api_key_id: key.map(|entry| entry.document.clone()).unwrap_or_default(),
@@ -101,11 +103,13 @@ impl Tenant {
         })
     }
 
-    /// Fails while a member would mishandle the call's steps.
+    /// Fails while a member would mishandle the call's steps. One that is down runs none.
     pub(super) fn check_members(&self) -> Result<(), Failure> {
-        let behind = self.state.documents.members_behind(APPLICATIONS_FORMAT);
-        let Some(node) = behind.first() else { return Ok(()) };
-        let why = message!("start or upgrade node {0} first: it cannot run such calls", node);
+        let members = self.state.cluster.members().borrow().clone();
+        let mut live = members.all.values().filter(|member| members.is_alive(member.id));
+        let behind = live.find(|member| (1..APPLICATIONS_FORMAT).contains(&member.document_format));
+        let Some(node) = behind else { return Ok(()) };
+        let why = message!("start or upgrade node {0} first: it cannot run such calls", node.name);
         Err(Failure::coded(StatusCode::CONFLICT, "older_member", why))
     }
 
@@ -171,6 +175,7 @@ impl Tenant {
             let request = Request { fields: fields.unwrap_or_default(), api_key_id, ..request };
             Callback::new(request, &occasions).variable(&id)
         }));
+        variables.extend(limits_of(&self.caller));
         variables.push((Staged::VARIABLE.to_owned(), steps.place()));
         // Otherwise the switch would end the loopback, and with it the steps, when they bridge.
         variables.push(("loopback_bowout".to_owned(), "false".to_owned()));

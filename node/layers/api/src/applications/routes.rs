@@ -29,7 +29,7 @@ pub(crate) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::POST, ALL, AccountAdmin, start, "Place a call")
             .in_scope(Scope::Calls)
-            .describe("Responds before it rings. A repeated `Idempotency-Key` gives 200 and the same call.")
+            .describe("Responds before it rings, and with 200 to a repeated `Idempotency-Key`.")
             .parameters(&["IdempotencyKey"])
             .takes("CallToPlace")
             .creates("CallStatus")
@@ -159,7 +159,7 @@ async fn redirect(request: AccountRequest) -> Result<Response, Failure> {
     let (steps, key) = (steps(&tenant, flow, url).await?, key_in(&request.headers)?);
     let call = call(&request).await?;
     to_the_end(async move {
-        steering::redirect(&tenant.state, (&tenant.account, &call), steps, key).await?;
+        steering::redirect(&tenant, &call, steps, key).await?;
         Ok(Success::ok(&call)?.into_response())
     })
     .await

@@ -17,13 +17,46 @@ use fipple_pbx::records::Record;
 use fipple_protocol::peer::Refusal;
 use futures_util::future::try_join_all;
 use serde::Serialize;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
 /// How long a switch may take from a hangup to its CDR file. It shows the channel in neither.
 const REPORTING: Duration = Duration::from_millis(500);
+
+/// How long a switch is tried while nodes take over, as for any command.
+pub(super) const DEADLINE: Duration = Duration::from_secs(10);
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+/// Whether only the switch can tell what has become of an attempt.
+pub(super) fn is_uncertain(refusal: &Refusal) -> bool {
+    use Refusal::{KeyReused, Overloaded, Repeated, SwitchUnavailable, TimedOut, Unreachable};
+    matches!(
+        refusal,
+        KeyReused { .. }
+            | Overloaded { .. }
+            | Repeated { .. }
+            | SwitchUnavailable { .. }
+            | TimedOut { .. }
+            | Unreachable { .. }
+    )
+}
+
+/// Repeats a question to a switch through a takeover.
+pub(super) async fn patiently<T, Answer>(ask: impl Fn() -> Answer) -> Result<T, Refusal>
+where
+    Answer: Future<Output = Result<T, Refusal>>,
+{
+    let until = Instant::now() + DEADLINE;
+    loop {
+        match ask().await {
+            Err(refusal) if is_uncertain(&refusal) && Instant::now() < until => {}
+            answer => return answer,
+        }
+        sleep(RETRY_PAUSE).await;
+    }
+}
 
 /// A switch, through whichever node is attached to it.
 pub(crate) struct Switch<'a> {
@@ -45,7 +78,8 @@ impl Switch<'_> {
     /// A channel's headers and variables; none if the switch does not have it.
     pub(crate) async fn dump(&self, uuid: &str) -> Result<Option<Fields>, Refusal> {
         word("call", uuid)?;
-        Ok(serde_json::from_str(&self.api(format!("uuid_dump {uuid} json")).await?).ok())
+        let dump = patiently(|| self.api(format!("uuid_dump {uuid} json"))).await?;
+        Ok(serde_json::from_str(&dump).ok())
     }
 }
 
@@ -183,9 +217,18 @@ pub(crate) async fn find(
     if let Some(found) = try_join_all(asked).await?.into_iter().flatten().next() {
         return Ok(Some(found));
     }
-    let (call, _) = History(&state.records).call(Some(account), id).await?;
+    Ok(in_log(state, account, id).await?.0)
+}
+
+/// A call that has ended, and whether all members that could have its CDR have answered.
+pub(super) async fn in_log(
+    state: &ApiState,
+    account: &str,
+    id: &str,
+) -> Result<(Option<CallState>, bool), Failure> {
+    let (call, unanswered) = History(&state.records).call(Some(account), id).await?;
     let legs = call.iter().flat_map(|call| &call.legs);
-    Ok(legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record))
+    Ok((legs.rev().find(|leg| leg.uuid == id).map(CallState::of_record), unanswered.is_empty()))
 }
 
 /// The same, for a call that the client believes to exist.
@@ -206,6 +249,6 @@ pub(crate) async fn on_switch(
         let is_own = Channel(&dump).account() == account;
         return Ok(is_own.then(|| CallState::of_channel(id, &switch.name, Channel(&dump))));
     }
-    let record = switch.state.records.waiting_on((&switch.name, &switch), id).await?;
+    let record = patiently(|| switch.state.records.waiting_on((&switch.name, &switch), id)).await?;
     Ok(record.filter(|record| record.account == account).as_ref().map(CallState::of_record))
 }

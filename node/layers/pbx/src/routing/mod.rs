@@ -2,8 +2,8 @@
 //!
 //! `arrival` receives a carrier's call, and `did` and `origin` find its account. `selection` and
 //! `programs` find the callflow, `lookups` what a step has to know, and `voices` the language.
-//! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for texts.
-//! `placing` prepares the steps that applications send. The decision itself is made by
+//! `pivot` asks web servers, on a router through a `relay`, and `speaking` finds the audio for
+//! texts. `placing` prepares the steps that applications send. The decision itself is made by
 //! [`fipple_callflow::engine`], also for a `dry_run`.
 
 mod arrival;
@@ -37,6 +37,7 @@ pub use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
+use fipple_callflow::application::LIMITED;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::{
     Account, Application, Cursor, Decision, Facts, Fields, Interruption, Node, Outcome, Program,
@@ -52,7 +53,7 @@ use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
-pub use placing::Staged;
+pub use placing::{Staged, note_attempt, was_attempted};
 use programs::Programs;
 pub use selection::Rule;
 use selection::Selection;
@@ -246,6 +247,14 @@ impl Router {
                 tracing::info!(call = facts.call, account, number, "call refused: {denial}");
                 result.denial = format!("{number} {denial}");
             }
+            if writes.iter().any(|it| !it.is_new) && call.switch.variable(LIMITED).await?.is_some()
+            {
+                tracing::info!(
+                    call = facts.call,
+                    "a limited API key's call cannot change settings"
+                );
+                return Ok(hang_up(&cursor, "CALL_REJECTED"));
+            }
             for write in writes {
                 match self.write(&program.account.id, write).await {
                     // Retrying would leave the caller in silence until somebody fixes the disk.
@@ -345,7 +354,7 @@ impl Router {
             && !number.starts_with('+');
         let (mut all, bridged_seconds) =
             match uses_variables || may_have_forms || is_mid_speech(program, cursor) {
-                true => call.switch.variables_and_bridge().await?,
+                true => call.switch.variables_and_bridge(channel.epoch).await?,
                 false => Default::default(),
             };
         let forms = all.get(caller_forms::VARIABLE);
