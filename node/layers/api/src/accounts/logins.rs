@@ -82,12 +82,11 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
     let transcribes = None;
     let transcription =
         json!({ "available": transcribes.is_some(), "default": transcribes == Some(true) });
-    Ok(json!({
+    let data = json!({
         "account_id": session.account,
         "account_name": account.name(),
         "owner_id": session.subject,
         "is_admin": session.is_admin,
-        "scopes": scopes(session),
         "expires_at_s": session.expires_s,
         "language": language.unwrap_or("en-US"),
         "apps": [],
@@ -96,24 +95,31 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
         "reseller_id": account.reseller_id(),
         "is_master_account": false,
         "capabilities": { "voicemail": { "transcription": transcription } },
-    }))
+    });
+    Ok(with_scopes(data, session))
 }
 
-fn scopes(session: &Session) -> Option<Vec<&'static str>> {
-    Some(session.scopes.as_ref()?.iter().map(|scope| scope.name()).collect())
+/// Only a limited key has the field, which Kazoo's clients do not know.
+fn with_scopes(mut data: Value, session: &Session) -> Value {
+    if let Some(scopes) = &session.scopes {
+        data["scopes"] = scopes.iter().map(|scope| scope.name()).collect();
+    }
+    data
 }
 
 /// `GET /v2/token_auth`
 async fn session(request: AccountRequest) -> Result<Response, Failure> {
     let data = match request.caller()? {
         Caller::Operator => json!({ "method": "admin_key" }),
-        Caller::Member(session) => json!({
-            "account_id": session.account,
-            "owner_id": session.subject,
-            "is_admin": session.is_admin && session.scopes.is_none(),
-            "scopes": scopes(session),
-            "expires_at_s": session.expires_s,
-        }),
+        Caller::Member(session) => {
+            let data = json!({
+                "account_id": session.account,
+                "owner_id": session.subject,
+                "is_admin": session.is_admin && session.scopes.is_none(),
+                "expires_at_s": session.expires_s,
+            });
+            with_scopes(data, session)
+        }
     };
     Ok(Success::ok(&data)?.into_response())
 }
