@@ -113,6 +113,13 @@ def test_a_placed_call_collects_digits_and_connects_a_phone(office, app, trunk):
     assert app.gets("/after")["DialCallStatus"] == "completed"
 
 
+@pytest.mark.parametrize("flow", [step("dial", to=[MOBILE]), step("transfer", target=MOBILE)])
+def test_a_customer_whom_an_agent_calls_sees_the_calls_own_number(office, ask, trunk, flow):
+    assert ask("POST", "calls", {"to": "102", "from": f"{office.did}103", "flow": flow})[0] == 201
+    talk(office.phones["102"].gets_call(), called := trunk.gets_call())
+    assert f"{office.did}103@" in called.request.header("From")
+
+
 def test_a_call_is_redirected_from_a_conversation_and_then_ended(office, app):
     caller = office.call("customer", app.answers('<Dial action="/after">102</Dial>'))
     talk(caller, phone := office.phones["102"].gets_call())

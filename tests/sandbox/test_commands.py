@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl
 
 import pytest
+from websockets.sync.client import connect
 
 from rig.installed import FIPPLE, environment
 from rig.sandbox import Party, sandbox
@@ -102,6 +103,12 @@ def asks_for_an_order(app):
 
 def test_the_key_shows_a_trunk_that_is_up(demo):
     assert [it["state"] for it in rest(demo, "GET", "resources/status")] == ["up", "up"]
+
+
+def test_a_websocket_passes_the_sandboxs_address(demo):
+    with connect(demo.variables["API_URL"].replace("http", "ws") + "/v2/events") as socket:
+        socket.send(json.dumps({"action": "subscribe", "auth_token": "wrong", "data": {}}))
+        assert json.loads(socket.recv(30))["status"] == "error"
 
 
 def test_the_transcript_is_in_order_and_survives_each_kill(demo, app):

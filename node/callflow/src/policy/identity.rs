@@ -98,7 +98,11 @@ fn presented(turn: &Turn<'_>, kind: &str) -> Caller {
     let party = turn.party(device);
     let is_passed_on = turn.facts.device.is_none() && !is_emergency;
     if device.is_none() || is_passed_on && party.forwarding().keeps_caller_id() {
-        return Caller::as_called(turn).rewritten(turn);
+        let own = Caller::as_called(turn);
+        // An application has called an agent, whose extension means nothing outside.
+        let placed = turn.facts.placed().filter(|_| own.is_extension());
+        let from = placed.map(|(from, _)| Caller { name: number(from), number: number(from) });
+        return from.unwrap_or(own).rewritten(turn);
     }
     let own = Caller::of(party, kind).or(Caller::of(party, "external"));
     own.or(Caller::as_called(turn)).rewritten(turn)
