@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::address::without_credentials;
-use fipple_base::external::Problem;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages};
@@ -15,7 +14,7 @@ use fipple_callflow::engine::{Facts, Fields};
 use fipple_cluster::net::Locked;
 use serde_json::json;
 use tokio::sync::OnceCell;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::Router;
 use super::relay::Relay;
@@ -37,8 +36,8 @@ const KEPT_MAX_BYTES: usize = 4 * 1024 * 1024;
 /// Reaches the web servers of accounts.
 #[async_trait]
 pub trait PivotClient: Send + Sync {
-    /// Sends a request with this ID to a server of an account. It has no time limit.
-    async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Problem>;
+    /// Sends a request with this ID to a server of an account, within its time limit.
+    async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Message>;
 }
 
 /// What a server has answered.
@@ -108,17 +107,12 @@ impl Pivots {
         account: &str,
         id: &str,
         request: &Request,
-    ) -> Result<Reply, Problem> {
-        let client = self
-            .client
-            .get()
-            .ok_or_else(|| Problem::Later(message!("the node is still starting")))?;
-        let asked = client.ask(account, id, request);
-        let reply = timeout(Duration::from_millis(request.timeout_ms), asked).await;
-        let reply = reply.unwrap_or(Err(Problem::TimedOut));
+    ) -> Result<Reply, Message> {
+        let client = self.client.get().ok_or_else(|| message!("the node is still starting"))?;
+        let reply = client.ask(account, id, request).await;
         // A login or a token in the URL is no part of a notice.
         let outage = Kind::Pivot.of(account, &without_credentials(&request.uri));
-        self.outages.note(outage, reply.as_ref().err().map(|it| it as _));
+        self.outages.note_coded(outage, reply.as_ref().err().cloned());
         reply
     }
 }
@@ -145,7 +139,7 @@ impl Router {
         let ask = async || {
             let began = Instant::now();
             let reply = match cfg!(feature = "server") {
-                true => self.pivots.ask(account, &id, request).await.map_err(|it| it.message()),
+                true => self.pivots.ask(account, &id, request).await,
                 false => self.ask_full_member(account, &id, request).await,
             };
             let (url, took_ms) = (without_credentials(&request.uri), began.elapsed().as_millis());

@@ -145,9 +145,7 @@ impl Router {
                 // A stolen edge must not get requests signed for the accounts of other sites.
                 let keepers = self.documents.keepers(&database_of(&account));
                 let reply = match keepers.is_none_or(|all| all.contains(&from)) {
-                    true => {
-                        self.pivots.ask(&account, &id, &request).await.map_err(|it| it.message())
-                    }
+                    true => self.pivots.ask(&account, &id, &request).await,
                     false => Err(message!(
                         "this router reaches no full member that could send the request"
                     )),

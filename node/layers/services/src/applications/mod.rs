@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_base::external::Problem;
 use fipple_base::message;
+use fipple_base::message::Message;
 use fipple_callflow::application::Request;
 use fipple_pbx::routing::pivot::{PivotClient, Reply};
 use hyper::StatusCode;
@@ -146,15 +147,15 @@ impl Applications {
 
 #[async_trait]
 impl PivotClient for Applications {
-    async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Problem> {
+    async fn ask(&self, account: &str, id: &str, request: &Request) -> Result<Reply, Message> {
+        let limit = Duration::from_millis(request.timeout_ms);
+        let fetched = timeout(limit, self.fetch(account, id, request)).await;
         let Fetched { status, body, request, has_lost_cookie } =
-            self.fetch(account, id, request).await?;
+            fetched.unwrap_or(Err(Problem::TimedOut)).map_err(|it| it.message())?;
         let body = body.ok_or_else(|| {
-            let why = format!("the response is truncated, or exceeds {RESPONSE_MAX_BYTES} bytes");
-            Problem::Final(why.into())
+            format!("the response is truncated, or exceeds {RESPONSE_MAX_BYTES} bytes")
         })?;
-        let (step, mut warnings) =
-            response::read(&body, account, &request).map_err(Problem::Final)?;
+        let (step, mut warnings) = response::read(&body, account, &request)?;
         let most = fipple_twiml::cookies::JAR_MAX_BYTES;
         let lost = || ("Set-Cookie".into(), message!("a call keeps {0} bytes of cookies", most));
         warnings.extend(has_lost_cookie.then(lost));

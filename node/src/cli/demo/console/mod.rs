@@ -115,7 +115,8 @@ async fn accept(mut listener: Box<dyn Listener>, router: Router) {
                 // With a timer, hyper closes idle connections.
                 let mut http = http1::Builder::new();
                 http.timer(TokioTimer::new());
-                connections.spawn(http.serve_connection(TokioIo::new(stream), service).with_upgrades());
+                let connection = http.serve_connection(TokioIo::new(stream), service);
+                connections.spawn(connection.with_upgrades());
             }
         }
     }
