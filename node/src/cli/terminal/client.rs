@@ -160,7 +160,7 @@ impl Client {
         let body = serde_json::json!({ "data": data }).to_string();
         let key = key.map(|key| (HeaderName::from_static(IDEMPOTENCY_KEY), key.to_string()));
         let reply = self.send(Method::POST, path, Bytes::from(body), key).await?;
-        Ok(envelope(&reply)?["data"].take())
+        data_of(&reply)
     }
 
     /// Sends a PUT of `data`, which creates something, and returns `data` of the answer.
@@ -169,7 +169,7 @@ impl Client {
     /// If the node cannot be reached or answers with an error.
     pub async fn put(&self, path: &str, data: Value) -> Result<Value, Error> {
         let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
-        Ok(envelope(&self.request(Method::PUT, path, body).await?)?["data"].take())
+        data_of(&self.request(Method::PUT, path, body).await?)
     }
 
     /// Sends a PATCH with the fields that change, and returns `data` of the answer.
@@ -178,7 +178,7 @@ impl Client {
     /// If the node cannot be reached or answers with an error.
     pub async fn patch(&self, path: &str, data: Value) -> Result<Value, Error> {
         let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
-        Ok(envelope(&self.request(Method::PATCH, path, body).await?)?["data"].take())
+        data_of(&self.request(Method::PATCH, path, body).await?)
     }
 
     /// Sends a request without a body, and returns `data` of the answer.
@@ -186,7 +186,7 @@ impl Client {
     /// # Errors
     /// If the node cannot be reached or answers with an error.
     pub async fn send_for_data(&self, method: Method, path: &str) -> Result<Value, Error> {
-        Ok(envelope(&self.request(method, path, Bytes::new()).await?)?["data"].take())
+        data_of(&self.request(method, path, Bytes::new()).await?)
     }
 
     /// Writes a document if it still has this revision, and returns the whole answer.
@@ -216,7 +216,7 @@ impl Client {
     /// # Errors
     /// If the node cannot be reached or answers with an error.
     pub(crate) async fn upload(&self, path: &str, file: Bytes) -> Result<Value, Error> {
-        Ok(envelope(&self.send_any(Method::POST, path, file, None).await?)?["data"].take())
+        data_of(&self.send_any(Method::POST, path, file, None).await?)
     }
 
     /// Sends a GET, and writes the answer to `out` as it arrives, however long it is.
@@ -405,6 +405,10 @@ pub(crate) struct Warning {
 
 fn warnings(envelope: &Value) -> Vec<Warning> {
     Vec::deserialize(&envelope["warnings"]).unwrap_or_default()
+}
+
+fn data_of(reply: &Reply) -> Result<Value, Error> {
+    Ok(envelope(reply)?["data"].take())
 }
 
 /// As [`parsed`], and prints the answer's warnings.
