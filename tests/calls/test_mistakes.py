@@ -76,7 +76,8 @@ def test_only_admins_see_the_url_and_reason_of_a_failed_pivot(office, server):
     flow = step("pivot", step("user", id=office.users["102"]), voice_url=private)
     story = timeline(office, flow, reaches="102")
     (failure,) = texts(story, "pivot_failed")
-    assert failure.startswith(f"The pivot request to {url} fails: the answer is not a callflow")
+    assert failure.startswith(f"The pivot request to {url} fails after ")
+    assert " ms: the answer is not a callflow" in failure
     assert "secret" not in str(story)
 
     office.change(f"users/{office.users['101']}", username="ann", password="Wheel-7")

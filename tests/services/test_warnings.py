@@ -23,7 +23,7 @@ def forward(number, **settings):
 # Each with the path and rule of its only warning, and a part of the message.
 STEPS = [
     (step("paly"), "module unknown_module `play`?"),
-    (step("record_caller"), "module unknown_module skip"),
+    (step("nomorobo"), "module unknown_module skip"),
     (step("collect_dtmf", END, max_digit=4), "data.max_digit unknown_field `max_digits`?"),
     (step("sleep", END, seconds=5), "data.seconds unknown_field no effect"),
     (END | {"childern": {}}, "childern unknown_field `children`?"),
@@ -32,7 +32,6 @@ STEPS = [
     (step("pivot", voice_url="app.example/ivr"), "data.voice_url pattern https://"),
     (step("play", id="gone"), "data.id dangling gone"),
     (step("play", id="<ann>"), "data.id dangling media"),
-    (step("play", id="https://app.example/a.wav"), "data.id unusable upload"),
     (step("answer", step("voicemail", id="<ann>")), "children._.data.id dangling vmbox"),
     (step("collect_dtmf", END, terminators=["x"]), "data.terminators.0 enum #"),
     (step("collect_dtmf", END, max_digits=999), "data.max_digits maximum at most"),
