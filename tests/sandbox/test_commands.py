@@ -137,6 +137,14 @@ def test_the_transcript_is_in_order_and_survives_each_kill(demo, app):
     assert rest(demo, "GET", "")["name"] == "Harbor Bicycles", "the API's URL has survived"
 
 
+def test_a_slow_script_keeps_its_turn(demo, app):
+    """The second kill needs a takeover, which outlasts the question."""
+    question = "collect_dtmf", {"timeout": 100}
+    steps = app.serve(question, question, app.pivot(flow(tts("Thanks"))))
+    assert demo.call(*steps, "--no-input", "--kill", "--kill", "--press", "4")["said"] == ["Thanks"]
+    assert app.requests[-1]["Digits"] == "4"
+
+
 def test_each_failure_has_its_reason(demo, app):
     missing = f"http://localhost:{app.server_port}/missing"
     hello, order = app.serve(tts("Hello")), app.serve(*asks_for_an_order(app))

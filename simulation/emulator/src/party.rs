@@ -170,6 +170,8 @@ impl Switch {
             channel.stack.last_mut()
         {
             let (limit, silence) = crate::applications::media::record_limits(&action.argument);
+            // However late the party is, the recording has only what it says.
+            *since = self.now;
             let stops = if key.is_some() { ends } else { ends + silence };
             *until = Some(stops.min(*since + limit));
             if let Some(key) = key.filter(|_| *until == Some(stops)) {
@@ -179,6 +181,32 @@ impl Switch {
         self.make_runnable(&uuid);
         self.run();
         true
+    }
+
+    /// Lets a wait for the party's first digit, or its recording, end if its time is up. Returns
+    /// whether it has. Neither times out otherwise, so a busy machine cannot cost a party its turn.
+    pub fn party_passes(&mut self, id: PartyId) -> bool {
+        let leg = self.parties.all.get(&id).and_then(|party| party.leg.as_ref());
+        let uuid = leg.map(|leg| self.leg_behind(leg)).filter(|uuid| self.waits_for_party(uuid));
+        let Some(uuid) = uuid else { return false };
+        let frame = self.channels.get_mut(&uuid).and_then(|channel| channel.stack.last_mut());
+        let Some(frame) = frame.filter(|it| it.until.is_some_and(|until| until <= self.now)) else {
+            return false;
+        };
+        frame.interrupted = true;
+        self.make_runnable(&uuid);
+        self.run();
+        true
+    }
+
+    /// Whether this leg's application times out only with [`Switch::party_passes`].
+    pub(crate) fn waits_for_party(&self, uuid: &Uuid) -> bool {
+        let channel = self.party_at(uuid).and_then(|_| self.channels.get(uuid));
+        channel.is_some_and(|channel| match channel.stack.last().map(|frame| &frame.doing) {
+            Some(Doing::Digits(digits)) => digits.awaits_first() && channel.digits.is_empty(),
+            Some(Doing::Record { .. }) => true,
+            _ => false,
+        })
     }
 
     /// The leg whose applications the far end of this one hears, and which gets its DTMF: the same,

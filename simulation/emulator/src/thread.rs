@@ -73,7 +73,7 @@ impl Switch {
     }
 
     fn next_turn(&mut self, uuid: &Uuid) -> Turn {
-        let now = self.now;
+        let (now, waits_for_party) = (self.now, self.waits_for_party(uuid));
         let Some(channel) = self.channels.get_mut(uuid) else { return Turn::Wait };
         let hung_up = channel.hangup.is_some();
         let locked = channel.is_locked();
@@ -125,7 +125,8 @@ impl Switch {
                 None => Turn::Resume,
             };
         }
-        let over = frame.interrupted || frame.until.is_some_and(|until| until <= now);
+        let until = frame.until.filter(|_| !waits_for_party);
+        let over = frame.interrupted || until.is_some_and(|until| until <= now);
         if matches!(frame.doing, Doing::Dialling { outlives_caller: true, .. }) && !over {
             return Turn::Wait;
         }
@@ -154,7 +155,7 @@ impl Switch {
         if let Doing::Extension(actions) = &mut frame.doing {
             return actions.pop_front().map_or(Turn::Complete, Turn::Execute);
         }
-        if let Some(until) = frame.until {
+        if let Some(until) = until {
             self.wake_at(uuid, until);
         }
         Turn::Wait

@@ -160,8 +160,7 @@ impl Switch {
         Started::Runs(Doing::Record { path: path.to_owned(), since: self.now }, Some(until))
     }
 
-    pub(super) fn end_record(&mut self, uuid: &Uuid, path: &str, since: Time) {
-        let recorded_ms = self.now.micros_since(since) / 1000;
+    pub(super) fn end_record(&mut self, uuid: &Uuid, path: &str, recorded_ms: u64) {
         let samples = recorded_ms * SAMPLES_PER_MS;
         let file =
             if self.party_at(uuid).is_some() { tone(samples) } else { recording(path).into() };

@@ -350,7 +350,8 @@ impl Switch {
                 Some(self.end_playback(uuid, &path, length_ms, since, frame.interrupted))
             }
             Doing::Record { path, since } => {
-                self.end_record(uuid, &path, since);
+                let ended = frame.until.map_or(self.now, |until| until.min(self.now));
+                self.end_record(uuid, &path, ended.micros_since(since) / 1000);
                 None
             }
             Doing::Digits(collection) => match self.go_on_collecting(uuid, *collection) {

@@ -181,9 +181,28 @@ impl Party<'_> {
             }
             let has_begun = self.is_answered || !self.is_callee;
             if !(has_begun && self.try_next(situation).await?) {
+                self.pass(situation).await?;
                 sleep(LOOK_EVERY).await;
             }
         }
+    }
+
+    /// Lets a question or a recording time out, unless the script may yet answer it.
+    async fn pass(&mut self, situation: Situation) -> Result<(), Error> {
+        let ends_action = match (self.actions.front(), situation) {
+            (_, Situation::Talking | Situation::Listening)
+            | (Some(Action::Press(_)), Situation::Asked) => return Ok(()),
+            (Some(Action::Kill), _) if self.is_answered => return Ok(()),
+            (Some(Action::NoInput), Situation::Asked)
+            | (Some(Action::Speak(..)), Situation::Recorded) => true,
+            _ => false,
+        };
+        let Some((switch, id)) = self.seats.first().cloned() else { return Ok(()) };
+        if on(&switch, move |switch| switch.party_passes(id)).await? && ends_action {
+            self.actions.pop_front();
+            self.since = None;
+        }
+        Ok(())
     }
 
     /// Writes down what has happened since the last look.
