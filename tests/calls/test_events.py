@@ -172,6 +172,23 @@ def test_no_pin_is_an_event(shared, kind):
     office.provider.trunk.received.clear()
 
 
+def test_a_timeline_shows_choices_and_extensions_but_no_pin(tenant):
+    office = tenant()
+    menu = office.add("menus", record_pin="2468", hunt=True, retries=5, timeout=10000)
+    caller = answered(office.call("101", office.flow(step("menu", id=menu), "209")))
+    for digits in "9#", "2469", "102#":
+        press(caller, digits)
+    talk(caller, office.phones["102"].gets_call())
+    caller.hang_up()
+    (call,) = wait_for("the call is listed", lambda: office.rest("GET", "calls"))
+
+    def pressed():
+        moments = office.rest("GET", f"calls/{call['id']}/story")["moments"]
+        return [it["text"].split()[-1] for it in moments if it["kind"] == "keys"]
+
+    assert wait_for("the timeline has the digits", pressed) == ["9", "102"]
+
+
 def test_no_digit_of_a_pause_or_for_an_outside_ivr_is_an_event(tenant):
     office = tenant(call_recording={"any": {"any": {"enabled": True}}})
     key = Key(office, scopes=["calls"])

@@ -57,8 +57,8 @@ pub use fixed_texts::{FixedTexts, texts_after};
 pub use holidays::{REGIONS, holidays};
 pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
-    channel_variables, has_conference_number, is_for_applications, placed_call, placed_cursor,
-    queue_name, room_name,
+    channel_variables, has_conference_number, is_for_applications, menu_choice, placed_call,
+    placed_cursor, queue_name, room_name,
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;

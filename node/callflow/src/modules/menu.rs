@@ -7,11 +7,14 @@ use super::collect_dtmf::{Question, WAIT_MAX_MS};
 use super::do_not_disturb::say;
 use super::pins::Entered;
 use super::{Module, menu_greeting, record_greeting};
-use crate::engine::{Move, Turn, states};
+use crate::engine::{Move, Node, Stored, Turn, states};
 use crate::prompts::prompt;
 use crate::routing::pattern;
 use crate::schema::{Branch, BranchKeys, Category, StepType, Unit, id_of, integer};
 use crate::sound::{question, sound};
+
+/// The shortest `record_pin` that the schema accepts.
+const PIN_MIN_DIGITS: usize = 3;
 
 static MENU_STEP: StepType = StepType {
     name: "menu",
@@ -98,6 +101,17 @@ impl Module for Menu {
         }
         menu_greeting::check(turn, menu, asked)
             .unwrap_or_else(|| try_again(turn, menu, asked, !digits.is_empty()))
+    }
+}
+
+/// What a call's timeline may show of the `digits` that a step has collected in the state `memory`.
+/// A longer entry that leads nowhere may be the `record_pin`, or a typo in it.
+pub fn menu_choice<'a>(step: &Node, memory: &'a str, digits: &'a str) -> Option<&'a str> {
+    let is_short = |digits: &str| digits.len() < PIN_MIN_DIGITS;
+    match State::parse(memory).filter(|_| step.module == MENU_STEP.name)? {
+        State::Asked(_) if is_short(digits) || step.children.contains_key(digits) => Some(digits),
+        State::Transfers(extension) if !is_short(extension) => Some(extension),
+        _ => None,
     }
 }
 

@@ -59,6 +59,7 @@ pub use caller_list::LIST_ENTRIES;
 pub(crate) use collect_dtmf::{DEFAULT_COLLECTION, collections};
 pub use conference::{has_conference_number, room_name};
 pub use dial::{placed_call, placed_cursor};
+pub use menu::menu_choice;
 pub(crate) use play::stops_at_any_digit;
 pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
 pub(crate) use queue::{longest_wait, wait_arguments};

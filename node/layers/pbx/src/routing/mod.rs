@@ -44,7 +44,7 @@ use fipple_callflow::engine::{
     Route, Then, Wanted, Write, explain, is_mid_speech, planned_after, uses_variables,
 };
 use fipple_callflow::policy::Verdict;
-use fipple_callflow::{PREFIX, Routing, is_url, texts_after, user_of};
+use fipple_callflow::{PREFIX, Routing, is_url, menu_choice, texts_after, user_of};
 use fipple_cluster::net::{Host, Locked};
 use fipple_control::calls::{AccountCall, Callflows};
 use fipple_crdt::Error::{Storage, WritesRefused};
@@ -556,8 +556,9 @@ fn for_switch(
 
 /// What the story of a call says about the result of its last step.
 fn result_of(program: &Program, cursor: &Cursor, outcome: &Outcome) -> Note {
-    let is_menu = program.nodes.get(cursor.node as usize).is_some_and(|at| at.module == "menu");
-    let keys = if is_menu { outcome.digits.clone() } else { String::new() };
+    let step = program.nodes.get(cursor.node as usize);
+    let choice = step.and_then(|step| menu_choice(step, &cursor.memory, &outcome.digits));
+    let keys = choice.unwrap_or_default().to_owned();
     let cause = if outcome.was_answered() { String::new() } else { outcome.disposition.clone() };
     Note { keys, cause, ..Note::default() }
 }
