@@ -114,6 +114,6 @@ impl<'a> Principal<'a> {
 
     /// The fingerprints by which a login finds it.
     pub fn prints(self) -> List<'a, &'a str> {
-        at(self.0, "pvt_prints").or_else(|| at(self.0, "pvt_key_prints")).unwrap_or_default()
+        at(self.0, "pvt_key_prints").or_else(|| at(self.0, "pvt_prints")).unwrap_or_default()
     }
 }

@@ -202,6 +202,7 @@ impl Accounts {
                 let secret = self.new_id()? + &self.new_id()?;
                 self.set_key(after, &secret).await?;
             }
+            API_KEY => bar_older_nodes(after),
             _ => {}
         }
         Ok(())
@@ -232,8 +233,18 @@ impl Accounts {
         let prints = self.prints(CLUSTER_DATABASE, &[key]).await?;
         document.insert(API_KEY.into(), key.into());
         document.insert(KEY_PRINTS.into(), json!(prints));
+        bar_older_nodes(document);
         Ok(())
     }
+}
+
+/// After a downgrade, 0.2.0 would give a limited API key all rights. It reads [`PRINTS`] before
+/// [`KEY_PRINTS`], and refuses logins and tokens if that list is empty.
+pub(super) fn bar_older_nodes(key: &mut Map<String, Value>) {
+    match Principal(key).scopes() {
+        Some(_) => key.insert(PRINTS.into(), json!([])),
+        None => key.remove(PRINTS),
+    };
 }
 
 fn needed(path: &str, why: &str) -> Error {

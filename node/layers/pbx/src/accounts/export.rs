@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use super::audit::AUDIT_DOCUMENT;
 use super::checker::{Batch, Scrutiny};
 use super::collections::{LIST_BATCH_ROWS, Place};
-use super::credentials::{KEY_PRINTS, LOGIN, PRINTS, set_plain_username};
+use super::credentials::{KEY_PRINTS, LOGIN, PRINTS, bar_older_nodes, set_plain_username};
 use super::numbers::{MAY_ADD, emergency_numbers, is_number};
 use super::sessions::SESSIONS;
 use super::types::{ACCOUNT, API_KEY, CALLFLOW, NUMBER, TYPES, USER};
@@ -236,6 +236,9 @@ impl Accounts {
             if let Some(prints) = present.and_then(|present| present.get(name)) {
                 fields.insert(name.into(), prints.clone());
             }
+        }
+        if Document(fields).kind() == API_KEY {
+            bar_older_nodes(fields);
         }
         Ok(())
     }
