@@ -32,6 +32,9 @@ pub const SPEECH_FORMAT: u32 = 6;
 /// That of a node that also reads TwiML, places calls for applications, and limits API keys.
 pub const APPLICATIONS_FORMAT: u32 = 7;
 
+/// That of a node that also knows call rules, shared mailboxes, queue callbacks and supervision.
+pub const OFFICES_FORMAT: u32 = 8;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 
