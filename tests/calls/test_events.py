@@ -172,6 +172,14 @@ def test_no_pin_is_an_event(shared, kind):
     office.provider.trunk.received.clear()
 
 
+def test_a_notice_reaches_only_its_account(tenant):
+    office = tenant()
+    own, other = Key(office).listen(), Key(tenant()).listen()
+    office.add("callflows", name="Dead end", numbers=["208"], flow=step("user", id="f" * 32))
+    wait_for("the notice comes", lambda: "Dead end" in str(own.named("notice")), 180)
+    assert "Dead end" not in str(other.events)
+
+
 def test_a_timeline_shows_choices_and_extensions_but_no_pin(tenant):
     office = tenant()
     menu = office.add("menus", record_pin="2468", hunt=True, retries=5, timeout=10000)
