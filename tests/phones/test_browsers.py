@@ -32,6 +32,12 @@ def test_less_common_features_built_in_the_console_take_calls(capfd):
     run_in_browser(capfd, "features")
 
 
+@pytest.mark.group("console")
+@pytest.mark.parametrize("name", ["practice", "law-firm", "support-desk"])
+def test_an_ordinary_office_needs_no_json(capfd, name):
+    run_in_browser(capfd, name)
+
+
 @pytest.mark.group("browsers")
 def test_the_web_phone_and_a_call_button(capfd):
     run_in_browser(capfd, "browser-phone", "--tls")

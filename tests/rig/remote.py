@@ -9,10 +9,14 @@ import os
 import sys
 import time
 
+from rig.codecs import SAMPLES
 from rig.hearing import hears, talk
+from rig.media import SOUNDS
 from rig.peer import RINGS, Peer
 from rig.ports import address
 from rig.switch import Switch
+from rig.tone_speech import ToneSpeech
+from rig.tones import has_tone
 from rig.waiting import wait_for
 
 HOST = "127.0.63.1"
@@ -36,9 +40,30 @@ class Remote:
         }
 
     def register(self, login):
-        """Connects a phone, which answers by itself."""
+        """Connects a phone, which answers by itself. It plays its `tone`, or its username's."""
         name, secrets = login["username"], {key: login[key] for key in ["realm", "password"]}
-        self.peers[name] = Peer(name, name, HOST, address(self.switch.sip), **secrets).register()
+        phone = Peer(login.get("tone", name), name, HOST, address(self.switch.sip), **secrets)
+        self.peers[name] = phone.register()
+
+    def speech(self, tones):
+        """Starts a speech service that has these tones for words, and returns its URL."""
+        service = ToneSpeech()
+        service.tones, service.seconds = tones, 2
+        return service.url
+
+    def watch(self, name, value):
+        """A phone subscribes to a BLF. Returns a number, as for a call."""
+        return self.keep(self.peers[name].watch(value))
+
+    def shows(self, key, is_lit):
+        """Waits until a BLF is lit, or dark."""
+        key, what = self.calls[key], "the BLF is lit" if is_lit else "the BLF is dark"
+        wait_for(what, lambda: (key.lamp != "terminated") == is_lit, 30)
+
+    def has_mwi(self, name):
+        """Whether a phone's last NOTIFY says that messages wait."""
+        notify = self.peers[name].requests.get("NOTIFY")
+        return bool(notify) and "Messages-Waiting: yes" in notify.body
 
     def refuse(self, login):
         """Lets a phone try a login that the switch refuses."""
@@ -59,9 +84,9 @@ class Remote:
         uri = next(iter(peer.contacts.values()))
         return self.keep(peer.call(number, uri, caller=caller, plays="customer"))
 
-    def gets_call(self, name):
+    def gets_call(self, name, within=20):
         """The next call that comes to a phone or to the carrier."""
-        return self.keep(self.peers[name].gets_call(20))
+        return self.keep(self.peers[name].gets_call(within))
 
     def has_got_call(self, name):
         """Whether a call has come that `gets_call` has not returned."""
@@ -79,6 +104,26 @@ class Remote:
     def hears_now(self, call, sound, seconds):
         """The same, from this moment on."""
         hears(self.calls[call], sound, seconds, within=30, since=time.monotonic())
+
+    def tones_heard(self, call, seconds=2):
+        """Listens for this long, and returns the tones in it, even if they are mixed."""
+        sound = self.calls[call].sound
+        sound.frames = []
+        time.sleep(seconds)
+        frames = [[SAMPLES[byte] for byte in frame] for _, frame in list(sound.frames)]
+
+        def is_heard(name):
+            return sum(has_tone(it, SOUNDS[name][0], 0.25) for it in frames) > len(frames) / 4
+
+        return list(filter(is_heard, SOUNDS))
+
+    def number_of(self, call):
+        """The number that the switch has dialed."""
+        return self.calls[call].number
+
+    def transfer(self, call, number):
+        """Makes a blind transfer."""
+        self.calls[call].transfer(number)
 
     def caller_of(self, call):
         """Who seems to call."""
