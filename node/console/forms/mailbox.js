@@ -1,7 +1,10 @@
 // The form of a mailbox.
 import { entriesIn, remove, save, useDocuments } from "../documents.js";
-import { MediaField } from "../parts/choices.js";
+import { usePeople } from "../lists.js";
+import { MediaField, PeopleFields } from "../parts/choices.js";
+import { ExtensionField } from "../parts/extension-field.js";
 import { Field, Form } from "../parts/form.js";
+import { Waiting } from "../parts/layers.js";
 import { TypedFields, isTyped, saveTyped } from "../parts/speech.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -20,6 +23,8 @@ export function MailboxForm({ document: box, saved, beside }) {
   const chosen = picked ?? stored;
   const media = useDocuments("media")?.find(({ id }) => id === chosen);
   const types = chosen === NEW || isTyped(media);
+  const others = usePeople()?.filter(({ id }) => id !== box?.owner_id);
+  if (!others) return html`<${Waiting} />`;
   const submit = async (/** @type {Record<string, string>} */ values) => {
     const name = media?.name ?? t`Mailbox ${values.mailbox}`;
     const greeting = types ? (await saveTyped(media, name, values)).id : values.greeting;
@@ -28,6 +33,10 @@ export function MailboxForm({ document: box, saved, beside }) {
       mailbox: values.mailbox,
       pin: values.pin || undefined,
       notify_email_addresses: entriesIn(values.notify_email_addresses),
+      members: others.map(({ id }) => id).filter((id) => values[id]),
+      delete_after_notify: values.delete_after_notify,
+      max_message_count: +values.max_message_count || null,
+      operator_number: values.operator_number === "" ? null : values.operator_number,
       transcribe: values.transcribe ? values.transcribe === "true" : null,
       media: { unavailable: greeting || null },
     };
@@ -46,12 +55,21 @@ export function MailboxForm({ document: box, saved, beside }) {
       <div class="pair">
         <${Field} name="mailbox" label=${t`Mailbox number`} inputmode="numeric" required
           pattern=${"\\d+"} initial=${box?.mailbox}
-          hint=${t`Dial *98 and this number to listen.`} />
+          hint=${t`Members dial *97 to listen. Others need *98, this number and the PIN.`} />
         <${Field} name="pin" label=${t`Mailbox PIN`} inputmode="numeric" pattern=${"\\d{4,15}"}
           autocomplete="off" hint=${box && t`Leave it empty to keep it.`} />
       </div>
+      <${PeopleFields} legend=${t`Members`} people=${others} chosen=${box?.members ?? []} />
       <${Field} name="notify_email_addresses" label=${t`Send messages by email to`}
         initial=${box?.notify_email_addresses?.join(", ")} hint=${t`Separate them with commas.`} />
+      <${Field} name="delete_after_notify" type="checkbox" label=${t`Delete after emailing`}
+        initial=${box?.delete_after_notify} />
+      <div class="pair">
+        <${Field} name="max_message_count" type="number" min="1" placeholder="100"
+          label=${t`Maximum messages`} initial=${box?.max_message_count || ""} />
+        <${ExtensionField} name="operator_number" label=${t`Pressing 0 reaches`}
+          none=${t`As on the Settings page`} initial=${box?.operator_number} />
+      </div>
       <${MediaField} key=${`greeting ${stored}`} name="greeting" label=${t`Greeting`}
         initial=${stored} none=${t`The standard greeting`} others=${[[NEW, `${t`Type a text`}…`]]}
         onChange=${(event) => setPicked(event.target.value)} />

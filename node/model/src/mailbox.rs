@@ -23,6 +23,21 @@ impl<'a> Mailbox<'a> {
         timezone(self.fields).unwrap_or(of_account)
     }
 
+    /// Its owner and its members, who get MWI and can listen.
+    pub fn listener_ids(self) -> impl Iterator<Item = &'a str> {
+        self.owner_id().into_iter().chain(self.member_ids())
+    }
+
+    /// Whether a user is its owner or a member.
+    pub fn is_open_to(self, user: &str) -> bool {
+        self.listener_ids().any(|id| id == user)
+    }
+
+    /// How many new and saved messages it holds. The default is Kazoo's.
+    pub fn messages_max(self) -> u64 {
+        self.capacity().filter(|most| *most > 0).unwrap_or(100)
+    }
+
     /// The media ID of a greeting; empty if it has not been recorded.
     pub fn greeting_id(self, which: Greeting) -> &'a str {
         self.greetings().get(which.word()).unwrap_or_default()
@@ -37,6 +52,10 @@ view! {
         number: &'a str = "mailbox";
         /// The user that it belongs to.
         owner_id: Option<&'a str> = "owner_id";
+        /// The other users who share it.
+        member_ids: List<'a, &'a str> = "members";
+        /// The extension that 0 reaches during the greeting, instead of the account's.
+        operator_number: Option<&'a str> = "operator_number";
         /// The PIN, once it is unsealed.
         pin: Option<&'a str> = "pin";
         /// Whether the owner's phones need the PIN too.

@@ -1,4 +1,4 @@
-//! Message lamps: tells phones how many messages their owner has.
+//! Message lamps: tells phones how many messages their user's own and shared mailboxes have.
 //!
 //! FreeSWITCH sends a phone this news when a script fires the event `MESSAGE_WAITING`. That reaches
 //! registrations, and subscriptions to a SIP username. Other subscriptions, such as to `*97`, are
@@ -15,7 +15,7 @@ use fipple_base::hex::to_hex;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_model::{Account, Folder, Mailbox, Message};
+use fipple_model::{Account, Document, Folder, Mailbox, Message};
 use fipple_pbx::directory::{Directory, Subscriber, device_of_registration};
 use fipple_protocol::esl::{Event, names};
 use fipple_store::documents::{
@@ -43,6 +43,10 @@ const WAITING_MAX: usize = 100_000;
 /// Registrations that are remembered, at about 20 bytes each: those of two large switches. Beyond
 /// that, all are forgotten, and each phone gets one more NOTIFY.
 const REGISTRATIONS_MAX: usize = 2 * WAITING_MAX;
+
+/// Memberships that are remembered: several for each phone of a large switch. Beyond that, a former
+/// member's MWI is corrected when their phone next subscribes.
+const MEMBERS_MAX: usize = 3 * WAITING_MAX;
 
 /// The longest Call-ID that is looked up, in bytes: the width of mod_sofia's column.
 const CALL_ID_MAX: usize = 255;
@@ -80,6 +84,8 @@ pub(crate) struct Lamps {
     waiting: Arc<Mutex<BTreeMap<String, BTreeSet<Phone>>>>,
     /// A hash of each registration that has been notified.
     registrations: Arc<Mutex<BTreeSet<u64>>>,
+    /// The mailbox and the user of each membership that was counted, to notify former members too.
+    members: Arc<Mutex<BTreeSet<(String, String)>>>,
     woken: Arc<Notify>,
 }
 
@@ -191,6 +197,7 @@ impl Lamps {
             directory,
             waiting: Arc::default(),
             registrations: Arc::default(),
+            members: Arc::default(),
             woken: Arc::default(),
         }
     }
@@ -219,13 +226,30 @@ impl Lamps {
         }
     }
 
-    /// Notes the phones of those whose messages are among these documents.
+    /// Its present members, and those who may still have its messages in their MWI.
+    fn members_of(&self, mailbox: Mailbox<'_>) -> BTreeSet<String> {
+        let known = self.members.locked();
+        let counted = known.range((mailbox.id.to_owned(), String::new())..);
+        let counted = counted.take_while(|it| it.0 == mailbox.id).map(|it| it.1.as_str());
+        let present = mailbox.member_ids().filter(|_| Document(mailbox.fields).is_a("vmbox"));
+        counted.map(str::to_owned).chain(present.map(str::to_owned)).collect()
+    }
+
+    /// Notes the phones of those whose messages or shared mailboxes are among these documents.
     async fn note_owners(&self, switch: &str, places: Vec<(String, String)>) -> Result<(), Error> {
         let mut mailboxes = BTreeSet::new();
         for (database, document) in places {
             if document.starts_with("message-") {
                 let names = self.documents.latest_texts(&database, &document, &[MAILBOX_INDEX]);
                 mailboxes.extend(names.await?.into_iter().map(|name| (database.clone(), name)));
+            } else if database.starts_with(ACCOUNT_DATABASE)
+                && self.documents.keeps_whole(&database)
+            {
+                let fields = self.documents.get(&database, &document).await?.map(|it| it.fields());
+                let fields = fields.unwrap_or_default();
+                if !self.members_of(Mailbox::new(&document, &fields)).is_empty() {
+                    mailboxes.insert((database, document));
+                }
             }
         }
         for (database, mailbox) in mailboxes {
@@ -242,10 +266,12 @@ impl Lamps {
                 let is_due = is_plain && self.directory.may_serve(switch, account);
                 self.note(switch, is_due.then_some(Phone::Watching { address }));
             }
-            let Some(owner) = mailbox.owner_id() else { continue };
-            let devices = self.directory.devices_of(account, Some(owner)).await?;
+            let mut users = self.members_of(mailbox);
+            users.extend(mailbox.owner_id().map(str::to_owned));
+            let mut all = self.directory.devices_by_user(account).await?;
+            let devices = users.iter().filter_map(|user| all.remove(user)).flatten();
             let changed = |device| Phone::Changed { account: account.to_owned(), device };
-            self.note(switch, devices.into_iter().map(changed));
+            self.note(switch, devices.map(changed));
         }
         Ok(())
     }
@@ -340,7 +366,8 @@ impl Lamps {
         Ok(())
     }
 
-    /// A name is a SIP username or a mailbox number. Any other stands for the subscriber.
+    /// A name is a SIP username or a mailbox number. Any other stands for the subscriber, as does
+    /// that of a mailbox which only others share.
     async fn count_named(
         &self,
         account: &str,
@@ -349,17 +376,22 @@ impl Lamps {
     ) -> Result<(usize, usize), Error> {
         let mut phone = self.directory.subscribed(realm, name).await?;
         if phone.is_none() {
-            if let Some(counts) = self.count(account, |it| it.number() == name).await? {
+            phone = self.directory.subscribed(realm, user).await?;
+            let subscriber = phone.as_ref().map_or("", |phone| phone.owner.as_str());
+            let is_named = |it: Mailbox<'_>| {
+                it.number() == name
+                    && (it.member_ids().next().is_none() || it.is_open_to(subscriber))
+            };
+            if let Some(counts) = self.count(account, is_named).await? {
                 return Ok(counts);
             }
-            phone = self.directory.subscribed(realm, user).await?;
         }
         let Some(phone) = phone else { return Ok((0, 0)) };
         self.count_owned(account, &phone.owner).await
     }
 
     async fn count_owned(&self, account: &str, user: &str) -> Result<(usize, usize), Error> {
-        Ok(self.count(account, |it| it.owner_id() == Some(user)).await?.unwrap_or_default())
+        Ok(self.count(account, |it| it.is_open_to(user)).await?.unwrap_or_default())
     }
 
     /// How many new and saved messages these mailboxes have; none if there is no such mailbox.
@@ -372,9 +404,15 @@ impl Lamps {
         let mut counts = None;
         let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
         for mailbox in mailboxes.await? {
-            let id = &mailbox.document;
-            if !is_wanted(Mailbox::new(id, &mailbox.fields())) {
+            let (id, fields) = (&mailbox.document, mailbox.fields());
+            if !is_wanted(Mailbox::new(id, &fields)) {
                 continue;
+            }
+            for user in Mailbox::new(id, &fields).member_ids() {
+                let mut members = self.members.locked();
+                if members.len() < MEMBERS_MAX {
+                    members.insert((id.clone(), user.to_owned()));
+                }
             }
             let (new, saved) = counts.get_or_insert((0, 0));
             for message in documents.messages_in(&database, id).await? {

@@ -1,4 +1,4 @@
-//! Lets somebody into a mailbox: its owner's phones at once, others with the PIN.
+//! Lets somebody into a mailbox: its owner's and members' phones at once, others with the PIN.
 
 use fipple_model::Mailbox;
 use serde_json::json;
@@ -48,10 +48,18 @@ pub(super) fn next(turn: &Turn<'_>) -> Option<Move> {
     Some(next)
 }
 
-/// The first mailbox of the user who calls.
+/// The mailbox that has lit the caller's MWI, or else their first. Their own come first.
 fn own<'a>(turn: &Turn<'a>) -> Option<Mailbox<'a>> {
-    let found = turn.look(Wanted::MailboxesOf(owner(turn)?.to_owned())).first();
-    found.map(|(id, fields)| Mailbox::new(id, fields))
+    let user = owner(turn)?;
+    let owned = turn.look(Wanted::MailboxesOf(user.to_owned())).first();
+    let shared = turn.look(Wanted::MailboxesSharedWith(user.to_owned()));
+    let mut all = owned.into_iter().chain(shared).map(|(id, fields)| Mailbox::new(id, fields));
+    all.clone().find(|mailbox| listen::has_new(turn, mailbox.id)).or_else(|| all.next())
+}
+
+/// Whether the caller is a member of a mailbox, but not its owner.
+pub(super) fn is_member(turn: &Turn<'_>, mailbox: Mailbox<'_>) -> bool {
+    owner(turn).is_some_and(|user| mailbox.is_open_to(user) && mailbox.owner_id() != Some(user))
 }
 
 /// The user who calls. A hot desk's guest counts only while they are allowed to log in.
@@ -65,13 +73,13 @@ fn ask_for_mailbox(turn: &Turn<'_>, time: u64) -> Move {
     ask_for_number(prompt(turn, "vm-enter_id"), State::AskedMailbox(time))
 }
 
-/// Lets the owner's phones in, and asks others for the PIN.
+/// Lets the owner's and members' phones in, and asks others for the PIN.
 pub(super) fn open(turn: &Turn<'_>, mailbox: Mailbox<'_>) -> Move {
     let id = mailbox.id;
-    let is_owner = owner(turn).is_some_and(|owner| Some(owner) == mailbox.owner_id());
+    let is_known = owner(turn).is_some_and(|user| mailbox.is_open_to(user));
     let needs_pin = mailbox.requires_pin() || !mailbox.recognizes_owner();
-    if is_owner && !needs_pin {
-        return listen::arrive(turn, id);
+    if is_known && !needs_pin {
+        return listen::arrive(turn, mailbox);
     }
     let is_locked = mailbox.locked_until() > turn.facts.now_ms / 1_000;
     if mailbox.pin().is_none() || is_locked {
@@ -90,7 +98,7 @@ fn ask_for_pin(turn: &Turn<'_>, id: &str, wrong: u64, mut files: Vec<String>) ->
 fn admit(turn: &Turn<'_>, mailbox: Mailbox<'_>, wrong: u64) -> Move {
     let id = mailbox.id;
     if mailbox.pin() == Some(&turn.outcome.digits) {
-        return listen::arrive(turn, id).after_writing(id, json!({ "wrong_pins": null }));
+        return listen::arrive(turn, mailbox).after_writing(id, json!({ "wrong_pins": null }));
     }
     if turn.outcome.digits.is_empty() {
         return say(turn, "vm-abort", Done);

@@ -11,8 +11,8 @@ use crate::engine::{Move, Turn, states};
 use crate::language::Sentence;
 use crate::prompts::{prompt, sentence};
 
-/// How many messages a mailbox takes, as in Kazoo.
-const MESSAGES_MAX: u64 = 100;
+/// The digit that reaches reception during a greeting, and its usual extension, as in Kazoo.
+const OPERATOR: &str = "0";
 
 /// How long a message can be, in seconds, as in Kazoo.
 pub(super) const MESSAGE_MAX_S: u64 = 500;
@@ -54,6 +54,11 @@ pub(super) fn next(turn: &Turn<'_>) -> Option<Move> {
         // The owner calls her own number, to hear her messages.
         State::Greeted if turn.outcome.digits == "*" => Some(check::open(turn, mailbox)),
         State::Greeted => {
+            if turn.outcome.digits == OPERATOR
+                && let Some(number) = reception(turn, mailbox)
+            {
+                return Some(Move::Route(number.to_owned(), false));
+            }
             // The folder's step comes first.
             let step = u64::from(turn.facts.step) + 1;
             Some(make_folder(folder, State::Ready(step)))
@@ -69,6 +74,14 @@ pub(super) fn next(turn: &Turn<'_>) -> Option<Move> {
         },
         State::Spoken(step) => Some(review(turn, Vec::new(), step)),
     }
+}
+
+/// None if no callflow takes it: the caller can then still leave a message.
+fn reception<'a>(turn: &Turn<'a>, mailbox: Mailbox<'a>) -> Option<&'a str> {
+    let chosen = [mailbox.operator_number(), turn.program.account.view().operator_number()];
+    // A pattern for 0 is an outside line.
+    let usual = || turn.callflow(OPERATOR)?.has_number(OPERATOR).then_some(OPERATOR);
+    chosen.into_iter().flatten().find(|number| turn.callflow(number).is_some()).or_else(usual)
 }
 
 fn file(turn: &Turn<'_>, folder: &str, step: u64) -> String {
@@ -91,8 +104,7 @@ fn review(turn: &Turn<'_>, mut files: Vec<String>, step: u64) -> Move {
 
 fn greet(turn: &Turn<'_>, mailbox: Mailbox<'_>, is_busy: bool) -> Option<Move> {
     folder_of(turn, mailbox.id)?;
-    let most = mailbox.capacity().filter(|most| *most > 0);
-    if super::listen::count(turn, mailbox.id) as u64 >= most.unwrap_or(MESSAGES_MAX) {
+    if super::listen::count(turn, mailbox.id) as u64 >= mailbox.messages_max() {
         return Some(say(turn, "vm-mailbox_full", Done));
     }
     let mut files = Vec::new();
@@ -102,7 +114,7 @@ fn greet(turn: &Turn<'_>, mailbox: Mailbox<'_>, is_busy: bool) -> Option<Move> {
     if !mailbox.skips_instructions() {
         files.extend(prompt(turn, "vm-record_message"));
     }
-    // Any key but the star leads to the beep.
+    // Any digit but * and 0 leads to the beep.
     Some(menu_without_wait(files))
 }
 

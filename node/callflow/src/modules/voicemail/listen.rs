@@ -1,11 +1,11 @@
 //! Plays the messages of a mailbox, and does with them what the owner wants.
 
-use fipple_model::{Folder, Message};
+use fipple_model::{Folder, Mailbox, Message};
 use serde_json::{Value, json};
 
 use super::super::do_not_disturb::say;
 use super::State::Done;
-use super::{TRIES, forward, mailbox, menu, settings};
+use super::{TRIES, check, forward, mailbox, menu, settings};
 use crate::carriers::meant;
 use crate::engine::{Fields, Move, Stored, Turn, Wanted, fields_after, states};
 use crate::language::Sentence;
@@ -55,6 +55,10 @@ pub(super) fn count(turn: &Turn<'_>, mailbox: &str) -> usize {
     messages.filter(|(_, message)| Message(message).folder() != Folder::Deleted).count()
 }
 
+pub(super) fn has_new(turn: &Turn<'_>, mailbox: &str) -> bool {
+    !messages(turn, mailbox, Folder::New).is_empty()
+}
+
 /// The messages of a list, the newest first. Those that this call has moved elsewhere are still
 /// among them, so that the owner can go back.
 fn messages<'a>(turn: &Turn<'a>, mailbox: &str, list: Folder) -> Vec<(u64, &'a str, &'a Fields)> {
@@ -73,9 +77,9 @@ fn heard(turn: &Turn<'_>, list: Folder) -> String {
     format!("{} {}", list.word(), turn.facts.call)
 }
 
-/// Says how many messages there are.
-pub(super) fn arrive(turn: &Turn<'_>, mailbox: &str) -> Move {
-    let mut files = Vec::new();
+/// Says how many messages there are, and tells a member which mailbox this is.
+pub(super) fn arrive(turn: &Turn<'_>, opened: Mailbox<'_>) -> Move {
+    let (mailbox, mut files) = (opened.id, Vec::new());
     let [new, saved] = [Folder::New, Folder::Saved].map(|it| messages(turn, mailbox, it).len());
     if new > 0 {
         files.extend(sentence(turn, Sentence::NewMessages(new as u64)));
@@ -85,6 +89,9 @@ pub(super) fn arrive(turn: &Turn<'_>, mailbox: &str) -> Move {
     }
     if files.is_empty() {
         files = prompt(turn, "vm-no_messages");
+    }
+    if check::is_member(turn, opened) {
+        files.splice(..0, sentence(turn, Sentence::Name(opened.name(), opened.number())));
     }
     main_menu(turn, mailbox, files, 1)
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::super::do_not_disturb::say;
 use super::State::Done;
-use super::{TRIES, ask_for_number, folder_of, listen, mailbox, make_folder, record};
+use super::{TRIES, ask_for_number, check, folder_of, listen, mailbox, make_folder, record};
 use crate::engine::{Move, Turn, states};
 use crate::prompts::prompt;
 
@@ -94,7 +94,13 @@ pub(super) fn next(turn: &Turn<'_>) -> Option<Move> {
 
 fn choose(turn: &Turn<'_>, id: &str, times: u64) -> Option<Move> {
     let tell = |words, which| Some(say(turn, words, State::Told(id, which)));
+    let opened = mailbox(turn, id)?;
+    // With a PIN of their own choice, a member could let others in, or outlast their membership.
+    let reserved = if opened.owner_id().is_some() { "1"..="6" } else { "3"..="3" };
     match turn.outcome.digits.as_str() {
+        digit if reserved.contains(&digit) && check::is_member(turn, opened) => {
+            Some(menu(turn, id, prompt(turn, "vm-no_access"), 1))
+        }
         "1" => tell("vm-record_greeting", Greeting::Unavailable),
         "2" => tell("vm-record_name", Greeting::Name),
         "3" => Some(ask_for_number(prompt(turn, "vm-enter_new_pin"), State::AskedPin(id))),

@@ -2,6 +2,7 @@
 
 use fipple_base::{Error, message};
 use fipple_callflow::REGIONS;
+use fipple_cluster::OFFICES_FORMAT;
 use fipple_model::Account;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -13,6 +14,9 @@ use super::{Accounts, Place, Problems, Rejection, Requester, Rights};
 
 /// The star codes that switch night service on and off.
 const NIGHT_CODES: [(&str, &str); 2] = [("*80", "enable"), ("*81", "disable")];
+
+/// Night service that is still on ends before the office opens. In seconds after midnight.
+const NIGHT_END: u32 = 6 * 3_600;
 
 /// Monday to Friday from 9:00 to 17:00, with an hour for lunch. In minutes after midnight.
 const OPEN: [(u32, u32); 2] = [(9 * 60, 12 * 60 + 30), (13 * 60 + 30, 17 * 60)];
@@ -41,6 +45,8 @@ struct Company {
     region: &'static str,
     users: Vec<String>,
     is_german: bool,
+    /// Whether all nodes know a mailbox's members, reception and the end of night service.
+    is_upgraded: bool,
 }
 
 impl Accounts {
@@ -75,6 +81,7 @@ impl Accounts {
             number,
             region: regions.find(|code| code.split('-').next() == Some(&country)).unwrap_or(""),
             users: self.all_of(&Rights::All, account, kind("users")?).await?.into_keys().collect(),
+            is_upgraded: self.documents().members_behind(OFFICES_FORMAT).is_empty(),
             is_german: language
                 .as_deref()
                 .or(Account::new(account, &fields).settings().language())
@@ -83,12 +90,20 @@ impl Accounts {
         let mut draft = Draft::new(self, requester, account);
         let written = company.write(&mut draft).await;
         let id = draft.finish(written).await?;
+        let (own, mut change) = (Account::new(account, &fields), Map::new());
         if let Some(number) = company.number
-            && Account::new(account, &fields).settings().caller_id("external").number.is_empty()
+            && own.settings().caller_id("external").number.is_empty()
         {
-            let change = json!({ "caller_id": { "external": { "number": number } } });
-            let (place, change) =
-                (Place::of_account(account), super::people::draft::fields(change));
+            change.insert("caller_id".into(), json!({ "external": { "number": number } }));
+        }
+        if company.is_upgraded
+            && own.operator_number().is_none()
+            && !self.has_callflow(account, "0").await?
+        {
+            change.insert("operator_number".into(), company.extension.into());
+        }
+        if !change.is_empty() {
+            let place = Place::of_account(account);
             self.change(requester, &Rights::All, place, super::Edit::Patch, change, None).await?;
         }
         let place = Place { account, kind: kind("callflows")?, id: &id };
@@ -109,7 +124,8 @@ impl Company {
     /// Returns the ID of the callflow.
     async fn write(&self, draft: &mut Draft<'_>) -> Result<String, Error> {
         let name = self.name("Main number", "Zentrale");
-        let mailbox = json!({ "name": name, "mailbox": self.extension });
+        let members = self.is_upgraded.then_some(&self.users);
+        let mailbox = json!({ "name": name, "mailbox": self.extension, "members": members });
         let mailbox = draft.write("vmboxes", None, mailbox).await?;
         let message = step("voicemail", json!({ "id": mailbox }), None);
         let greeting =
@@ -176,7 +192,8 @@ impl Company {
     /// A rule without a day, which applies only while it is switched on. Returns its ID.
     async fn write_night(&self, draft: &mut Draft<'_>) -> Result<String, Error> {
         let name = self.name("Night service", "Nachtschaltung");
-        let rule = json!({ "name": name, "cycle": "date", "enabled": false });
+        let end = self.is_upgraded.then_some(NIGHT_END);
+        let rule = json!({ "name": name, "cycle": "date", "enabled": false, "reset_time": end });
         let rule = draft.write("temporal_rules", None, rule).await?;
         for (code, action) in NIGHT_CODES {
             let callflow = json!({
