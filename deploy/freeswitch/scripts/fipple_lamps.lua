@@ -1,4 +1,4 @@
--- The lamps of phones: those for voicemail messages, and those that watch other phones.
+-- The lamps of phones: those for voicemail messages, other phones and features.
 --
 --   API: lua fipple_lamps.lua (<new>/<saved> <user>[@<domain>])...
 --          Sends these numbers to the phones that are registered under the name or have subscribed
@@ -12,6 +12,10 @@
 --   API: lua fipple_lamps.lua watched <domain>
 --          Answers +OK, then a line for each lamp that watches an address of this domain:
 --          <user>|<event>|<Call-ID>|<phone>|<end of the subscription, in seconds since 1970>
+--   API: lua fipple_lamps.lua keys <feature>...
+--          Answers +OK, then a line for each <feature>+<ID>@<domain> that a phone watches.
+--   API: lua fipple_lamps.lua light (early|confirmed|terminated <feature>+<ID>@<domain>)...
+--          Shows these states on this switch's feature keys.
 --   API: lua fipple_lamps.lua version
 
 local VERSION = "fipple_lamps 1"
@@ -48,7 +52,7 @@ local function each_subscription(conditions, visit)
     local is_read = database:connected()
     for _, condition in ipairs(conditions) do
       local query = "select sub_to_user, sub_to_host, event, call_id, sip_user, sip_host, expires"
-        .. " from sip_subscriptions where " .. condition
+        .. ", proto from sip_subscriptions where " .. condition
       is_read = is_read and database:query(query, function(row) visit(row, profile) end)
     end
     database:release()
@@ -107,6 +111,28 @@ local function watched(domain)
   end) or table.concat(lines)
 end
 
+local function keys()
+  local lines, seen, features = { "+OK\n" }, {}, {}
+  for index = 2, #argv do
+    features[index - 1] = quoted(argv[index])
+  end
+  return each_subscription({ "proto in (" .. table.concat(features, ",") .. ")" }, function(row)
+    local line = ("%s+%s@%s\n"):format(row.proto, row.sub_to_user, row.sub_to_host)
+    if not seen[line] then
+      seen[line], lines[#lines + 1] = true, line
+    end
+  end) or table.concat(lines)
+end
+
+local function light()
+  local Presence = Common.script("fipple_presence.lua")
+  for state, feature, address in table.concat(argv, " ", 2):gmatch("(%l+) (%l+)%+(%S+)") do
+    -- Marked as relayed, because each switch hears it from its own node.
+    Presence.show(feature, address, state, true)
+  end
+  return "+OK\n"
+end
+
 local function answer()
   if argv[1] == "version" then
     return "+OK " .. VERSION .. "\n"
@@ -117,6 +143,10 @@ local function answer()
     return (argv[2] or ""):match("^[%w._-]+$") and watched(argv[2]) or USAGE
   elseif argv[1] == "subscriptions" then
     return subscriptions()
+  elseif argv[1] == "keys" then
+    return keys()
+  elseif argv[1] == "light" then
+    return light()
   end
   local news, index = {}, 1
   while argv[index] do

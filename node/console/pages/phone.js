@@ -4,6 +4,7 @@ import { pathOf, save, useDocuments } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePeople, usePhoneStates } from "../lists.js";
 import { Deletion } from "../parts/collection.js";
+import { useFeatureKeys } from "../parts/feature-keys.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { PhoneConfig, configOf } from "../parts/phone-config.js";
@@ -93,7 +94,7 @@ export function PhoneDetails({ document: phone }) {
         label=${t`It is a PBX with its own hold music`} initial=${phone.media?.own_hold_music} />
       ${
         phone.mac_address &&
-        html`<${Keys} keys=${{ ...phone.provision?.combo_keys, ...keys }}
+        html`<${Keys} keys=${{ ...phone.provision?.combo_keys, ...keys }} owner=${phone.owner_id}
           change=${(place, key) => setKeys({ ...keys, [place]: key })} />
           <${PhoneConfig} phone=${phone} />`
       }
@@ -116,17 +117,20 @@ export function PhoneDetails({ document: phone }) {
 
 /**
  * The keys on both sides of a display.
- * @param {{ keys: Record<string, Doc>, change: (place: number, key: object) => void }} properties
+ * @param {{ keys: Record<string, Doc>, owner?: string,
+ *   change: (place: number, key: object) => void }} properties
  */
-function Keys({ keys, change }) {
+function Keys({ keys, owner, change }) {
   const [people, queues, rooms] = [
     usePeople(),
     useDocuments("queues"),
     useDocuments("conferences"),
   ];
   const [count, setCount] = useState(Math.max(1, ...Object.keys(keys).map(Number)));
-  if (!people || !queues || !rooms) return html`<${Waiting} />`;
+  const features = useFeatureKeys(owner);
+  if (!people || !queues || !rooms || !features) return html`<${Waiting} />`;
   const lamps = [
+    ...features,
     ...people.filter((one) => one.extension).map((one) => [one.extension, nameOf(one)]),
     ...PARKING_PLACES.map((place) => [`park+${place}`, t`Parking slot ${place}`]),
     ...queues.map(({ id, name }) => [`queue+${id}`, name]),

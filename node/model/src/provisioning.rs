@@ -33,6 +33,33 @@ words! {
     }
 }
 
+words! {
+    /// A BLF key that shows a document's state. Its value is this word, `+` and the document's ID.
+    pub enum FeatureKey {
+        NightService = "night",
+        Forwarding = "forward",
+        Agent = "agent",
+        Mailbox = "vm",
+    }
+}
+
+impl FeatureKey {
+    /// The feature and the ID in a key's value.
+    pub fn parse(value: &str) -> Option<(Self, &str)> {
+        let (word, id) = value.split_once('+')?;
+        Some((Self::of(word)?, id))
+    }
+
+    /// The type of its document.
+    pub fn kind(self) -> &'static str {
+        match self {
+            Self::NightService => "temporal_rule",
+            Self::Forwarding | Self::Agent => "user",
+            Self::Mailbox => "vmbox",
+        }
+    }
+}
+
 impl ComboKey<'_> {
     /// What it dials or watches.
     pub fn target(self) -> Option<String> {

@@ -11,6 +11,10 @@ view! {
         forced: Option<bool> = "enabled";
         /// When that ends, in Gregorian seconds.
         forced_until: Option<u64> = "enabled_until";
+        /// When it ends by default, in seconds after midnight.
+        reset_time: Option<u64> = "reset_time";
+        /// Who may switch it by phone; none if anybody may.
+        allowed_user_ids: Option<List<'a, &'a str>> = "allowed_users";
         /// How it repeats.
         cycle: Option<Cycle> = "cycle";
         /// Every how many cycles it applies.

@@ -1,15 +1,17 @@
 //! Calls to the values of BLF keys, such as `park+1`.
 
 use fipple_base::Error;
-use fipple_callflow::engine::{Account, Fields};
-use fipple_model::{Callflow, Document, Step};
+use fipple_callflow::engine::{Account, Fields, Route};
+use fipple_callflow::{switches_rule, user_of};
+use fipple_control::calls::AccountCall;
+use fipple_model::{Callflow, FeatureKey, Step};
+use fipple_protocol::call::Origin;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
 use super::Router;
 use super::selection::{Rule, Selection};
-use crate::accounts::is_id;
-use crate::desk_phones::{Extensions, Facility};
+use crate::desk_phones::{Extensions, Facility, Lamp};
 
 impl Router {
     /// What a key for a parking slot, a conference or a queue reaches.
@@ -26,21 +28,85 @@ impl Router {
             Facility::Conference(id) => ("conference", id, Some("conference")),
             Facility::Queue(id) => ("acdc_member", id, Some("queue")),
         };
-        if let Some(kind) = kind {
-            let entry = if is_id(id) { self.documents.get(&database, id).await? } else { None };
-            if !entry.is_some_and(|entry| Document(&entry.fields()).is_a(kind)) {
-                return Ok(None);
-            }
+        if let Some(kind) = kind
+            && self.keys.document(account, kind, id).await?.is_none()
+        {
+            return Ok(None);
         }
         let callflows = self.documents.find_all(&database, TYPE_INDEX, "callflow").await?;
         let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
         if callflows.iter().any(|it| Callflow(it).has_number(dialed)) {
             return Ok(None);
         }
+        let is_wanted = |step: Step<'_>| step.module() == module && step.data().id() == id;
         let paths =
-            callflows.iter().filter_map(|it| path_to(Callflow(it).first_step()?, module, id));
+            callflows.iter().filter_map(|it| path_to(Callflow(it).first_step()?, &is_wanted));
         let flow = flow_for(facility, paths)
             .unwrap_or_else(|| json!({ "module": module, "data": { "id": id } }));
+        self.key_selection(account, value, flow).await
+    }
+
+    /// What a key for night service, forwarding, agent login or a mailbox does.
+    pub(super) async fn feature_selection(
+        &self,
+        call: &AccountCall<'_>,
+        account: &Account,
+        route: &Route,
+    ) -> Result<Option<Selection>, Error> {
+        let parse = |(_, value)| Some((value, FeatureKey::parse(value)?));
+        let Some((value, (key, id))) = readings(&route.number).find_map(parse) else {
+            return Ok(None);
+        };
+        let state = Box::pin(self.keys.read(&call.channel.switch, account, (key, id))).await?;
+        let Some(is_on) = state.map(|it| it.lamp == Lamp::On) else { return Ok(None) };
+        let Origin { device, actor, .. } = &call.origin;
+        // During a call, most phones transfer to the key that is pressed.
+        let is_pressed = route.hops == 0 && (actor.is_empty() || actor == device);
+        let phone = self.keys.document(account, "device", device).await?.filter(|_| is_pressed);
+        let step = |module: &str, data: Value| json!({ "module": module, "data": data });
+        let flow = match (key, phone) {
+            (FeatureKey::Mailbox, phone) => {
+                let action = if phone.is_some() { "check" } else { "compose" };
+                Some(step("voicemail", json!({ "id": id, "action": action })))
+            }
+            (FeatureKey::NightService, Some(_)) => self.night_flow(account, id, is_on).await?,
+            (FeatureKey::Forwarding, Some(phone)) if user_of(&phone) == id => {
+                Some(step("call_forward", json!({ "action": "toggle" })))
+            }
+            (FeatureKey::Agent, Some(phone)) if user_of(&phone) == id => {
+                let action = if is_on { "logout" } else { "login" };
+                Some(step("acdc_agent", json!({ "action": action })))
+            }
+            _ => None,
+        };
+        let flow = flow.unwrap_or_else(|| step("response", json!({ "code": 603 })));
+        self.key_selection(account, value, flow).await
+    }
+
+    /// The whole callflow of the rule's star code. Employees can program their own keys, so a key
+    /// must switch nothing that they could not dial.
+    async fn night_flow(
+        &self,
+        account: &Account,
+        id: &str,
+        is_on: bool,
+    ) -> Result<Option<Value>, Error> {
+        let all =
+            self.documents.find_all(&database_of(&account.id), TYPE_INDEX, "callflow").await?;
+        let all: Vec<_> = all.iter().map(|entry| entry.fields()).collect();
+        let switches = |step: Step<'_>| switches_rule(step, id, is_on);
+        let dialable = all.iter().map(Callflow).filter(|it| !it.numbers().is_blank());
+        let paths = dialable.filter_map(|it| path_to(it.first_step()?, &switches));
+        let path = paths.min_by_key(|path| (path.len(), path[0].data().action() != "toggle"));
+        Ok(path.and_then(|mut path| path.pop()).map(|first| first.0.clone().into()))
+    }
+
+    async fn key_selection(
+        &self,
+        account: &Account,
+        value: &str,
+        flow: Value,
+    ) -> Result<Option<Selection>, Error> {
         let callflow = Fields::from_iter([("flow".to_owned(), flow)]);
         let program = self.compile_fields(account, "", &callflow).await?;
         Ok(Some(Selection { rule: Rule::Key, program, number: value.to_owned() }))
@@ -68,12 +134,12 @@ fn readings(dialed: &str) -> impl Iterator<Item = (&str, &str)> {
     (0..=dialed.bytes().take_while(is_code).count()).map(|length| dialed.split_at(length))
 }
 
-/// The nearest step with this module and ID, followed by its ancestors.
-fn path_to<'a>(step: Step<'a>, module: &str, id: &str) -> Option<Vec<Step<'a>>> {
-    if step.module() == module && step.data().id() == id {
+/// The nearest step that is wanted, followed by its ancestors.
+fn path_to<'a>(step: Step<'a>, is_wanted: &impl Fn(Step<'_>) -> bool) -> Option<Vec<Step<'a>>> {
+    if is_wanted(step) {
         return Some(vec![step]);
     }
-    let paths = step.children().filter_map(|(_, child)| path_to(child, module, id));
+    let paths = step.children().filter_map(|(_, child)| path_to(child, is_wanted));
     let mut path = paths.min_by_key(Vec::len)?;
     path.push(step);
     Some(path)

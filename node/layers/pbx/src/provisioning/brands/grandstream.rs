@@ -28,8 +28,15 @@ const DIAL_PLAN: [&str; 5] = ["x+", r"\+x+", "*x+", "**x+", "*xx*x+"];
 
 /// The rules for keys whose target has letters. Old firmware knows none, so only phones with such a
 /// key get them.
-const KEY_RULES: [(&str, &str); 3] =
-    [("park+", r"\p\a\r\k\+x+"), ("conf+", r"\c\o\n\f\+X+\-X+"), ("queue+", r"\q\u\e\u\e\+X+\-X+")];
+const KEY_RULES: [(&str, &str); 7] = [
+    ("park+", r"\p\a\r\k\+x+"),
+    ("conf+", r"\c\o\n\f\+X+\-X+"),
+    ("queue+", r"\q\u\e\u\e\+X+\-X+"),
+    ("night+", r"\n\i\g\h\t\+X+"),
+    ("forward+", r"\f\o\r\w\a\r\d\+X+"),
+    ("agent+", r"\a\g\e\n\t\+X+"),
+    ("vm+", r"\v\m\+X+"),
+];
 
 fn file(settings: impl IntoIterator<Item = (u32, String)>, own: &[Line]) -> String {
     // P145 lets DHCP name another server.
