@@ -9,6 +9,7 @@ import { numbersOf } from "../flow/numbers.js";
 import { draftOf } from "../flow/saving.js";
 import { faultOf, palette } from "../flow/steps.js";
 import { useThings } from "../flow/things.js";
+import { DidBlock } from "../forms/did-block.js";
 import { useApplying } from "../hours.js";
 import { Field, Form } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
@@ -74,6 +75,7 @@ function Loaded({ id, callflows }) {
 /** @param {{ callflows: Doc[], things?: Things, kind?: Kind }} properties */
 function List({ callflows, things, kind }) {
   const [now, [isAdding, setAdding]] = [useApplying(), useState(false)];
+  const [isMapping, setMapping] = useState(false);
   const owned = useData(below("phone_numbers?paginate=false"))?.numbers ?? {};
   const idle = Object.keys(owned).filter((number) => !kind && !owned[number].used_by);
   const isInner = (/** @type {Doc} */ one) => one.featurecode || one.numbers?.includes("no_match");
@@ -115,6 +117,7 @@ function List({ callflows, things, kind }) {
       <header class="head">
         <div><h1>${t`Numbers`}</h1><p>${about}</p></div>
         <button onClick=${() => setAdding(true)}>${t`Start from an example`}</button>
+        <button onClick=${() => setMapping(true)}>${t`Add a DID block`}</button>
         <a class="button main" href="/numbers/new${location.search}">
           <${Icon} name="plus" size="16" />${t`Add a number`}
         </a>
@@ -130,6 +133,7 @@ function List({ callflows, things, kind }) {
         class="empty">${t`The office has no main number yet.`}</p>`
       }
       ${personal.length > 0 && html`<h2>${t`People`}</h2>`}${listing(personal)}
+      ${isMapping && html`<${DidBlock} close=${() => setMapping(false)} />`}
       ${isAdding && html`<${Example} close=${() => setAdding(false)} />`}
     </div>`;
 }
