@@ -38,6 +38,7 @@ export function StarCodes() {
           <h1>${t`Star codes`}</h1>
           <p>${t`Dial them on any phone. … stands for an extension, a number or a slot.`}</p>
         </div>
+        <a class="button" href="/dial-codes">${t`Star code sheet`}</a>
         <button aria-disabled=${Boolean(isBusy)} onClick=${() => run(add)}>
           ${t`Add the standard codes`}
         </button>

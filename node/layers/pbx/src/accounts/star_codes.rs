@@ -32,7 +32,7 @@ const fn feature(
 }
 
 /// The codes that Kazoo uses, but `**` is for pickup, as many phones have it on a key.
-const FEATURES: [Feature; 24] = [
+const FEATURES: [Feature; 25] = [
     feature(("*0EXT", r"^\*0(\d+)$"), "speak to an extension", "intercom", ("", "")),
     feature(
         ("**EXT", r"^\*\*(\d+)$"),
@@ -63,6 +63,13 @@ const FEATURES: [Feature; 24] = [
     feature(("*20", "*20"), "agents: take calls", "acdc_agent", ("action", "login")),
     feature(("*21", "*21"), "agents: take no more calls", "acdc_agent", ("action", "logout")),
     feature(("*22", "*22"), "agents: take a break", "acdc_agent", ("action", "pause")),
+    feature(
+        ("*22REASON", r"^\*22(\d+)$"),
+        "agents: take a break, with a reason",
+        "acdc_agent",
+        ("action", "pause"),
+    )
+    .named("acdc_agent[action=pause,reason]"),
     feature(("*23", "*23"), "agents: end the break", "acdc_agent", ("action", "resume")),
     feature(
         ("*67NUMBER", r"^\*67(\d+)$"),
@@ -178,7 +185,14 @@ impl Feature {
     fn selected_by(&self, callflow: &Map<String, Value>) -> bool {
         let callflow = Callflow(callflow);
         let mut all = if self.is_pattern() { callflow.patterns() } else { callflow.numbers() };
-        callflow.feature_number() == Some(self.parts().0) || all.any(|one| one == self.selects)
+        // *22 exists with and without a reason.
+        let is_sibling = |other: &Self| {
+            other.code != self.code
+                && other.parts().0 == self.parts().0
+                && callflow.patterns().is_blank() != other.is_pattern()
+        };
+        (callflow.feature_number() == Some(self.parts().0) && !FEATURES.iter().any(is_sibling))
+            || all.any(|one| one == self.selects)
     }
 
     /// What people dial in an account that has this callflow for it.

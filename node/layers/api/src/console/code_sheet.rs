@@ -1,0 +1,45 @@
+//! `GET /v2/accounts/{account_id}/star_codes`: what employees may know about the star codes.
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_model::Callflow;
+use fipple_store::documents::{TYPE_INDEX, database_of};
+use serde_json::{Value, json};
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountUser;
+use crate::http::route::Content::List;
+use crate::http::route::{Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/star_codes";
+    let route = account_route(Method::GET, path, AccountUser, list, "List the star codes");
+    vec![route.returns(List("ListedStarCode"))]
+}
+
+async fn list(request: AccountRequest) -> Result<Response, Failure> {
+    request.rights()?;
+    let database = database_of(request.account());
+    let all = request.state.documents.find_all(&database, TYPE_INDEX, "callflow").await?;
+    let codes: Vec<_> = all.iter().filter_map(|it| listed(Callflow(&it.fields()))).collect();
+    Ok(Success::ok(&codes)?.into_response())
+}
+
+/// Without the step's settings, which can have PINs and private numbers.
+fn listed(callflow: Callflow<'_>) -> Option<Value> {
+    let (step, is_feature) = (callflow.first_step()?, callflow.feature_code().is_some());
+    let is_code = |it: &&str| is_feature || it.trim_start_matches(['^', '\\']).starts_with('*');
+    let [numbers, patterns] =
+        [callflow.numbers(), callflow.patterns()].map(|all| Vec::from_iter(all.filter(is_code)));
+    (!numbers.is_empty() || !patterns.is_empty()).then(|| {
+        json!({
+            "name": callflow.name(),
+            "numbers": numbers,
+            "patterns": patterns,
+            "is_feature": is_feature,
+            "module": step.module(),
+            "action": step.data().action(),
+        })
+    })
+}
