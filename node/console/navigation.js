@@ -6,6 +6,7 @@ import { CallButtons } from "./pages/call-buttons.js";
 import { Calls } from "./pages/calls.js";
 import { Carriers } from "./pages/carriers.js";
 import { Charges } from "./pages/charges.js";
+import { CodeSheet } from "./pages/code-sheet.js";
 import { Colleagues } from "./pages/colleagues.js";
 import { Conferences } from "./pages/conferences.js";
 import { Contacts } from "./pages/contacts.js";
@@ -122,6 +123,7 @@ const table = () => [
         StarCodes,
         t`Feature codes, Service codes, Short codes`,
       ],
+      ["/dial-codes", "book", t`Star code sheet`, CodeSheet, t`Print, Quick reference`, true],
     ],
   ],
   [

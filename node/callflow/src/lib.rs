@@ -58,7 +58,7 @@ pub use holidays::{REGIONS, holidays};
 pub use modules::{
     AgentChange, FAX, LIST_ENTRIES, MESSAGE, PREFIX, QUEUE, RECORDING, agent_change,
     channel_variables, has_conference_number, is_for_applications, menu_choice, placed_call,
-    placed_cursor, queue_name, room_name,
+    placed_cursor, queue_name, room_name, switches_rule,
 };
 pub use phones::AUTO_ANSWER_ALERT;
 pub use privacy::Privacy;
@@ -69,6 +69,8 @@ pub use routing::{Routing, Selected, pattern};
 pub use sound::is_url;
 pub use speech::{FLITE, Pace, SPEECH_MAX, SpeechRequest, Utterance};
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
-pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
+pub use time::{
+    GREGORIAN_1970_S, is_date, is_timezone, local_time, override_end, rule_applies, system_timezone,
+};
 pub use users::{lamp, presence_id, user_of};
 pub use vacant::{FORMER_EXTENSION, Numbering, former_extension_id, is_extension};

@@ -50,6 +50,15 @@ pub fn rule_applies<'a>(
         .unwrap_or_else(|| members.any(|id| rule(id).is_some_and(|rule| now.is_in(TimeRule(rule)))))
 }
 
+/// When an override that starts now ends, in Gregorian seconds: at the rule's next `reset_time`.
+pub fn override_end(rule: TimeRule<'_>, now_ms: u64, timezone: &str) -> Option<u64> {
+    let (reset, now) = (rule.reset_time()? % 86_400, Moment::new(now_ms, timezone)?);
+    let date = if now.second < reset { now.date } else { now.date.tomorrow().ok()? };
+    let [hour, minute, second] = [reset / 3_600, reset / 60 % 60, reset % 60].map(|it| it as i8);
+    let end = now.zone.to_timestamp(date.at(hour, minute, second, 0)).ok()?;
+    Some(u64::try_from(end.as_second()).ok()? + GREGORIAN_1970_S)
+}
+
 /// The name of this machine's time zone; `UTC` if it has none.
 pub fn system_timezone() -> String {
     let zone = TimeZone::try_system().ok();

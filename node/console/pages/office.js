@@ -1,6 +1,7 @@
 // What applies to the whole office.
 import { ask } from "../api.js";
 import { MediaField } from "../parts/choices.js";
+import { ExtensionField } from "../parts/extension-field.js";
 import { Field, Form, ZoneField } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { dialled } from "../parts/sender.js";
@@ -34,6 +35,7 @@ export function Office() {
       timezone,
       language: values.language || null,
       max_connect_failures: +values.max_connect_failures || null,
+      operator_number: values.operator_number === "" ? null : values.operator_number,
       music_on_hold: { media_id: values.music || null },
       caller_id: { external: { number: dialled(number) || null } },
       provision: { registrar: registrar.trim() || null, backup_registrar: values.backup || null },
@@ -60,6 +62,9 @@ export function Office() {
           initial=${account.caller_id?.external?.number}
           hint=${t`The caller ID of outside calls.
             Write it like +44 20 7946 0100.`} />
+        <${ExtensionField} name="operator_number" label=${t`Reception`}
+          none=${t`Extension 0, if there is one`} initial=${account.operator_number}
+          hint=${t`Callers reach it by pressing 0 during a voicemail greeting.`} />
         <${Field} name="max_connect_failures" type="number" min="0" max="1000"
           label=${t`Missed callers before an agent is logged out`}
           initial=${account.max_connect_failures} hint=${t`Empty means never.`} />

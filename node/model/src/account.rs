@@ -62,6 +62,8 @@ view! {
         alerted_emails: List<'a, &'a str> = "emergency_alerts.emails";
         /// Its wording for voicemail emails.
         voicemail_email: EmailTemplate<'a> = "voicemail_email";
+        /// The extension that 0 reaches during a voicemail greeting.
+        operator_number: Option<&'a str> = "operator_number";
         /// Its wording for password resets.
         recovery_email: EmailTemplate<'a> = "recovery_email";
         /// The blacklists for its inbound calls.

@@ -75,7 +75,7 @@ pub use menu::{Directory, Menu, SortBy};
 pub use message::{Folder, Message};
 pub use number::{Address, PhoneNumber};
 pub use party::Party;
-pub use provisioning::{ComboKey, KeyKind, WaitingPhone, WaitingPhones};
+pub use provisioning::{ComboKey, FeatureKey, KeyKind, WaitingPhone, WaitingPhones};
 pub use queue::{AgentLogin, AgentStatus, Queue, QueueStrategy};
 pub use rate::{RateDeck, RateDeckPart, RateOverride};
 pub use recording::{MediaStore, Recording};

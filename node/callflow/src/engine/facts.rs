@@ -22,6 +22,8 @@ pub enum Wanted {
     Listed(String),
     /// The mailboxes that belong to this user.
     MailboxesOf(String),
+    /// The mailboxes that have this user as a member.
+    MailboxesSharedWith(String),
     /// The mailbox with this number.
     Mailbox(String),
     /// The messages in the mailbox with this ID, those in the folder `deleted` included.

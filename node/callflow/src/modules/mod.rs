@@ -67,6 +67,7 @@ pub use receive_fax::FAX;
 pub use record_call::RECORDING;
 pub(crate) use ring_group::MEMBER_TYPE;
 pub use set_variables::{PREFIX, channel_variables};
+pub use temporal_route::switches_rule;
 pub(crate) use tts::is_partly_spoken;
 pub use voicemail::MESSAGE;
 

@@ -1,6 +1,6 @@
 //! Finds and rewrites what a document or a flow refers to, by ID or by number.
 
-use fipple_model::{ComboKey, Fields, KeyKind, Step, is_media_id};
+use fipple_model::{ComboKey, FeatureKey, Fields, KeyKind, Step, is_media_id};
 use serde_json::Value;
 
 use super::{BranchKeys, Effect, Field, Kind, Preset, StepType, step_type};
@@ -274,6 +274,9 @@ impl Walk {
 
 /// None for a parking slot or a SIP username.
 fn behind_key(written: &str) -> Option<(Target, &str)> {
+    if let Some((key, id)) = FeatureKey::parse(written) {
+        return Some((Target::Document(key.kind()), id));
+    }
     let is_id = |text: &str| text.len() == 32 && text.bytes().all(|it| it.is_ascii_hexdigit());
     let (kind, name) = match written.split_once('+') {
         Some(("conf", name)) => ("conference", name),

@@ -93,6 +93,13 @@ impl World {
                 fields.get("directories").is_some_and(|all| all.get(directory).is_some())
             }),
             Wanted::MailboxesOf(user) => all("vmbox", "owner_id", user),
+            Wanted::MailboxesSharedWith(user) => {
+                let mut found: Vec<_> = all("vmbox", "type", "vmbox");
+                found.retain(|(id, it)| {
+                    fipple_model::Mailbox::new(id, it).member_ids().any(|member| member == user)
+                });
+                found
+            }
             Wanted::Mailbox(number) => all("vmbox", "mailbox", number),
             Wanted::MessagesOf(mailbox) => all("message", "mailbox_id", mailbox),
             Wanted::Sound(hash) | Wanted::HoldMusic(hash) => {

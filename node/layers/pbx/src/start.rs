@@ -15,6 +15,7 @@ use super::carriers::emergency::EmergencyService;
 use super::catalog::Catalog;
 use super::catalog::stored::Announced;
 use super::changes::Changes;
+use super::desk_phones::{KeyLamps, KeyStates};
 use super::directory::{Absences, Directory, Locations, Routes, Suspects};
 use super::directory_lookups::{LookupInbox, Lookups};
 use super::events::Events;
@@ -74,8 +75,8 @@ impl Pbx {
         let router = Arc::new(Router::new(
             host.clone(),
             documents.clone(),
-            carriers.clone(),
-            rates.clone(),
+            (carriers.clone(), rates.clone()),
+            KeyStates::new(documents.clone(), catalog.clone(), host.clock.clone()),
             (sounds.clone(), speech.clone()),
             events.clone(),
             announcer.clone(),
@@ -132,6 +133,8 @@ impl Pbx {
             routes: self.routes.clone(),
             clock: host.clock.clone(),
         }));
+        let (documents, router) = (self.store.documents.clone(), self.router.clone());
+        calls.add_service(Arc::new(KeyLamps::new(documents, directory.clone(), router)));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
         calls.add_service(Arc::new(Monitor::new(node, host.clone(), ties)));
     }
@@ -154,6 +157,8 @@ impl Pbx {
             events.run(cluster).await;
         });
         tasks.start_with_cluster("relayed pivots", self.router.clone(), Router::serve_relay);
+        let parts = (self.router.keys.clone(), calls.clone());
+        tasks.start("feature keys", parts, |(keys, calls)| keys.run(calls));
         let chains = self.router.chains.clone();
         tasks.start_with_cluster("outbound policy", chains, |it, cluster| it.publish(cluster));
         let changes = Changes {

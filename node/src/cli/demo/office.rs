@@ -226,7 +226,8 @@ impl Account<'_> {
 
     /// Returns the ID of its callflow.
     async fn add_main_number(&self) -> Result<String, Error> {
-        let mailbox = json!({ "name": "Main number", "mailbox": "100" });
+        let members = Vec::from_iter(self.staff.iter().map(|employee| &employee.id));
+        let mailbox = json!({ "name": "Main number", "mailbox": "100", "members": members });
         let mailbox = self.create("vmboxes", mailbox).await?;
         let unanswered = json!({ "_": { "module": "voicemail", "data": { "id": mailbox } } });
         let group = json!({ "id": self.add_ring_group().await?, "endpoint_type": "group" });

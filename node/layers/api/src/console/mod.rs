@@ -6,8 +6,10 @@ mod browsers;
 mod calls;
 mod carriers;
 mod certificate;
+mod code_sheet;
 mod colleagues;
 mod customers;
+mod did_blocks;
 mod email;
 mod example;
 pub(super) mod files;
@@ -60,6 +62,8 @@ pub(super) fn routes() -> Vec<Route> {
         email::routes(),
         webhooks::routes(),
         example::routes(),
+        did_blocks::routes(),
+        code_sheet::routes(),
     ];
     all.into_iter().flatten().collect()
 }

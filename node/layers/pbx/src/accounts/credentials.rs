@@ -155,7 +155,10 @@ impl Accounts {
             "vmbox" if Mailbox::new("", after).pin().is_some_and(|pin| pin != HIDDEN) => {
                 after.retain(|name, _| name != "locked_until" && name != "wrong_pins");
             }
-            "temporal_rule" => recurrence::expand(before, after, self.now_ms()?)?,
+            "temporal_rule" => {
+                recurrence::expand(before, after, self.now_ms()?)?;
+                self.end_override(account, before, after).await?;
+            }
             "webhook" => webhook_login::store(before, after)?,
             ACCOUNT => {
                 let account = Account::new(account, after);

@@ -109,6 +109,7 @@ impl Accounts {
         if let Some(field) = has.into_iter().find(|it| !had.contains(it)) {
             self.check_format(SIP_SETTINGS_FORMAT, field)?;
         }
+        self.check_front_desk(place.kind.name, [before, after])?;
         let waits = |fields| Conference(fields).waits_for_moderator();
         let for_applications = match place.kind.name {
             CALLFLOW => unsupported_step([before, after], is_for_applications),

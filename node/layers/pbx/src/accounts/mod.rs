@@ -17,6 +17,8 @@ pub mod collections;
 pub mod credentials;
 #[cfg(feature = "server")]
 pub(crate) mod customers;
+#[cfg(feature = "server")]
+mod did_block;
 mod effects;
 #[cfg(feature = "server")]
 pub mod enrollment;
@@ -26,11 +28,13 @@ mod export;
 pub mod export_format;
 mod family;
 pub mod filters;
+mod front_desk;
 #[cfg(feature = "server")]
 pub mod invitations;
 #[cfg(feature = "server")]
 mod links;
 mod lists;
+pub mod mailbox_review;
 mod numbers;
 #[cfg(feature = "server")]
 pub(crate) mod operators;

@@ -17,6 +17,7 @@ use serde_json::{Map, Value};
 
 use super::Accounts;
 use super::collections::LIST_BATCH_ROWS;
+use super::mailbox_review::MailboxReview;
 use super::outbound_review::OutboundReview;
 use super::quantities::LIMITS;
 use crate::emergency_numbers;
@@ -96,6 +97,8 @@ pub struct Review {
     pub outbound: OutboundReview,
     /// The documents with a dangling reference. Only for a single account.
     pub dangling: Named,
+    /// Only for a single account.
+    pub mailboxes: MailboxReview,
 }
 
 /// What is known about all accounts.
@@ -178,6 +181,13 @@ impl Accounts {
         let reviews = self.reviews();
         let found = reviews.known.iter().filter(|(_, (_, review))| review.dangling.count > 0);
         found.map(|(id, (name, it))| (id.clone(), name.clone(), it.dangling.clone())).collect()
+    }
+
+    /// The ID and name of each account with mailboxes that need attention.
+    pub fn mailbox_reviews(&self) -> Vec<(String, String, MailboxReview)> {
+        let reviews = self.reviews();
+        let found = reviews.known.iter().filter(|it| it.1.1.mailboxes != MailboxReview::default());
+        found.map(|(id, (name, it))| (id.clone(), name.clone(), it.mailboxes.clone())).collect()
     }
 
     async fn review_references(&self, account: &str) -> Result<Named, Error> {
@@ -267,6 +277,7 @@ impl Accounts {
         let limits = limits.map(|entry| entry.fields()).unwrap_or_default();
         review.outbound = self.review_outbound(id, &fields, &limits).await?;
         review.dangling = Box::pin(self.review_references(id)).await?;
+        review.mailboxes = Box::pin(self.review_mailboxes(id)).await?;
         if review.outbound.concurrent_calls.is_none() {
             review.unlimited.add(String::new);
         }

@@ -10,7 +10,7 @@ use fipple_base::Error;
 use fipple_base::fair_share::Who;
 use fipple_callflow::schema::{Field, Kind, Writer};
 use fipple_crdt::Entry;
-use fipple_model::{Account, Document, Principal, Scope};
+use fipple_model::{Account, Document, Mailbox, Principal, Scope};
 use fipple_store::documents::redacted;
 use serde_json::{Map, Value};
 
@@ -186,6 +186,7 @@ impl Rights {
                 (kind == USER && id == user)
                     || [ACCOUNT, CONTACT].contains(&kind)
                     || Document(fields).owner_id() == Some(user)
+                    || (kind == "vmbox" && Mailbox::new(id, fields).is_open_to(user))
             }
         }
     }
@@ -200,10 +201,9 @@ impl Rights {
         before: &Map<String, Value>,
         after: &Map<String, Value>,
     ) -> Result<(), Rejection> {
-        if *self == Self::All {
-            return Ok(());
-        }
-        if !kind.is_self_service() {
+        let Self::Own(user) = self else { return Ok(()) };
+        let is_only_member = kind.name == "vmbox" && Document(before).owner_id() != Some(user);
+        if !kind.is_self_service() || is_only_member {
             return Err(Rejection::Forbidden);
         }
         // Clients send secrets back as they were shown.

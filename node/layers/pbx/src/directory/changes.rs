@@ -218,7 +218,10 @@ impl Directory {
     }
 
     /// Devices without a user are under the empty ID.
-    async fn devices_by_user(&self, account: &str) -> Result<BTreeMap<String, Vec<String>>, Error> {
+    pub async fn devices_by_user(
+        &self,
+        account: &str,
+    ) -> Result<BTreeMap<String, Vec<String>>, Error> {
         let database = database_of(account);
         let (mut devices, mut after) = (BTreeMap::<_, Vec<_>>::new(), None);
         loop {

@@ -274,7 +274,11 @@ impl Directory {
     }
 
     /// The account that a realm belongs to, if the switch may serve it.
-    async fn account_at(&self, switch: &str, realm: &str) -> Result<Option<String>, Error> {
+    pub(crate) async fn account_at(
+        &self,
+        switch: &str,
+        realm: &str,
+    ) -> Result<Option<String>, Error> {
         Ok(self.account_of(realm).await?.filter(|account| self.may_serve(switch, account)))
     }
 

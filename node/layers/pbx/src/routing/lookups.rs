@@ -172,6 +172,11 @@ impl Router {
                 let is_owned = |one: &Fields| Mailbox::new("", one).owner_id() == Some(user);
                 self.all(&database, "vmbox", is_owned).await?
             }
+            Wanted::MailboxesSharedWith(user) => {
+                let is_shared =
+                    |it: &Fields| Mailbox::new("", it).member_ids().any(|id| id == user);
+                self.all(&database, "vmbox", is_shared).await?
+            }
             Wanted::Conference(number) => {
                 self.all(&database, "conference", |one| has_conference_number(one, number)).await?
             }

@@ -64,6 +64,7 @@ use voices::Voices;
 use crate::accounts::Rejection;
 use crate::ancestors::Chains;
 use crate::carriers::{Carriers, caller_forms};
+use crate::desk_phones::KeyStates;
 use crate::emergency_callback::EmergencyCaller;
 use crate::events::Events;
 use crate::media::Sounds;
@@ -87,6 +88,7 @@ pub struct Router {
     documents: Documents,
     pub carriers: Carriers,
     pub chains: Chains,
+    pub(crate) keys: Arc<KeyStates>,
     rates: Rates,
     sounds: Sounds,
     speech: Speech,
@@ -109,8 +111,8 @@ impl Router {
     pub(crate) fn new(
         host: Host,
         documents: Documents,
-        carriers: Carriers,
-        rates: Rates,
+        (carriers, rates): (Carriers, Rates),
+        keys: KeyStates,
         (sounds, speech): (Sounds, Speech),
         events: Events,
         announcer: Announcer,
@@ -123,6 +125,7 @@ impl Router {
             documents,
             carriers,
             rates,
+            keys: Arc::new(keys),
             sounds,
             speech,
             events,
@@ -168,6 +171,9 @@ impl Router {
         // The phone that has transferred the caller to this number could call it, too.
         let is_transferred = route.hops == 0 && !actor.is_empty();
         let is_trusted = route.is_trusted || !device.is_empty() || is_transferred;
+        if is_trusted && let Some(key) = self.feature_selection(call, account, &route).await? {
+            return self.start(call, key, route).await;
+        }
         let selection = self.selection(account, &route.number, is_trusted).await?;
         self.start(call, selection, route).await
     }

@@ -14,7 +14,7 @@ pub enum Rule {
     Callflow(String),
     /// An ancestor's default route.
     Inherited,
-    /// The value of a BLF key for a parking slot, a conference or a queue.
+    /// The value of a BLF key for a parking slot, a conference, a queue or a feature.
     Key,
     #[default]
     Nothing,

@@ -23,6 +23,8 @@ mod emergency;
 pub(crate) mod fraud;
 mod gateways;
 mod machine;
+#[cfg(feature = "server")]
+mod mailboxes;
 mod members;
 mod namesakes;
 mod outages;
@@ -272,6 +274,8 @@ impl Notices {
         findings.extend(self.about_collisions().await?);
         findings.extend(self.about_outbound_calls());
         findings.extend(self.about_references());
+        #[cfg(feature = "server")]
+        findings.extend(self.about_mailboxes().await);
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);

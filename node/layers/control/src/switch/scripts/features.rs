@@ -15,6 +15,7 @@ impl Feature {
     pub const DIGITS: Self = Self("digits");
     pub const ERASE: Self = Self("erase");
     pub const HOMES: Self = Self("homes");
+    pub const KEYS: Self = Self("keys");
     pub const LEGS: Self = Self("legs");
     pub const PAUSES: Self = Self("pauses");
     pub const PLAN: Self = Self("plan");

@@ -357,7 +357,7 @@ const OVERRIDE_UNTIL: Field = integer(
     INTEGER_MAX,
 )
 .unit(Unit::GregorianSeconds);
-static RULE_FIELDS: [Field; 14] = [
+static RULE_FIELDS: [Field; 16] = [
     name("The name"),
     word(
         "cycle",
@@ -406,6 +406,16 @@ static RULE_FIELDS: [Field; 14] = [
         .assumes(Preset::Integer(86_400)),
     OVERRIDE,
     OVERRIDE_UNTIL,
+    integer(
+        "reset_time",
+        "Back to the schedule at",
+        "The time of day at which an override ends by default, in seconds after midnight",
+        0,
+        86_400,
+    )
+    .unit(Unit::SecondsAfterMidnight),
+    list("allowed_users", "Who may switch it", "By phone. Without this list, anybody may", &ID)
+        .refers_to(USER),
 ];
 pub(super) const TEMPORAL_RULES: Type = kind(
     ("temporal_rule", "temporal_rules"),

@@ -415,12 +415,25 @@ pub(super) const GROUPS: Type = kind(
 );
 
 static ADDRESS: Kind = Kind::Text { min: 3, max: 254, form: Form::Email };
-static MAILBOX_FIELDS: [Field; 18] = [
+pub(super) const OPERATOR_NUMBER: Field = text_of(
+    "operator_number",
+    "Reception",
+    "The extension that callers reach by pressing 0 during a voicemail greeting",
+    0,
+    35,
+)
+.points_at(Target::Extension)
+.lenient();
+static MAILBOX_FIELDS: [Field; 20] = [
     name("The name").self_service(),
     text_of("mailbox", "Mailbox number", "The mailbox number, unique in the account", 1, 30)
         .required(),
     text_of("pin", "PIN", "The PIN (only admins read it)", 4, 15).secret().self_service(),
     OWNER,
+    list("members", "Members", "The other users who get its MWI and can listen", &ID)
+        .points_at(Target::Document(USER))
+        .lenient(),
+    OPERATOR_NUMBER,
     flag("require_pin", "Ask for the PIN", "Whether the owner's phones need the PIN too"),
     flag(
         "check_if_owner",
@@ -514,5 +527,5 @@ pub(super) const VMBOXES: Type = kind(
     ("a mailbox", "mailboxes"),
     "A voicemail box",
     &MAILBOX_FIELDS,
-    &["name", "mailbox", "owner_id"],
+    &["name", "mailbox", "owner_id", "members"],
 );

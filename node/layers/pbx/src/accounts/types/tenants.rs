@@ -6,7 +6,7 @@ use fipple_callflow::schema::{
 };
 
 use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
-use super::people::{BRANDS, CALL_FORWARD, CALLER_ID_OPTIONS, PHONE_LINE};
+use super::people::{BRANDS, CALL_FORWARD, CALLER_ID_OPTIONS, OPERATOR_NUMBER, PHONE_LINE};
 use super::shared::{
     ACCESS_LISTS, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
@@ -29,7 +29,7 @@ static APP_USER: Kind =
 static PHONE_LINES: Kind = Kind::List(&PHONE_LINE);
 const EMAIL_WORDS: &[Field] =
     &[text("subject", "Subject", "The subject"), text("text", "Text", "The text")];
-static ACCOUNT_FIELDS: [Field; 30] = [
+static ACCOUNT_FIELDS: [Field; 31] = [
     name("The name, unique in the cluster"),
     formed(
         "realm",
@@ -58,6 +58,7 @@ static ACCOUNT_FIELDS: [Field; 30] = [
     CALL_RESTRICTION,
     MUSIC_ON_HOLD,
     DO_NOT_DISTURB,
+    OPERATOR_NUMBER,
     object(
         "voicemail_email",
         "Voicemail email",

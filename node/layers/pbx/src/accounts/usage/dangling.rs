@@ -33,6 +33,7 @@ fn matters(document: &Fields, reference: &Reference) -> bool {
         }
         // Memberships end with the member, or with what it belonged to.
         "agent_order" | "apps" | "hotdesk" | "queues" | "users" => false,
+        "allowed_users" | "members" => false,
         "directories" => !reference.is_key,
         _ => !is_ownership(reference),
     }
