@@ -6,6 +6,7 @@
 --          Rings an agent's phones for a caller, and keeps the agent's state until the call ends.
 --   Application: lua fipple_agents.lua take <queue> <caller> <agent>
 --          Connects the phone that has answered or picks up with the caller, if nobody was faster.
+--          The caller can be a callback: see fipple_breakout.lua.
 --   Dialplan: lua fipple_agents.lua guard <presence ID>
 --          Refuses another switch's offer if the phone is in use.
 --
@@ -46,6 +47,9 @@ local get = Common.variable_of
 -- Has "<account> <agent>" for each <queue>/<login>, in hex, from an automatic logout until the next
 -- change of that login. A node raises a notice for them.
 local logged_out = Common.realm("fipple_logged_out")
+
+-- Has the leg of each agent's last queue call.
+local answered = Common.realm("fippleanswered")
 
 local Agents = { LEAVE_KEY = LEAVE_KEY }
 
@@ -123,6 +127,38 @@ function Agents.caller_id(caller)
   return get(caller, "fipple_queue_caller_name"), get(caller, "fipple_queue_caller_number")
 end
 
+-- The UUID of the first leg of a caller's call.
+function Agents.origin(caller)
+  local origin = get(caller, "fipple_origin")
+  return origin ~= "" and origin or caller
+end
+
+function Agents.priority(caller)
+  return tonumber(get(caller, "fipple_queue_priority"):match("^%d%d?%d?$") or "") or 0
+end
+
+-- The digit with which a caller can ask for a callback, and their number; nil if they cannot.
+function Agents.callback_offer(features, queue, caller)
+  local settings = features.breakout[queue]
+  local number = settings and get(caller, "fipple_queue_callback"):match("^%+%d+$")
+  return number and settings[1], number
+end
+
+-- Stops what the dispatcher is playing to a caller.
+function Agents.stop_announcement(caller)
+  local files = get(caller, "fipple_queue_playing")
+  if files ~= "" then
+    api:execute("uuid_displace", caller .. " stop " .. files)
+  end
+end
+
+-- An agent's present queue call, as `fipple_queue.lua call` has it; empty if there is none.
+function Agents.call(agent)
+  local leg = answered("select", agent)
+  local call = leg ~= "" and get(leg, "fipple_queue_call") or ""
+  return call ~= "" and table.concat({ leg, get(leg, "fipple_offer_queue"), call }, " ") or ""
+end
+
 -- `activity` is ringing, talking, wrap_up or resting; nil if the agent is free. `idle` is the tick
 -- at which the last queue call ended, and `caller` whom the agent's phones ring for.
 function Agents.state(agent)
@@ -198,15 +234,34 @@ local function recording(account, login)
     :format(folder, api:execute("create_uuid"), settings)
 end
 
+-- A caller or a callback that waits, with `origin`, `label`, `name` and `number`; nil if it has
+-- left.
+local function waiting(account, features, caller)
+  if get(caller, "fifo_status") ~= "WAITING" then
+    return Common.script("fipple_breakout.lua").find(account, features, caller)
+  end
+  local name, number = Agents.caller_id(caller)
+  return {
+    origin = Agents.origin(caller), label = get(caller, "fipple_queue_label"), name = name,
+    number = number, codec = get(caller, "read_codec"),
+  }
+end
+
 -- Returns the leg that has answered, or nil and the cause.
-local function ring(account, text, queue, caller, agent, rings, login)
-  local origin = get(caller, "fipple_origin")
+local function ring(account, features, text, queue, caller, agent, rings, login)
+  local recorder = recording(account, login)
+  -- Looking up the phone takes seconds while a node is away, and the caller may have left.
+  local party = waiting(account, features, caller)
+  if not party then
+    return nil, "ORIGINATOR_CANCEL"
+  end
   local common = {
     "ignore_early_media=true,outbound_redirect_fatal=true,force_transfer_context=fipple_phones",
     "originate_timeout=" .. rings + CONFIRM_SECONDS, "fipple_account=" .. account,
-    "fipple_origin=" .. (origin ~= "" and origin or caller), "fipple_offer=" .. caller,
-    "media_mix_inbound_outbound_codecs=true,originator_codec=" .. get(caller, "read_codec"),
-    "fifo_bridge_uuid=" .. caller, "fipple_offer_queue=" .. queue, recording(account, login),
+    "fipple_origin=" .. party.origin, "fipple_offer=" .. caller,
+    "media_mix_inbound_outbound_codecs=true",
+    "originator_codec=" .. (party.codec or Common.g711():match("%u+")),
+    "fifo_bridge_uuid=" .. caller, "fipple_offer_queue=" .. queue, recorder,
   }
   -- The caller's own variables must stay as they are.
   local variables =
@@ -215,14 +270,9 @@ local function ring(account, text, queue, caller, agent, rings, login)
     getVariable = function(_, key) return variables[key] end,
     setVariable = function(_, key, value) variables[key] = value end,
     get_uuid = function() return caller end,
-    ready = function() return get(caller, "fifo_status") == "WAITING" end,
+    ready = function() return waiting(account, features, caller) ~= nil end,
   }
-  -- Looking up the phone takes seconds while a node is away, and the caller may have left.
-  if not stand_in.ready() then
-    return nil, "ORIGINATOR_CANCEL"
-  end
-  local name, number = Agents.caller_id(caller)
-  local shown = { name = get(caller, "fipple_queue_label") .. name, number = number }
+  local shown = { name = party.label .. party.name, number = party.number }
   local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
   local dial_string = legs:begin("{" .. table.concat(common, ",") .. "}" .. text, "")
   -- `begin` looks up every phone, and may wait for credit. Nothing slow may follow this check.
@@ -274,7 +324,7 @@ local function offer(account, agent, queue, caller, rings, rests, most)
   local logins, state = Common.words_from(9), Agents.state(agent)
   local features = Common.script("fipple_account.lua").read(account)
   local text = legs_of(features, logins, rings, state.faults)
-  local leg, cause = ring(account, text, queue, caller, agent, tonumber(rings), logins[1])
+  local leg, cause = ring(account, features, text, queue, caller, agent, tonumber(rings), logins[1])
   if leg then
     for _, login in ipairs(logins) do
       misses("delete", login)
@@ -292,6 +342,7 @@ local function offer(account, agent, queue, caller, rings, rests, most)
       keep(agent, state, "talking", GRACE_MS)
       freeswitch.msleep(POLL_MS)
     until not Common.exists(leg) or lamp ~= "" and get(leg, "presence_id") == ""
+    answered("delete_ifmatch", agent, leg)
     state.idle, state.faults = Common.tick() or 0, 0
     return keep(agent, state, "wrap_up", rests * 1000)
   elseif CANCELED[cause] then
@@ -329,15 +380,46 @@ local function pass_digits_through()
   end
 end
 
+local function note_answer(queue, agent, origin, name, number)
+  session:setVariable("fipple_offer_queue", queue)
+  session:setVariable("fipple_queue_call",
+    ("%s %s:%s"):format(origin, Common.to_hex(name), Common.to_hex(number)))
+  answered("insert", agent, session:get_uuid())
+end
+
+local function call_back(account, id, agent)
+  local Breakout = Common.script("fipple_breakout.lua")
+  local features = Common.script("fipple_account.lua").read(account)
+  local callback = Breakout.take(account, features, id)
+  if not callback then
+    return session:hangup("LOSE_RACE")
+  end
+  Agents.cancel(id, "LOSE_RACE")
+  note_answer(callback.queue, agent, callback.origin, callback.name, callback.number)
+  Breakout.dial(account, features, callback, agent)
+end
+
 local function take(queue, caller, agent)
+  local account = Common.variable("fipple_account")
   session:setVariable("fipple_offer", "")
-  if get(caller, "fifo_status") ~= "WAITING" or not Common.claim("fippletaken/" .. caller, 2) then
+  if get(caller, "fifo_status") ~= "WAITING" then
+    return call_back(account, caller, agent)
+  elseif not Common.claim("fippletaken/" .. caller, 2) then
     return session:hangup("LOSE_RACE")
   end
   Agents.cancel(caller, "LOSE_RACE")
+  Agents.stop_announcement(caller)
+  note_answer(queue, agent, Agents.origin(caller), Agents.caller_id(caller))
+  local number = get(caller, "fipple_queue_callback")
+  if number ~= "" then
+    -- They may have called again instead of waiting for their callback.
+    api:execute("luarun", ("fipple_breakout.lua reached %s %s %s"):format(account, queue, number))
+  end
   local waits = Agents.waits_of(caller)
   Common.set(caller, waits, ("%s:%.0f:answered:%s:%s")
     :format(get(caller, waits), Common.now_ms(), agent:gsub(":", ""), session:get_uuid()))
+  session:setVariable("fipple_serves",
+    ("%s %s %s %.0f"):format(queue, agent, caller, Common.now_ms()))
   session:setVariable("fifo_bridge_uuid", caller)
   session:setVariable("fifo_bridge_uuid_required", "true")
   pass_digits_through()

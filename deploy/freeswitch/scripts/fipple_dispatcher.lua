@@ -1,9 +1,9 @@
--- Chooses the agents that ring for an account's waiting callers. It also announces positions, and
+-- Chooses the agents that ring for an account's waiting callers. It also plays announcements, and
 -- lights the lamps that watch queue+<queue>. fipple_queue.lua starts it.
 --
 --   API: luarun fipple_dispatcher.lua <account>
---          Runs until no caller waits. There is one for each account, so that an agent in several
---          queues gets the caller who has waited longest.
+--          Runs until no caller or callback waits. There is one for each account, so that an agent
+--          in several queues gets the caller with the highest priority who has waited longest.
 
 -- A queue offers one more caller in each round. So an agent who turns out to be busy does not let a
 -- later caller go first.
@@ -12,8 +12,12 @@ local ROUND_MS = 250
 -- How long after starting this script a caller may appear in mod_fifo's list.
 local ENTRY_MS = 3000
 
--- When a caller first hears their position. An agent who is free has often answered by then.
-local FIRST_POSITION_MS = 5000
+-- When a caller hears the first announcement. An agent who is free has often answered by then.
+local FIRST_ANNOUNCEMENT_MS = 5000
+
+-- A callback never hangs up. An agent who has missed it so often gets it only at this interval, or
+-- the phones of an empty office would ring all night.
+local CALLBACK_OFFERS, CALLBACK_PAUSE_MS = 3, 300000
 
 -- A phone that subscribes gets a lit lamp after this time.
 local LAMP_MS = 2000
@@ -25,7 +29,7 @@ local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Agents, Account = Common.script("fipple_agents.lua"), Common.script("fipple_account.lua")
 local Presence, get = Common.script("fipple_presence.lua"), Common.variable_of
-local Prompts = Common.script("fipple_prompts.lua")
+local Prompts, Breakout = Common.script("fipple_prompts.lua"), Common.script("fipple_breakout.lua")
 local queues, turns, running =
   Common.realm("fipplequeue"), Common.realm("fippleturns"), Common.realm("fippledispatch")
 
@@ -96,28 +100,58 @@ local function light(queue, is_on, now)
   end
 end
 
-local function caller_of(uuid, queue, now)
-  local known = callers[uuid]
-  if known and known.queue.name == queue.name then
-    known.queue = queue
-    return known
+-- Gives the second tier its delay, unless nobody of the first is logged in.
+local function delay_second_tier(queue)
+  local tier, second = features.tier[queue.name], {}
+  for _, agent in ipairs(tier and queue.agents or {}) do
+    second[#second + 1] = tier[2]:find("+" .. agent.id .. "+", 1, true) and agent
   end
-  local interval_ms = (tonumber(get(uuid, "fipple_queue_interval")) or 0) * 1000
-  return {
-    uuid = uuid, queue = queue, tried = {}, ringing = {}, interval_ms = interval_ms,
-    entered = get(uuid, "fipple_queue_tick"), told = now,
-  }
+  for _, agent in ipairs(#second < #queue.agents and second or {}) do
+    agent.delay_ms = tier[1] * 1000
+  end
 end
 
--- The callers of all queues, the longest wait first, and whether any queue is in use.
+local function caller_of(uuid, queue, now, callback)
+  local caller = callers[uuid]
+  if not (caller and caller.queue.name == queue.name) then
+    caller = {
+      uuid = uuid, tried = {}, offered = {}, ringing = {}, told = now,
+      position_ms = (tonumber(get(uuid, "fipple_queue_interval")) or 0) * 1000,
+      priority = callback and callback.priority or Agents.priority(uuid),
+      entered = callback and Common.tick() - math.max(0, Common.now_ms() - callback.entered_ms)
+        or get(uuid, "fipple_queue_tick"),
+    }
+  end
+  caller.queue, caller.is_callback = queue, callback ~= nil
+  caller.waited_ms = age(caller.entered, now) - ALIVE_MS
+  return caller
+end
+
+local function goes_first(one, other)
+  if one.priority ~= other.priority then
+    return one.priority > other.priority
+  end
+  return one.waited_ms > other.waited_ms
+    or one.waited_ms == other.waited_ms and one.index < other.index
+end
+
+-- The callers and callbacks of all queues in their order, and whether any queue is in use.
 local function waiting(now)
-  local all, is_active = {}, false
+  local all, callbacks, is_active = {}, Breakout.review(account, features)
+  local function add(caller)
+    all[#all + 1], caller.index = caller, #all
+  end
+  for _, callback in ipairs(callbacks) do
+    -- As `fipple_queue.lua wait` does for a caller.
+    queues("insert_ifempty", callback.queue, "any 0 - 0")
+  end
   local form = "D/fipplequeue_(" .. account:gsub("%p", "%%%0") .. "%-[^/]+)/([^\n]*)"
   for name, value in api:execute("hash_dump", "db fipplequeue"):gmatch(form) do
     local words, settings = Common.words(value), features.queue[name] or {}
     local queue = { name = name, misses = words[2] or 0, realm = words[3] or "-", size = 0 }
     local members, uuids = Agents.list(name)
     queue.strategy, queue.agents = settings[1] or "ring_all", agents_of(members, settings)
+    delay_second_tier(queue)
     light(queue, uuids[1] ~= nil, now)
     local is_deleted = stored[name] and not features.queue[name]
     stored[name] = uuids[1] and (stored[name] or features.queue[name] ~= nil) or nil
@@ -125,27 +159,52 @@ local function waiting(now)
       or not members[1] and words[1] == "agent" and not Agents.are_expected(name, features) then
       Agents.dismiss(uuids)
     end
-    for index, uuid in ipairs(uuids) do
-      all[#all + 1] = caller_of(uuid, queue, now)
-      all[#all].index, all[#all].waited_ms = index, age(all[#all].entered, now)
+    for _, uuid in ipairs(uuids) do
+      add(caller_of(uuid, queue, now))
+    end
+    for _, callback in ipairs(callbacks) do
+      if callback.queue == name then
+        add(caller_of(callback.id, queue, now, callback))
+      end
     end
     is_active = uuids[1] or Common.ms_since(words[4]) < ENTRY_MS
       or queues("delete_ifmatch", name, value):sub(1, 3) ~= "+OK" or is_active
   end
-  table.sort(all, function(one, other)
-    return one.waited_ms > other.waited_ms
-      or one.waited_ms == other.waited_ms and one.index < other.index
-  end)
+  table.sort(all, goes_first)
   return all, is_active
+end
+
+-- The caller's position, the periodic message and the offer of a callback, as far as they apply.
+local function announcement(caller, message)
+  local parts = { caller.position_ms > 0 and Prompts.position(features, caller.queue.size) or nil }
+  parts[#parts + 1] = message
+  local digit = Agents.callback_offer(features, caller.queue.name, caller.uuid)
+  if digit then
+    parts[#parts + 1] = Prompts.of(features, "breakout-offer")
+    parts[#parts + 1] = Prompts.of(features, "digit-" .. digit)
+  end
+  return parts[2] and "file_string://" .. table.concat(parts, "!"):gsub("file_string://", "")
+    or parts[1]
 end
 
 local function announce(caller, now)
   caller.queue.size = caller.queue.size + 1
-  local pause_ms = caller.is_told and caller.interval_ms or FIRST_POSITION_MS
-  if caller.interval_ms > 0 and Common.ms_since(caller.told, now) >= pause_ms then
-    caller.told, caller.is_told = now, true
-    local files = Prompts.position(features, caller.queue.size)
-    api:execute("uuid_displace", caller.uuid .. " start " .. files .. " 0 mux")
+  local uuid, settings = caller.uuid, features.announce[caller.queue.name] or {}
+  local interval_ms, message = settings[1] and settings[1] * 1000 or caller.position_ms, settings[2]
+  local pause_ms = caller.is_told and interval_ms or FIRST_ANNOUNCEMENT_MS
+  if caller.is_callback or interval_ms == 0 or Common.ms_since(caller.told, now) < pause_ms then
+    return
+  end
+  caller.told, caller.is_told = now, true
+  local files = announcement(caller, message)
+  -- The last one can be longer than the interval.
+  if files and not (settings[1] and api:execute("uuid_buglist", uuid):find(">displace<")) then
+    Common.set(uuid, "fipple_queue_playing", files)
+    -- A message may have music of its own.
+    api:execute("uuid_displace", uuid .. " start " .. files .. (message and " 0" or " 0 mux"))
+    if Common.hash("select", "fippletaken", uuid) ~= "" then
+      Agents.stop_announcement(uuid)
+    end
   end
 end
 
@@ -168,6 +227,12 @@ local function is_rung(caller)
   end
 end
 
+local function may_ring(agent, caller, now)
+  local has_missed = caller.is_callback and (caller.tried[agent.id] or 0) >= CALLBACK_OFFERS
+  return not (agent.delay_ms and caller.waited_ms < agent.delay_ms
+    or has_missed and Common.ms_since(caller.offered[agent.id], now) < CALLBACK_PAUSE_MS)
+end
+
 local function serve(caller, round, now)
   local queue, free = caller.queue, {}
   -- An agent may have taken the caller since this round read the queue.
@@ -175,16 +240,19 @@ local function serve(caller, round, now)
     or get(caller.uuid, "fifo_status") == "TALKING" then
     return
   end
-  queue.is_served = true
+  local is_anybody_free = false
   for _, agent in ipairs(queue.agents) do
     agent.state = Agents.state(agent.id)
     agent.idle_ms = age(agent.state.idle, now)
     if not (agent.state.activity or is_in_use(agent.lamps, round)) then
-      free[#free + 1] = agent
+      is_anybody_free, free[#free + 1] = true, may_ring(agent, caller, now) and agent or nil
     end
   end
+  -- An agent who may not ring for this caller may for the next.
+  queue.is_served = free[1] or not is_anybody_free
   for _, agent in ipairs(pick(queue.strategy, free, caller.tried, turns("select", queue.name))) do
     caller.tried[agent.id], caller.ringing[agent.id] = (caller.tried[agent.id] or 0) + 1, true
+    caller.offered[agent.id] = now
     turns("insert", queue.name, agent.rank)
     Agents.offer(account, agent, queue, caller.uuid)
   end

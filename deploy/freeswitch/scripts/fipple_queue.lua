@@ -9,6 +9,8 @@
 --          logged in. The phones of this realm that watch queue+<queue> show a lamp. An agent who
 --          misses so many callers in a row (0: no limit) is logged out. If that was the last one,
 --          and none is paused, the callers leave the queue, except with `always`.
+--          fipple_queue_priority has the caller's priority, and fipple_queue_callback their number
+--          if they may ask for a callback.
 --   Application: lua fipple_queue.lua enter <queue>
 --          The same without a node, with the settings in the account's file.
 --   Application or API: lua fipple_queue.lua join|leave <dial string> <queue>:<rings>:<rests>...
@@ -18,6 +20,11 @@
 --          Answers +OK, then "<agent> ringing|talking|wrap_up" for each who is not free.
 --   API: lua fipple_queue.lua callers <queue>
 --          Answers +OK, then "<uuid> <seconds waited> <name in hex>:<number in hex>" for each.
+--          "priority <uuid> <priority>" follows for each that has one, and for each callback
+--          "callback <uuid> <seconds waited> <name in hex>:<number in hex> <attempts>".
+--   API: lua fipple_queue.lua call <agent>
+--          Answers +OK, and during a queue call "<agent's leg> <queue> <call> <name>:<number>",
+--          the last two in hex.
 --   API: lua fipple_queue.lua find <uuid>
 --          Answers the queue to which this call's number leads, or -ERR.
 --   API: lua fipple_queue.lua ring <queue> <dial string>
@@ -71,22 +78,44 @@ local function wait_at_home(account, features, queue, entered)
     return {
       queue, ("%.0f"):format(Common.ms_since(entered)), variable("fipple_queue_label"),
       variable("fipple_queue_caller_name"), variable("fipple_queue_caller_number"),
+      variable("fipple_queue_priority"), variable("fipple_queue_callback"),
     }
   end)
   session:setVariable("fipple_queue", is_over and "" or entry)
   return is_over
 end
 
-local function hold(queue, music)
+-- Returns whether the caller has pressed the digit for a callback.
+local function hold(queue, music, digit)
   session:setVariable("fipple_queue_over", "")
-  session:setVariable("fifo_caller_exit_key", Agents.LEAVE_KEY)
+  session:setVariable("fifo_caller_exit_key", Agents.LEAVE_KEY .. (digit or ""))
   Common.follow_party(session:get_uuid())
   session:execute("fifo", queue .. " in undef " .. music)
+  Agents.stop_announcement(session:get_uuid())
+  -- mod_fifo leaves the digit that was pressed there.
+  if variable("fifo_caller_exit_key") == digit then
+    return true
+  end
   -- A caller whose music is missing leaves the queue at once.
   local has_left = session:ready() and variable("fifo_status") == "ABORTED"
-  if has_left and variable("fipple_queue_over") ~= "true" then
-    session:execute("fifo", queue .. " in undef silence")
+  return has_left and variable("fipple_queue_over") ~= "true" and music ~= "silence"
+    and hold(queue, "silence", digit)
+end
+
+local function say(features, prompt)
+  if session:ready() then
+    session:execute("playback", Common.script("fipple_prompts.lua").of(features, prompt))
   end
+end
+
+-- Returns whether it is stored.
+local function add_callback(account, queue, number, entered_ms)
+  local uuid = session:get_uuid()
+  return Common.script("fipple_breakout.lua").add(account, {
+    id = uuid, origin = Agents.origin(uuid), queue = queue, number = number,
+    name = Agents.caller_id(uuid), label = variable("fipple_queue_label"),
+    priority = Agents.priority(uuid), entered_ms = entered_ms,
+  })
 end
 
 -- How a wait has ended that no agent has ended; nil if the caller has hung up.
@@ -109,9 +138,14 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
     return
   end
   local longest = tonumber(variable("fifo_orbit_exten"):match("^_continue_:(%d+)$") or "")
-  if longest then
-    local left = longest - math.floor(Common.ms_since(entered) / 1000)
-    session:setVariable("fifo_orbit_exten", ("_continue_:%d"):format(math.max(1, left)))
+  local function stay(digit)
+    if longest then
+      local left = longest - math.floor(Common.ms_since(entered) / 1000)
+      session:setVariable("fifo_orbit_exten", ("_continue_:%d"):format(math.max(1, left)))
+    end
+    dispatch(account, queue, table.concat({ needs, misses or 0, realm or "-" }, " "))
+    local usual = session:getVariable("hold_music") or "local_stream://moh"
+    return hold(queue, music ~= "-" and music or usual, digit)
   end
   local notes = Agents.waits_of(session:get_uuid())
   local earlier = #variable(notes) < WAITS_MAX_BYTES and session:getVariable(notes)
@@ -119,12 +153,27 @@ local function wait(queue, seconds, most, needs, music, realm, misses)
     :format(earlier and earlier .. " " or "", queue:sub(#account + 2), entered_ms)
   session:setVariable(notes, noted)
   local members, callers = Agents.list(queue)
-  local is_full = tonumber(most) > 0 and #callers >= tonumber(most)
+  local is_full = tonumber(most) > 0
+    and #callers + #Common.script("fipple_breakout.lua").list(account, queue) >= tonumber(most)
   if not (is_full or needs == "agent" and not members[1]) then
     session:setVariable("fipple_queue_tick", ("%.0f"):format(entered))
     session:setVariable("fipple_queue_interval", seconds)
-    dispatch(account, queue, table.concat({ needs, misses or 0, realm or "-" }, " "))
-    hold(queue, music ~= "-" and music or session:getVariable("hold_music") or "local_stream://moh")
+    local digit, number = Agents.callback_offer(features, queue, session:get_uuid())
+    if digit then
+      -- A digit too many in the menu before must not end the call.
+      api:execute("uuid_flush_dtmf", session:get_uuid())
+    end
+    local has_asked = stay(digit)
+    if has_asked and add_callback(account, queue, number, entered_ms) then
+      session:setVariable(notes, ("%s:%.0f:callback"):format(noted, Common.now_ms()))
+      api:execute("luarun", "fipple_dispatcher.lua " .. account)
+      say(features, "breakout-registered")
+      return session:hangup("NORMAL_CLEARING")
+    elseif has_asked and session:ready() then
+      session:setVariable("fipple_queue_callback", "")
+      say(features, "queue-far_back")
+      stay()
+    end
   end
   local how = variable(notes) == noted and outcome()
   if how then
@@ -183,15 +232,34 @@ local function activities(account)
   return table.concat(lines)
 end
 
+-- A queue's name begins with its account's ID, which can contain hyphens too.
+local function callbacks_of(queue)
+  local Breakout, found = Common.script("fipple_breakout.lua"), {}
+  for place in queue:gmatch("()%-") do
+    found = found[1] and found or Breakout.list(queue:sub(1, place - 1), queue)
+  end
+  return found
+end
+
 local function list_callers(queue)
-  local lines = { "+OK\n" }
+  local lines, priorities = { "+OK\n" }, {}
+  local function describe(uuid, priority, waited_ms, name, number)
+    priorities[#priorities + 1] =
+      priority > 0 and ("priority %s %d\n"):format(uuid, priority) or nil
+    return ("%s %.0f %s:%s")
+      :format(uuid, math.floor(waited_ms / 1000), Common.to_hex(name), Common.to_hex(number))
+  end
   for _, caller in ipairs(select(2, Agents.list(queue))) do
     local entered = tonumber(Common.variable_of(caller, "fipple_queue_tick"))
-    local name, number = Agents.caller_id(caller)
-    lines[#lines + 1] = entered and ("%s %.0f %s:%s\n"):format(caller,
-      math.floor(Common.ms_since(entered) / 1000), Common.to_hex(name), Common.to_hex(number))
+    lines[#lines + 1] = entered and describe(caller, Agents.priority(caller),
+      Common.ms_since(entered), Agents.caller_id(caller)) .. "\n"
   end
-  return table.concat(lines)
+  for _, it in ipairs(callbacks_of(queue)) do
+    local waited_ms = math.max(0, Common.now_ms() - it.entered_ms)
+    lines[#lines + 1] = ("callback %s %d\n")
+      :format(describe(it.id, it.priority, waited_ms, it.name, it.number), it.attempts)
+  end
+  return table.concat(lines) .. table.concat(priorities)
 end
 
 local command = argv[1]
@@ -205,6 +273,8 @@ elseif command == "agents" then
   stream:write(activities(argv[2]))
 elseif command == "callers" then
   stream:write(list_callers(argv[2]))
+elseif command == "call" then
+  stream:write("+OK " .. Agents.call(argv[2]) .. "\n")
 elseif command == "find" then
   stream:write(find(argv[2]))
 elseif command == "ring" then

@@ -2,11 +2,14 @@
 
 use fipple_model::{AgentLogin, AgentStatus, Device, Queue};
 
+use crate::breakout;
 use crate::dial::{Leg, Target};
 use crate::engine::{Account, Facts, Turn, Wanted, without_call};
-use crate::modules::{longest_wait, queue_name, wait_arguments};
+use crate::modules::{announcement_interval, longest_wait, queue_name, wait_arguments};
 use crate::music::account_music;
+use crate::number::ringing_tone;
 use crate::phones::{Member, ringing};
+use crate::sound::sound;
 use crate::text::is_plain;
 use crate::users::lamp;
 
@@ -32,7 +35,7 @@ impl Roster {
     ) -> Result<Self, Vec<Wanted>> {
         without_call(account, facts, |turn| {
             let mut roster = Self::default();
-            roster.lines.extend(queues.iter().filter_map(|id| queue_line(turn, id)));
+            roster.lines.extend(queues.iter().filter_map(|id| queue_lines(turn, id)).flatten());
             for device in devices.iter().filter_map(|id| turn.device(id)) {
                 roster.add_phone(turn, device, queues);
             }
@@ -66,18 +69,16 @@ impl Roster {
         self.has_permits |= legs.iter().any(Leg::is_outside);
         for id in queues {
             let Some(name) = queue_name(account, id) else { continue };
-            let last = device.queue_logins().get(id);
-            let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
-            let is_permanent =
-                is_listed && turn.document(id).is_some_and(|it| Queue(it).has_permanent_agents());
-            let holding = last.filter(|last| is_listed || !last.needs_roster());
-            let verb = match holding.map(AgentLogin::status) {
-                Some(AgentStatus::Paused) => "pause",
-                Some(AgentStatus::Ready) => "join",
-                _ if is_permanent => "join",
-                _ if last.is_some() => "leave",
-                _ => continue,
+            let queue = turn.document(id).map(Queue).unwrap_or_default();
+            let last = AgentLogin::latest(user, Some(device), id);
+            let verb = match AgentStatus::of_agent(user, Some(device), (id, queue)) {
+                AgentStatus::Ready => "join",
+                AgentStatus::Paused => "pause",
+                _ if last.or(device.queue_logins().get(id)).is_some() => "leave",
+                AgentStatus::LoggedOut => continue,
             };
+            let is_permanent = queue.has_permanent_agents()
+                && user.is_some_and(|user| user.queue_ids().any(|own| own == id));
             // A line that changes undoes an automatic logout.
             let at_ms = last.map_or(0, AgentLogin::at_ms).saturating_add(is_permanent.into());
             self.lines.push(format!("login {name}/{login} {verb} {at_ms}"));
@@ -85,22 +86,47 @@ impl Roster {
     }
 }
 
-fn queue_line(turn: &Turn<'_>, id: &str) -> Option<String> {
+fn queue_lines(turn: &Turn<'_>, id: &str) -> Option<Vec<String>> {
     let (name, queue) = (queue_name(&turn.program.account.id, id)?, Queue(turn.document(id)?));
     let (rings, rests) = (queue.ring_seconds().max(1), queue.wrapup_seconds());
-    let order: Vec<_> = queue.agent_order().filter(|user| is_plain(user, "-_.")).collect();
-    Some(format!(
+    let mut lines = vec![format!(
         "queue {name} {} +{} {rings} {rests} {} {}",
         queue.strategy().word(),
-        order.join("+"),
+        joined(queue.agent_order()),
         longest_wait(queue),
         wait_arguments(turn, queue),
-    ))
+    )];
+    let tier = joined(queue.second_tier());
+    if !tier.is_empty() {
+        lines.push(format!("tier {name} {} +{tier}+", queue.second_tier_seconds()));
+    }
+    let (message, digit) =
+        (queue.message_id().and_then(|id| sound(turn, id)), breakout::digit(queue));
+    if message.is_some() || digit.is_some() {
+        let seconds = announcement_interval(queue);
+        lines.push(format!("announce {name} {seconds} {}", message.unwrap_or_default()));
+    }
+    if let Some(digit) = digit {
+        let (attempts, pause) = (queue.callback_attempts().max(1), queue.callback_retry_seconds());
+        let tone = ringing_tone(&turn.program.account.country);
+        lines.push(format!("breakout {name} {digit} {attempts} {pause} {tone}"));
+    }
+    Some(lines)
 }
 
-/// A leg's dial string for each gateway. The caller's name in it can have spaces.
+fn joined<'a>(users: impl Iterator<Item = &'a str>) -> String {
+    users.filter(|user| is_plain(user, "-_.")).collect::<Vec<_>>().join("+")
+}
+
+/// A leg's dial string for each gateway.
 fn with_spares(leg: &Leg, realm: &str) -> String {
-    let all = std::iter::once(leg).chain(&leg.spares).filter_map(|it| it.dial_string(realm, false));
+    alternatives(
+        std::iter::once(leg).chain(&leg.spares).filter_map(|it| it.dial_string(realm, false)),
+    )
+}
+
+/// Dial strings as one word. The caller's name in them can have spaces.
+pub(crate) fn alternatives(all: impl Iterator<Item = String>) -> String {
     let escaped = all.map(|it| it.replace('~', "~7e").replace(' ', "~20").replace('|', "~7c"));
     escaped.collect::<Vec<_>>().join("|")
 }

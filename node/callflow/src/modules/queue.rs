@@ -1,17 +1,21 @@
 //! `acdc_member`, `acdc_queue` and `acdc_agent`: callers wait in a queue until an agent is free.
 //! The switch has the queue, so that it works on while nodes die.
 
-use fipple_model::{AgentStatus, Queue, User, words};
+use fipple_model::{AgentStatus, Queue, User, pause_reasons, view, words};
 use serde_json::{Value, json};
 
 use super::Module;
 use super::answer::answer;
 use super::do_not_disturb::{remember, say};
+use super::transfer::capture;
+use crate::breakout::callback_number;
 use crate::caller::Caller;
 use crate::dial::Target;
 use crate::engine::{Application, Fields, Last, Move, Turn, states};
 use crate::music::account_music;
-use crate::schema::{Branch, Category, Field, StepType, THEN, id_of, ignored, word};
+use crate::number::normalized;
+use crate::phones::devices_of;
+use crate::schema::{Branch, Category, Field, StepType, THEN, id_of, ignored, integer, word};
 use crate::sound::sound;
 use crate::text::{is_plain, name as shown_name};
 
@@ -21,6 +25,9 @@ const QUEUES_MAX: usize = 50;
 /// The channel variable with the ID of the caller's last queue, a colon, and the Unix time at which
 /// he entered it. The record of the call has it.
 pub const QUEUE: &str = "fipple_queue";
+
+/// As in Kazoo. A queue's VIP callers have it.
+const PRIORITY_MAX: u8 = 255;
 
 const ACTION: Field = word("action", "Action", "The agent's new status", &Action::WORDS)
     .labeled(&["Log in", "Log out", "Pause", "Resume"])
@@ -33,7 +40,14 @@ static ACDC_MEMBER_STEP: StepType = StepType {
     category: Category::Talk,
     settings: &[
         id_of("id", "Queue", "The queue to enter", "queue").required(),
-        ignored("priority"),
+        integer(
+            "priority",
+            "Priority",
+            "Callers with a higher priority are served first",
+            0,
+            PRIORITY_MAX as i64,
+        )
+        .lenient(),
     ],
     branches: &[Branch { key: "_", label: "Nobody is free" }],
     keys: None,
@@ -61,6 +75,12 @@ static ACDC_AGENT_STEP: StepType = StepType {
     branches: THEN,
     keys: None,
 };
+
+view! {
+    pub(super) struct Settings {
+        priority: u64 = "priority";
+    }
+}
 
 words! {
     enum Action {
@@ -109,10 +129,26 @@ fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
         // The caller continues here after that time.
         .with("fifo_orbit_exten", format!("_continue_:{}", longest_wait(queue)))
         .with(QUEUE, format!("{}:{}", turn.node.id(), turn.facts.now_ms / 1_000))
+        .with("fipple_queue_priority", priority(turn, queue).unwrap_or_default())
+        .with("fipple_queue_callback", callback_number(turn, queue).unwrap_or_default())
         .with("fipple_queue_label", label)
         .with("fipple_queue_caller_name", caller.name)
         .with("fipple_queue_caller_number", caller.number);
     Move::run(application, Last::Waited)
+}
+
+/// None for an ordinary caller.
+fn priority(turn: &Turn<'_>, queue: Queue<'_>) -> Option<String> {
+    let full = |number: &str| normalized(number, &turn.program.account.country);
+    let (caller, most) = (full(&turn.facts.caller_number), PRIORITY_MAX.into());
+    let is_vip = queue.vip_numbers().any(|number| full(number) == caller);
+    let priority = if is_vip { most } else { Settings(turn.data).priority().min(most) };
+    (priority > 0).then(|| priority.to_string())
+}
+
+/// In seconds.
+pub(crate) fn announcement_interval(queue: Queue<'_>) -> u64 {
+    queue.announcement_seconds().max(10)
 }
 
 /// In seconds.
@@ -125,8 +161,7 @@ pub(crate) fn longest_wait(queue: Queue<'_>) -> u64 {
 
 /// What `fipple_queue.lua wait` takes after the queue's name.
 pub(crate) fn wait_arguments(turn: &Turn<'_>, queue: Queue<'_>) -> String {
-    let interval =
-        if queue.announces_position() { queue.announcement_seconds().max(10) } else { 0 };
+    let interval = if queue.announces_position() { announcement_interval(queue) } else { 0 };
     let most = queue.capacity();
     let needs_agent = match queue.admits_when_empty() {
         Some(false) => "agent",
@@ -145,8 +180,8 @@ pub(crate) fn wait_arguments(turn: &Turn<'_>, queue: Queue<'_>) -> String {
     format!("{interval} {most} {needs_agent} {music} {} {misses}", realm.unwrap_or("-"))
 }
 
-/// The caller's phone as an agent: in the queue that `id` names (`acdc_queue`), or in all queues of
-/// its user (`acdc_agent`).
+/// The caller as an agent: in the queue that `id` names (`acdc_queue`), or in all of their queues
+/// (`acdc_agent`).
 pub(super) struct Agent(pub(super) &'static str);
 
 impl Module for Agent {
@@ -162,12 +197,33 @@ impl Module for Agent {
             Some(Action::Pause) => ("agent-pause", AgentStatus::Paused),
             Some(Action::Logout) | None => ("agent-logged_out", AgentStatus::LoggedOut),
         };
-        let change = change(turn, &self.queues(turn), status);
+        let ids = self.queues(turn);
+        let queues: Vec<_> =
+            ids.iter().filter_map(|id| Some((id.as_str(), turn.document(id)?))).collect();
+        let change = change(turn, &queues, status);
         match (turn.state().unwrap_or(State::Over), change.zip(turn.facts.device.as_ref())) {
             (State::Arrived, _) => remember(turn, State::Answered),
             (State::Answered, None) => say(turn, "agent-not_call_center_agent", State::Over),
-            (State::Answered, Some((change, device))) => {
-                say(turn, words, State::Told).after_writing(device, change.patch)
+            (State::Answered, Some((_, device))) => {
+                let reasons = pause_reasons(queues.iter().map(|(_, queue)| Queue(queue)));
+                let has_reasons = status == AgentStatus::Paused && !reasons.is_empty();
+                let dialed = capture(turn).filter(|digits| has_reasons && !digits.is_empty());
+                let place = dialed.as_ref().and_then(|it| it.parse::<usize>().ok()?.checked_sub(1));
+                let reason = place.and_then(|place| reasons.get(place).copied());
+                if dialed.is_some() && reason.is_none() {
+                    return say(turn, "menu-invalid_entry", State::Over);
+                }
+                let user = turn.calling_party().user;
+                let phones =
+                    user.map_or_else(|| vec![device.clone()], |it| devices_of(turn, it.id));
+                let writes = AgentChange::writes(
+                    (phones, user),
+                    &queues,
+                    (status, turn.facts.now_ms),
+                    reason,
+                );
+                let told = say(turn, words, State::Told);
+                writes.into_iter().rfold(told, |then, (id, patch)| then.after_writing(&id, patch))
             }
             (State::Told, Some((change, _))) => {
                 Move::run(Application::new("lua", change.script), State::Over)
@@ -193,15 +249,13 @@ impl Agent {
 }
 
 /// None if the caller's phone is in no queue.
-fn change(turn: &Turn<'_>, queues: &[String], status: AgentStatus) -> Option<AgentChange> {
+fn change(turn: &Turn<'_>, queues: &[(&str, &Fields)], status: AgentStatus) -> Option<AgentChange> {
     let username = turn.dialing_device()?.sip_username()?;
-    let queues: Vec<_> =
-        queues.iter().filter_map(|id| Some((id.as_str(), turn.document(id)?))).collect();
     let account = (turn.program.account.id.as_str(), turn.program.account.realm.as_str());
     AgentChange::new(
         account,
         (username, turn.calling_party().user),
-        &queues,
+        queues,
         (status, turn.facts.now_ms),
     )
 }
@@ -224,19 +278,50 @@ impl AgentChange {
         (status, now_ms): (AgentStatus, u64),
     ) -> Option<Self> {
         let script = agent_change(account, username, queues, status == AgentStatus::Ready)?;
-        let login = |id: &str, queue: Queue<'_>| {
-            let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
-            let stays = is_listed && queue.has_permanent_agents();
-            let status = match status {
-                AgentStatus::LoggedOut if stays => AgentStatus::Paused,
-                status => status,
-            };
-            json!({ "status": status.word(), "at_ms": now_ms, "needs_roster": is_listed })
-        };
-        let logins: Fields =
-            queues.iter().map(|(id, queue)| ((*id).into(), login(id, Queue(queue)))).collect();
-        Some(Self { patch: json!({ "pvt_queues": logins }), script })
+        Some(Self { patch: logins(user, queues, (status, now_ms), None), script })
     }
+
+    /// The patches, by document, that give an agent a status. It belongs to the user, so that it
+    /// holds for any phone that they get later.
+    pub fn writes(
+        (phones, user): (Vec<String>, Option<User<'_>>),
+        queues: &[(&str, &Fields)],
+        (status, now_ms): (AgentStatus, u64),
+        reason: Option<&str>,
+    ) -> Vec<(String, Value)> {
+        let patch = |more| logins(user, queues, (status, now_ms), Some(more));
+        let own = patch(("reason", json!(reason)));
+        let of_phone =
+            if user.is_some() { patch(("copied_at_ms", json!(now_ms))) } else { own.clone() };
+        let phones = phones.into_iter().map(|phone| (phone, of_phone.clone()));
+        user.map(|user| (user.id.to_owned(), own)).into_iter().chain(phones).collect()
+    }
+}
+
+/// A patch with a login for each queue. `more` is a further field of each.
+fn logins(
+    user: Option<User<'_>>,
+    queues: &[(&str, &Fields)],
+    (status, now_ms): (AgentStatus, u64),
+    more: Option<(&str, Value)>,
+) -> Value {
+    let login = |id: &str, queue: Queue<'_>| {
+        let is_listed = user.is_some_and(|user| user.queue_ids().any(|own| own == id));
+        let stays = is_listed && queue.has_permanent_agents();
+        let status = match status {
+            AgentStatus::LoggedOut if stays => AgentStatus::Paused,
+            status => status,
+        };
+        let mut login =
+            json!({ "status": status.word(), "at_ms": now_ms, "needs_roster": is_listed });
+        if let Some((name, value)) = &more {
+            login[*name] = value.clone();
+        }
+        login
+    };
+    let logins: Fields =
+        queues.iter().map(|(id, queue)| ((*id).into(), login(id, Queue(queue)))).collect();
+    json!({ "pvt_queues": logins })
 }
 
 /// The script with which a switch lets a phone take the calls of queues, or no longer. `account` is

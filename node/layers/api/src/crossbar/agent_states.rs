@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_callflow::queue_name;
-use fipple_model::{AgentStatus, Device};
+use fipple_model::{AgentLogin, AgentStatus, Device, Queue, User};
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
@@ -33,15 +33,23 @@ impl<'a> Staff<'a> {
     }
 
     /// The status of an agent with these phones.
-    pub(crate) fn status(&self, phones: &[Device<'_>]) -> AgentStatus {
-        best(phones.iter().map(|phone| self.status_of(*phone)))
+    pub(crate) fn status(&self, user: User<'_>, phones: &[Device<'_>]) -> AgentStatus {
+        if phones.is_empty() {
+            return AgentStatus::of_agent(Some(user), None, (self.queue, Queue::default()));
+        }
+        best(phones.iter().map(|phone| self.status_of(Some(user), *phone)))
     }
 
-    fn status_of(&self, phone: Device<'_>) -> AgentStatus {
-        let login = phone.queue_logins().get(self.queue);
+    pub(crate) fn pause_reason<'u>(&self, user: User<'u>) -> Option<&'u str> {
+        user.queue_logins().get(self.queue)?.reason()
+    }
+
+    fn status_of(&self, user: Option<User<'_>>, phone: Device<'_>) -> AgentStatus {
+        let login = AgentLogin::latest(user, Some(phone), self.queue);
         // The switch that serves the queue may have logged out a phone that does not answer. A
         // login of an earlier release is in no document, and at one switch only.
-        let asked = if login.is_some() { 1 } else { self.phones.len() };
+        let is_stored = login.or(phone.queue_logins().get(self.queue)).is_some();
+        let asked = if is_stored { 1 } else { self.phones.len() };
         let has_it =
             |all: &BTreeSet<String>| phone.sip_username().is_some_and(|it| all.contains(it));
         match login.map(|login| login.status()) {
@@ -53,7 +61,7 @@ impl<'a> Staff<'a> {
 
     /// How many phones are logged in anywhere.
     pub(super) fn count(&self, devices: &[Device<'_>]) -> usize {
-        devices.iter().filter(|phone| self.status_of(**phone) == AgentStatus::Ready).count()
+        devices.iter().filter(|phone| self.status_of(None, **phone) == AgentStatus::Ready).count()
     }
 }
 
@@ -103,7 +111,7 @@ mod tests {
         let staff = Staff { queue: "q", lists: Vec::new(), phones };
         let status = |logins| {
             let device = json!({ "sip": { "username": "101" }, "pvt_queues": logins });
-            staff.status(&[Device::new("d", device.as_object().unwrap())])
+            staff.status_of(None, Device::new("d", device.as_object().unwrap()))
         };
         assert_eq!(status(json!({ "q": { "status": "ready" } })), AgentStatus::LoggedOut);
         assert_eq!(status(json!({ "q": { "status": "paused" } })), AgentStatus::Paused);

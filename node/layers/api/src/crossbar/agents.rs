@@ -1,21 +1,25 @@
-//! The agents of queues: who they are, and whether their phones take calls.
+//! The agents of queues: who they are, and whether they take calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::{AgentChange, GREGORIAN_1970_S};
+use fipple_callflow::{AgentChange, GREGORIAN_1970_S, agent_change};
 use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
-use fipple_model::{Account, AgentStatus, Device, Fields, Queue, Scope, User};
+use fipple_model::{
+    Account, AgentLogin, AgentStatus, Device, Fields, Queue, Scope, User, pause_reasons,
+};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::agent_call::current_call;
 use super::agent_states::{Staff, best, callers_in};
-use super::registrations::{Devices, owned_by};
+use super::registrations::Devices;
 use super::{below, kind};
+use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
@@ -105,26 +109,66 @@ async fn agents(request: &AccountRequest) -> Result<Users, Failure> {
     Ok(users)
 }
 
-/// The agent that the path names, after `agents` or `agents/status`.
-async fn agent(request: &AccountRequest) -> Result<(String, Fields), Failure> {
-    let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
-    let id = id.unwrap_or_default();
-    if matches!(request.rights()?, Rights::Own(own) if *own != id) {
-        return Err(Failure::new(StatusCode::FORBIDDEN, "forbidden", OTHERS));
-    }
-    let devices = devices(request).await?;
-    let is_agent = |user: &Fields| !own_queues(&id, user, &devices).is_empty();
-    let found = users(request).await?.remove(&id).filter(is_agent);
-    let unknown = || Rejection::Unknown(format!("agent {id:?}: name queues in the user"));
-    Ok((id.clone(), found.ok_or_else(unknown)?))
+/// A user, as far as the requester may see them.
+struct Agent<'a> {
+    user: User<'a>,
+    phones: Vec<Device<'a>>,
+    /// Those on whose roster the user is, and then those that a feature code has logged them in to.
+    queues: Vec<&'a str>,
 }
 
-/// Those on whose roster a user is, and those that a feature code has logged their phones in to.
-fn own_queues<'a>(id: &'a str, user: &'a Fields, devices: &'a Devices) -> BTreeSet<&'a str> {
-    let logins = owned_by(devices, id).flat_map(Device::queue_logins);
-    let joined =
-        logins.filter(|(_, it)| !it.needs_roster() && it.status() != AgentStatus::LoggedOut);
-    joined.map(|(queue, _)| queue).chain(queues_of(user)).collect()
+impl<'a> Agent<'a> {
+    /// None if the user is in no queue.
+    fn new(user: User<'a>, devices: &'a Devices, reach: &Reach) -> Option<Self> {
+        let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
+        let phones: Vec<_> = all.filter(|phone| phone.user_id() == Some(user.id)).collect();
+        let has_joined = |queue: &&str| {
+            let places = phones.iter().copied().map(Some).chain([None]);
+            let mut logins = places.filter_map(|it| AgentLogin::latest(Some(user), it, queue));
+            logins.any(|it| !it.needs_roster() && it.status() != AgentStatus::LoggedOut)
+        };
+        let of_phones = phones.iter().flat_map(|phone| phone.queue_logins().keys());
+        let joined = user.queue_logins().keys().chain(of_phones).filter(has_joined);
+        let (mut queues, mut seen) =
+            (Vec::from_iter(user.queue_ids().chain(joined)), BTreeSet::new());
+        queues.retain(|queue| reach.has_agent_in(user.id, queue) && seen.insert(*queue));
+        (!queues.is_empty()).then_some(Self { user, phones, queues })
+    }
+
+    /// The one that the path names, after `agents` or `agents/status`.
+    async fn named(
+        request: &AccountRequest,
+        users: &'a Users,
+        devices: &'a Devices,
+    ) -> Result<Self, Failure> {
+        let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
+        let id = id.unwrap_or_default();
+        if matches!(request.rights()?, Rights::Own(own) if *own != id) {
+            return Err(Failure::new(StatusCode::FORBIDDEN, "forbidden", OTHERS));
+        }
+        let reach = Reach::of(request).await?;
+        let user = users.get_key_value(&id).map(|(id, user)| User::new(id, user));
+        let unknown = || Rejection::Unknown(format!("agent {id:?}: name queues in the user"));
+        Ok(user.and_then(|user| Self::new(user, devices, &reach)).ok_or_else(unknown)?)
+    }
+
+    fn queues_among(&self, all: &'a BTreeMap<String, Fields>) -> Vec<(&'a str, &'a Fields)> {
+        self.queues.iter().filter_map(|id| Some((*id, all.get(*id)?))).collect()
+    }
+
+    fn state(&self, staffs: &[Staff<'_>]) -> Value {
+        let mut own = staffs.iter().filter(|staff| self.queues.contains(&staff.queue));
+        let status = best(own.clone().map(|staff| staff.status(self.user, &self.phones)));
+        state(self.user.id, status, own.find_map(|staff| staff.pause_reason(self.user)))
+    }
+}
+
+fn state(agent: &str, status: AgentStatus, reason: Option<&str>) -> Value {
+    let mut state = json!({ "agent_id": agent, "status": status.word() });
+    if let Some(reason) = reason.filter(|_| status == AgentStatus::Paused) {
+        state["reason"] = reason.into();
+    }
+    state
 }
 
 fn shown(id: &str, user: &Fields) -> Value {
@@ -146,39 +190,65 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/agents/{id}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let (id, user) = agent(&request).await?;
-    Ok(Success::ok(&shown(&id, &user))?.into_response())
+    let (users, devices) = (users(&request).await?, devices(&request).await?);
+    let Agent { user, .. } = Agent::named(&request, &users, &devices).await?;
+    Ok(Success::ok(&shown(user.id, user.fields))?.into_response())
 }
 
 async fn devices(request: &AccountRequest) -> Result<Devices, Failure> {
     Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind("devices")?).await?)
 }
 
-/// The status of each of these agents.
-async fn states(request: &AccountRequest, users: &Users) -> Result<Map<String, Value>, Failure> {
-    let (devices, mut queues) = (devices(request).await?, BTreeMap::new());
-    let all = users.iter().flat_map(|(id, user)| own_queues(id, user, &devices));
-    for id in all.collect::<BTreeSet<_>>() {
-        queues.insert(id, Staff::ask(request, id).await?);
+async fn queues(request: &AccountRequest) -> Result<BTreeMap<String, Fields>, Failure> {
+    Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind("queues")?).await?)
+}
+
+async fn staffs<'a>(
+    request: &AccountRequest,
+    queues: &[&'a str],
+) -> Result<Vec<Staff<'a>>, Failure> {
+    let mut all = Vec::new();
+    for queue in queues {
+        all.push(Staff::ask(request, queue).await?);
     }
-    let state = |(id, user): (&String, &Fields)| {
-        let phones: Vec<_> = owned_by(&devices, id).collect();
-        let own = own_queues(id, user, &devices).into_iter().filter_map(|queue| queues.get(queue));
-        let status = best(own.map(|staff| staff.status(&phones)));
-        (id.clone(), json!({ "agent_id": id, "status": status.word() }))
-    };
-    Ok(users.iter().map(state).collect())
+    Ok(all)
 }
 
 /// `GET /v2/accounts/{account_id}/agents/status`
 async fn all_status(request: AccountRequest) -> Result<Response, Failure> {
-    Ok(Success::ok(&states(&request, &agents(&request).await?).await?)?.into_response())
+    let (users, devices) = (agents(&request).await?, devices(&request).await?);
+    let reach = Reach::of(&request).await?;
+    let agents: Vec<_> = users
+        .iter()
+        .filter_map(|(id, it)| Agent::new(User::new(id, it), &devices, &reach))
+        .collect();
+    let queues: BTreeSet<_> = agents.iter().flat_map(|agent| agent.queues.clone()).collect();
+    let staffs = staffs(&request, &Vec::from_iter(queues)).await?;
+    let states = agents.iter().map(|agent| (agent.user.id.to_owned(), agent.state(&staffs)));
+    Ok(Success::ok(&Map::from_iter(states))?.into_response())
 }
 
 /// `GET` on the status of an agent.
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
-    let states = states(&request, &Users::from([agent(&request).await?])).await?;
-    Ok(Success::ok(&states.values().next())?.into_response())
+    let (users, devices) = (users(&request).await?, devices(&request).await?);
+    let queues = queues(&request).await?;
+    let agent = Agent::named(&request, &users, &devices).await?;
+    let (staffs, own) = (staffs(&request, &agent.queues).await?, agent.queues_among(&queues));
+    let mut state = agent.state(&staffs);
+    if let Some(call) = current_call(&request, agent.user.id, &own).await {
+        state["call"] = call;
+    }
+    let shown = |staff: &Staff<'_>| {
+        let queue = Queue(queues.get(staff.queue)?);
+        Some(json!({
+            "id": staff.queue, "name": queue.name(), "is_permanent": queue.has_permanent_agents(),
+            "status": staff.status(agent.user, &agent.phones).word(),
+        }))
+    };
+    state["queues"] = staffs.iter().filter_map(shown).collect();
+    state["pause_reasons"] = pause_reasons(own.iter().map(|(_, queue)| Queue(queue))).into();
+    state["has_phone"] = (!agent.phones.is_empty()).into();
+    Ok(Success::ok(&state)?.into_response())
 }
 
 /// `POST` on the status of an agent.
@@ -189,9 +259,12 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
         #[serde(alias = "action")]
         status: String,
         queue_id: Option<String>,
+        reason: Option<String>,
     }
-    let (id, user) = agent(&request).await?;
-    let AgentRequest { status, queue_id } = request.data()?;
+    let (users, devices) = (users(&request).await?, devices(&request).await?);
+    let queues = queues(&request).await?;
+    let agent = Agent::named(&request, &users, &devices).await?;
+    let AgentRequest { status, queue_id, reason } = request.data()?;
     let status = match status.as_str() {
         "login" | "resume" => AgentStatus::Ready,
         "pause" => AgentStatus::Paused,
@@ -202,42 +275,40 @@ async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
         }
     };
     let (accounts, account) = (&request.state.accounts, request.account());
-    let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
-    let is_wanted = |queue: &&str| queue_id.as_deref().is_none_or(|wanted| wanted == *queue);
-    let devices = devices(&request).await?;
-    let own = own_queues(&id, &user, &devices).into_iter().filter(is_wanted);
-    let own: Vec<_> = own.filter_map(|queue| Some((queue, queues.get(queue)?))).collect();
-    let fields = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
-    let place = (account, Account::new(account, &fields).realm());
-    let now = (status, request.state.host.clock.unix_ms());
-    let change = |phone: Device<'_>| {
-        Some((
-            phone.id.to_owned(),
-            AgentChange::new(
-                place,
-                (phone.sip_username()?, Some(User::new(&id, &user))),
-                &own,
-                now,
-            )?,
-        ))
-    };
-    let changes: Vec<_> = owned_by(&devices, &id).filter_map(change).collect();
-    if changes.is_empty() {
-        let message = "the agent has no phone, or is in no such queue";
+    let mut own = agent.queues_among(&queues);
+    let reasons = pause_reasons(own.iter().map(|(_, queue)| Queue(queue)));
+    let reason = reason.as_deref().filter(|it| !it.is_empty());
+    if reason.is_some_and(|it| status != AgentStatus::Paused || !reasons.contains(&it)) {
+        let message = "is only for a pause, and must be one of the queue's pause reasons";
+        return Err(Rejection::Invalid(Problems::one("reason", "enum", message)).into());
+    }
+    own.retain(|(queue, _)| queue_id.as_deref().is_none_or(|wanted| wanted == *queue));
+    if own.is_empty() {
+        let message = "the agent is in no such queue";
         return Err(Rejection::Invalid(Problems::one("status", "invalid", message)).into());
     }
-    for (device, AgentChange { patch, script }) in changes {
+    let phones = agent.phones.iter().map(|phone| phone.id.to_owned()).collect();
+    let now = (status, request.state.host.clock.unix_ms());
+    for (id, patch) in AgentChange::writes((phones, Some(agent.user)), &own, now, reason) {
         let patch = fipple_crdt::Edit::Patch(patch.as_object().cloned().unwrap_or_default());
-        request.state.documents.write(Write::new(database_of(account), device, patch)).await?;
-        ask_attached(&request.state, &Command::of_application(script).line()).await?;
+        request.state.documents.write(Write::new(database_of(account), id, patch)).await?;
     }
-    Ok(Success::ok(&json!({ "agent_id": id, "status": status.word() }))?.into_response())
+    let fields = accounts.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
+    let place = (account, Account::new(account, &fields).realm());
+    for phone in &agent.phones {
+        if let Some(username) = phone.sip_username()
+            && let Some(script) = agent_change(place, username, &own, status == AgentStatus::Ready)
+        {
+            ask_attached(&request.state, &Command::of_application(script).line()).await?;
+        }
+    }
+    Ok(Success::ok(&state(agent.user.id, status, reason))?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/queues/stats`
 async fn stats(request: AccountRequest) -> Result<Response, Failure> {
-    let (accounts, account) = (&request.state.accounts, request.account());
-    let queues = accounts.all_of(&Rights::All, account, kind("queues")?).await?;
+    let (mut queues, reach) = (queues(&request).await?, Reach::of(&request).await?);
+    queues.retain(|id, _| reach.has_queue(id));
     let (devices, mut stats) = (devices(&request).await?, Vec::new());
     let devices: Vec<_> = devices.iter().map(|(id, fields)| Device::new(id, fields)).collect();
     for (id, queue) in &queues {

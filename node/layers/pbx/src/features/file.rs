@@ -7,7 +7,8 @@ use fipple_base::hex::to_hex;
 use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::language::Language;
 use fipple_callflow::number::normalized;
-use fipple_callflow::{Roster, hold_music, queue_name, switch_prompts};
+use fipple_callflow::{Roster, callback_line, hold_music, queue_name, switch_prompts};
+use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_model::{Callflow, Device, Trunk, User};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
@@ -15,8 +16,12 @@ use super::{Attached, Features};
 use crate::carriers::trunk::trunks_of;
 use crate::directory::Route;
 
-/// How long a switch forwards agents' calls to the PSTN without hearing from a node.
+/// How long a switch dials the PSTN for queues without hearing from a node.
 const PERMIT_HOURS: u64 = 24;
+
+/// How many callbacks of an account can wait, as in `fipple_breakout.lua`. An edge's switch could
+/// list any number.
+const CALLBACKS_MAX: usize = 100;
 
 #[derive(Default)]
 pub(super) struct File {
@@ -66,6 +71,13 @@ impl Features {
             lines.extend(roster.lines);
             lines.extend(queue_numbers(&account, &self.all(id, "callflow").await?));
             has_permits = roster.has_permits;
+        }
+        if lines.iter().any(|line| line.starts_with("breakout ")) {
+            for number in waiting_callbacks(switch, id).await? {
+                let line = |facts: &Facts| callback_line(&account, &number, facts);
+                lines.push(self.router.settle(&account, &mut facts, line).await?);
+                has_permits = true;
+            }
         }
         if has_permits {
             let hour = self.clock.unix_ms() / 3_600_000;
@@ -127,6 +139,16 @@ impl Features {
     }
 }
 
+/// The numbers that a switch has promised to call back.
+async fn waiting_callbacks(switch: &Attached<'_>, account: &str) -> Result<Vec<String>, Error> {
+    if !switch.api.features().await?.has(Feature::BREAKOUT) {
+        return Ok(Vec::new());
+    }
+    let reply = switch.api.send(Script::BREAKOUT.verb("numbers").arg(account).line()).await?;
+    let numbers = Reply(&reply).body().unwrap_or_default().split_whitespace();
+    Ok(numbers.take(CALLBACKS_MAX).map(str::to_owned).collect())
+}
+
 fn line(key: &str, words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     words.into_iter().fold(key.to_owned(), |line, word| line + " " + word.as_ref())
 }
@@ -139,7 +161,10 @@ fn prompt_lines(prompts: Vec<(String, Vec<String>)>) -> Vec<String> {
 
 /// The devices that have logged in to a queue, or whose user may.
 fn agents_among(devices: &Documents, users: &Documents) -> Vec<String> {
-    let has_queues = |user: &Fields| User::new("", user).queue_ids().next().is_some();
+    let has_queues = |user: &Fields| {
+        let user = User::new("", user);
+        user.queue_ids().chain(user.queue_logins().keys()).next().is_some()
+    };
     let is_agent = |device: Device<'_>| {
         device.queue_logins().next().is_some()
             || device.user_id().and_then(|id| users.get(id)).is_some_and(has_queues)

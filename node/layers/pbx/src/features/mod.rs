@@ -14,7 +14,9 @@ use fipple_base::Error;
 use fipple_cluster::net::Clock;
 use fipple_control::switch::scripts::{Feature, FileSet, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::esl::Event;
 use fipple_store::documents::{Documents, database_of};
+use tokio::sync::broadcast;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::directory::Routes;
@@ -27,11 +29,27 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// ancestors and the switch's copies of media change too.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(60);
 
+/// With this event, a switch asks for the permit of a callback.
+const PERMIT_EVENT: &str = "fipple::breakout";
+
+/// Further requests are dropped. A switch repeats them until it has its permit.
+const REQUESTS_MAX: usize = 64;
+
+/// The switch and the account of each such request.
+pub(crate) struct Requests(broadcast::Sender<(String, String)>);
+
+impl Default for Requests {
+    fn default() -> Self {
+        Self(broadcast::Sender::new(REQUESTS_MAX))
+    }
+}
+
 pub(crate) struct Features {
     pub(crate) documents: Documents,
     pub(crate) router: Arc<Router>,
     pub(crate) routes: Routes,
     pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) requests: Requests,
 }
 
 /// An attached switch.
@@ -46,6 +64,16 @@ struct Attached<'a> {
 
 #[async_trait]
 impl SwitchService for Features {
+    fn subclasses(&self) -> &'static [&'static str] {
+        &[PERMIT_EVENT]
+    }
+
+    fn event(&self, switch: &str, event: Event<'_>) {
+        if let Some(account) = event.get("Account") {
+            let _ = self.requests.0.send((switch.to_owned(), account.text().into_owned()));
+        }
+    }
+
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let mut attached = loop {
             match Attached::read(switch, &api).await {
@@ -53,6 +81,7 @@ impl SwitchService for Features {
                 Ok(None) | Err(_) => sleep(RETRY_PAUSE).await,
             }
         };
+        let mut requests = self.requests.0.subscribe();
         let mut served = self.routes.catalog.servable_by(switch);
         let mut reviews: BTreeMap<String, Instant> = BTreeMap::new();
         for account in attached.files.names() {
@@ -68,6 +97,10 @@ impl SwitchService for Features {
                 accounts = served.next() => accounts,
                 () = sleep_until(next.unwrap_or_else(Instant::now)), if next.is_some() => {
                     BTreeSet::new()
+                }
+                request = requests.recv() => {
+                    let own = request.ok().filter(|it| it.0 == switch && served.contains(&it.1));
+                    own.map(|(_, account)| account).into_iter().collect()
                 }
             };
             let now = Instant::now();

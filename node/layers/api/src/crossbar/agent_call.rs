@@ -1,0 +1,47 @@
+//! The queue call that an agent has answered, on whichever phone, and its page in the CRM.
+
+use fipple_base::hex::from_hex;
+use fipple_base::percent::encoded;
+use fipple_callflow::queue_name;
+use fipple_control::switch::scripts::{Reply, Script};
+use fipple_model::{Fields, Queue};
+use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
+use serde_json::{Value, json};
+
+use crate::accounts::request::AccountRequest;
+use crate::switches::broadcast::ask_some;
+
+/// None unless the call is from one of these queues.
+pub(super) async fn current_call(
+    request: &AccountRequest,
+    agent: &str,
+    queues: &[(&str, &Fields)],
+) -> Option<Value> {
+    let (state, account) = (&request.state, request.account());
+    let command = Script::QUEUE.verb("call").arg(encoded(agent)).line();
+    let answers =
+        ask_some(state, &command, |switch| state.catalog.may_serve(switch, account)).await;
+    answers.into_values().find_map(|answer| read(&answer?.ok()?, account, queues))
+}
+
+fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<Value> {
+    let words: Vec<_> = Reply(answer).text()?.split(' ').collect();
+    let [_leg, on_switch, call, caller] = words[..] else { return None };
+    let (id, queue) =
+        queues.iter().find(|(id, _)| queue_name(account, id).as_deref() == Some(on_switch))?;
+    let text = |hex: &str| Some(String::from_utf8_lossy(&from_hex(hex)?).into_owned());
+    let (name, number) = caller.split_once(':')?;
+    let (name, number, queue) = (text(name)?, text(number)?, Queue(queue));
+    let mut shown = json!({
+        "call_id": call, "queue_id": id, "queue_name": queue.name(), "name": name, "number": number,
+    });
+    // Imported documents are unchecked, and a link must not run a script.
+    let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
+    if let Some(url) = queue.crm_url().filter(is_web) {
+        let values = CRM_PLACEHOLDERS.into_iter().zip([&*number, &*name, queue.name(), call]);
+        let url =
+            values.fold(url.to_owned(), |url, (hole, text)| url.replace(hole, &encoded(text)));
+        shown["crm_url"] = url.into();
+    }
+    Some(shown)
+}
