@@ -158,7 +158,7 @@ impl Office {
         }
     }
 
-    fn look(&self, wanted: Vec<Wanted>, facts: &mut Facts) {
+    pub(super) fn look(&self, wanted: Vec<Wanted>, facts: &mut Facts) {
         for one in wanted {
             let found = match &one {
                 Wanted::Callflow(number) => {

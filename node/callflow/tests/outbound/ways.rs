@@ -28,6 +28,7 @@ pub(crate) enum Way {
     Pivot,
     Handoff,
     QueueOverflow,
+    Callback,
     Fax,
     Probe,
 }
@@ -52,7 +53,8 @@ const FORWARDINGS: [Way; 6] = [
     Redirected,
     RingGroup,
 ];
-const BY_ACCOUNT: [Way; 8] = [ToDid, TransferStep, Disa, Pivot, Handoff, QueueOverflow, Fax, Probe];
+const BY_ACCOUNT: [Way; 9] =
+    [ToDid, TransferStep, Disa, Pivot, Handoff, QueueOverflow, Callback, Fax, Probe];
 
 const EXTENSION: &str = "2000";
 
@@ -72,7 +74,7 @@ impl Way {
 
     /// Whether nobody on the call has asked for the number.
     pub(crate) fn is_automatic(self) -> bool {
-        FORWARDINGS.contains(&self) || [Fax, Probe].contains(&self)
+        FORWARDINGS.contains(&self) || [Callback, Fax, Probe].contains(&self)
     }
 
     /// A keypad has only digits, and a feature code is followed by no punctuation.
@@ -140,6 +142,7 @@ impl Way {
             TransferredByUser => office.call(Arrival { transferor: Some("ann"), ..transfer }),
             Redirected => office.call(Arrival { redirect: Some(number), ..inbound }),
             Disa => office.call(Arrival { digits: number, ..inbound }),
+            Callback => super::callback::call_back(office, number),
             Fax => office.originate(&fax),
             Probe => office.originate(&Origination { device: "probe", through: "trunk", ..fax }),
             _ => office.call(inbound),
