@@ -69,7 +69,7 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     // A feature code can log in somebody who is not on the roster.
     users.retain(|id, user| {
         User::new(id, user).queue_ids().any(|queue| queue == place.id)
-            || staff.status(phones_of(id)) != AgentStatus::LoggedOut
+            || staff.status(User::new(id, user), phones_of(id)) != AgentStatus::LoggedOut
     });
     if matches!(request.rights()?, Rights::Own(user) if !users.contains_key(user)) {
         return Err(Rejection::Unknown(format!("queue {:?}", place.id)).into());
@@ -85,7 +85,8 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
             Party::of(phone.fields, Some(user.fields), no_fields()).is_on_dnd()
         };
         let status =
-            match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(phones)) {
+            match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(user, phones))
+            {
                 ("talking", _) => "talking",
                 ("ready", AgentStatus::Ready) if phones.iter().all(is_on_dnd) => "dnd",
                 (activity, AgentStatus::Ready) => activity,
