@@ -29,6 +29,7 @@ const OF_OLDER_NODES = `
   gateway_for_emergency_calls_on machine_does_not_answer open_sip_and_rtp_ports
   see_freeswitchs_log_unless_disk server_answers_no_options_requests_emergency
   server_does_not_answer_if switch_does_not_answer_other last_five_calls_have_failed
+  agent_has_no_phone_or
   pivot_answer_is_markup`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);

@@ -11,18 +11,26 @@
 --   music <file>                its music on hold
 --   prompt <name> <file>...     what plays instead of stock files: the account's recording, or its
 --                               language. A position in a queue is named 7, and a digit digit-7
---   permits <Unix seconds>      until when agents may be forwarded to the PSTN
+--   permits <Unix seconds>      until when the legs to the PSTN below may be dialed
 --   address <switch> <address>  for a switch without a tie line
 --   trunk <gateway> <switch>... where to carry this gateway's calls
 --   offers <gateway>            other switches may call through it
 --   queue <name> <strategy> +<agent>+... <ring time> <wrap-up time> <longest wait> <word>...
 --                               the last words are those of `fipple_queue.lua wait`
+--   tier <queue> <delay> +<agent>+...+
+--   announce <queue> <interval> [<periodic message>]
+--   breakout <queue> <digit> <attempts> <time between them> <ringback>
+--   callback <number> [<leg>[|<spare leg>]...]
+--                               without a leg, the outbound policy denies it
 --   phone <login> <agent> <presence ID> ready|dnd [<forwarded leg>[|<spare leg>]...]...
 --   login <queue>/<login> join|pause|leave <when>
 --   number <number> <queue>
 
 -- These keys occur once for each of their first words.
-local TABLES = { "address", "trunk", "offers", "queue", "phone", "login", "number", "prompt" }
+local TABLES = {
+  "address", "trunk", "offers", "queue", "phone", "login", "number", "prompt",
+  "tier", "announce", "breakout", "callback",
+}
 local LISTS = { "realm", "switch", "keys", "homes", "sites", "music", "permits" }
 
 local api = freeswitch.API()

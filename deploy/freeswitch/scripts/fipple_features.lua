@@ -68,6 +68,10 @@ local function put(account, hex)
   for gateway in pairs(new.trunk) do
     Common.hash("insert", "fippletrunks", gateway, account)
   end
+  if Common.script("fipple_breakout.lua").list(account)[1] then
+    -- After a restart, no caller may come to start it.
+    api:execute("luarun", "fipple_dispatcher.lua " .. account)
+  end
   if new.keys[1] then
     Common.script("fipple_presence.lua").serve(account, new.realm[1] or account)
   end

@@ -121,6 +121,7 @@ function services.queue()
     set({
       fipple_queue_waited_ms = words[2], fipple_queue_label = words[3] or "",
       fipple_queue_caller_name = words[4] or "", fipple_queue_caller_number = words[5] or "",
+      fipple_queue_priority = words[6] or "", fipple_queue_callback = words[7] or "",
     })
     run("fipple_queue.lua enter " .. name)
     return true

@@ -17,6 +17,14 @@ local RECORDING_TONE = "tone_stream://%(500,250,1400);loops=2"
 -- What mod_conference plays by itself. Each is a file in the directory `conference`.
 local CONFERENCE = { "conf-alone", "conf-kicked", "conf-locked", "conf-muted", "conf-unmuted" }
 
+-- As in node/callflow/languages/en.txt.
+local STOCK = {
+  ["breakout-calling"] = "ivr/ivr-please_hold_while_party_contacted.wav",
+  ["breakout-offer"] = "ivr/ivr-if_you_would_like_us_to_call_back.wav",
+  ["breakout-registered"] = "ivr/ivr-we_will_return_your_call_at_this_number.wav",
+  ["queue-far_back"] = "ivr/ivr-call_answered_order_received.wav",
+}
+
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 
@@ -80,6 +88,13 @@ function Prompts.own(features, name)
   return files and (files[2] and "file_string://" or "") .. table.concat(files, "!")
 end
 
+---@param features table
+---@param name string a key of `STOCK`, or a digit such as digit-7
+---@return string files
+function Prompts.of(features, name)
+  return Prompts.own(features, name) or STOCK[name] or "digits/" .. name:sub(-1) .. ".wav"
+end
+
 -- As in node/callflow/languages/en.txt.
 ---@param number integer below a thousand
 ---@return string files each after a !
@@ -98,7 +113,7 @@ function Prompts.position(features, position)
   local listed = features.prompt or {}
   local is_far_back = listed["1"] and not listed[("%d"):format(position)] or position > 999
   if is_far_back then
-    return Prompts.own(features, "queue-far_back") or "ivr/ivr-call_answered_order_received.wav"
+    return Prompts.of(features, "queue-far_back")
   end
   return Prompts.own(features, ("%d"):format(position))
     or "file_string://ivr/ivr-you_are_number.wav" .. in_english(position) .. "!ivr/ivr-in_line.wav"

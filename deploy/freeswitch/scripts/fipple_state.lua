@@ -17,7 +17,7 @@ local VERSION = "fipple_state 1"
 local REALMS = {
   "fipple_alerts", "fipple_callbacks", "fipple_callflow", "fipple_ended", "fipple_outside",
   "fipple_places", "fipple_shared", "fipple_srtp", "fipple_started", "fipple_trunks",
-  "fipple_unwritten", "fipplemisses", "fipplequeue", "fippleturns",
+  "fipple_unreached", "fipple_unwritten", "fipplemisses", "fipplequeue", "fippleturns",
 }
 
 -- The core's database is last, because it is often locked.

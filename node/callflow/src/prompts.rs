@@ -118,6 +118,7 @@ fn switch_sentences(has_queues: bool) -> Vec<(String, Sentence<'static>)> {
     if has_queues {
         let position = |it: u64| (it.to_string(), Sentence::Position(it));
         all.extend((1..=POSITIONS_MAX).map(position).chain([named("queue-far_back")]));
+        all.extend(["breakout-offer", "breakout-registered", "breakout-calling"].map(named));
     }
     let digit = |it: &'static str| (format!("digit-{it}"), Sentence::Characters(it));
     all.extend("0123456789".split_inclusive(|_| true).map(digit));

@@ -76,7 +76,7 @@ pub use message::{Folder, Message};
 pub use number::{Address, PhoneNumber};
 pub use party::Party;
 pub use provisioning::{ComboKey, KeyKind, WaitingPhone, WaitingPhones};
-pub use queue::{AgentLogin, AgentStatus, Queue, QueueStrategy};
+pub use queue::{AgentLogin, AgentStatus, Queue, QueueStrategy, pause_reasons};
 pub use rate::{RateDeck, RateDeckPart, RateOverride};
 pub use recording::{MediaStore, Recording};
 pub use registration::Registration;

@@ -65,6 +65,8 @@ view! {
         hotdesk: Hotdesk<'a> = "hotdesk";
         /// The queues in which the user is an agent.
         queue_ids: List<'a, &'a str> = "queues";
+        /// The user's last login, logout or pause, by queue.
+        queue_logins: Entries<'a, crate::AgentLogin<'a>> = "pvt_queues";
     }
 }
 

@@ -62,7 +62,7 @@ pub use dial::{placed_call, placed_cursor};
 pub use menu::menu_choice;
 pub(crate) use play::stops_at_any_digit;
 pub use queue::{AgentChange, QUEUE, agent_change, queue_name};
-pub(crate) use queue::{longest_wait, wait_arguments};
+pub(crate) use queue::{announcement_interval, longest_wait, wait_arguments};
 pub use receive_fax::FAX;
 pub use record_call::RECORDING;
 pub(crate) use ring_group::MEMBER_TYPE;

@@ -30,6 +30,7 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (pivot::Settings::ACCESSORS, "pivot"),
     (play::Settings::ACCESSORS, "play say tts"),
     (privacy::Settings::ACCESSORS, "privacy"),
+    (queue::Settings::ACCESSORS, "acdc_member"),
     (receive_fax::Settings::ACCESSORS, "receive_fax"),
     (record_caller::Settings::ACCESSORS, "record_caller"),
     (resources::Settings::ACCESSORS, "resources offnet"),

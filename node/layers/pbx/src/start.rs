@@ -131,6 +131,7 @@ impl Pbx {
             router: self.router.clone(),
             routes: self.routes.clone(),
             clock: host.clock.clone(),
+            requests: Default::default(),
         }));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
         calls.add_service(Arc::new(Monitor::new(node, host.clone(), ties)));

@@ -4,6 +4,7 @@
 // Builds for routers have the files, but not the routes.
 #![cfg_attr(not(feature = "crossbar"), allow(dead_code))]
 
+mod agent_call;
 pub(super) mod agent_states;
 mod agents;
 mod apps;

@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 65] = [
+pub const SCRIPTS: [(&str, Packed); 66] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
@@ -31,6 +31,7 @@ pub const SCRIPTS: [(&str, Packed); 65] = [
     ("fipple_tones.lua", packed!("fipple_tones.lua")),
     ("fipple_stream.lua", packed!("fipple_stream.lua")),
     ("fipple_carriers.lua", packed!("fipple_carriers.lua")),
+    ("fipple_breakout.lua", packed!("fipple_breakout.lua")),
     ("fipple_features.lua", packed!("fipple_features.lua")),
     ("fipple_home.lua", packed!("fipple_home.lua")),
     ("fipple_trunk.lua", packed!("fipple_trunk.lua")),

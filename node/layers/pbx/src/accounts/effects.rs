@@ -87,6 +87,7 @@ impl Accounts {
             let why = "must be a phone number or an extension".into();
             return refuse("call_forward.number", "invalid", why);
         }
+        self.check_queue_settings(place.kind.name, [before, after])?;
         if place.kind.name == "queue"
             && Queue(after).has_permanent_agents()
             && !Queue(before).has_permanent_agents()

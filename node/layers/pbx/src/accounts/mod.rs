@@ -42,6 +42,7 @@ mod passwords;
 pub mod people;
 mod phone_config;
 pub mod quantities;
+pub mod queue_settings;
 pub mod rate_limits;
 mod ratedecks;
 mod recordings;

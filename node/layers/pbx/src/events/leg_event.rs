@@ -27,6 +27,8 @@ pub(crate) struct Identity {
     pub(crate) device: String,
     /// The value of [`application_vars::VARIABLE`].
     pub(crate) variables: String,
+    /// On an agent's leg, the name of the queue on the switch.
+    queue: String,
 }
 
 impl Identity {
@@ -38,7 +40,13 @@ impl Identity {
             call: variable("fipple_call"),
             device: variable("fipple_device"),
             variables: variable(application_vars::VARIABLE),
+            queue: variable("fipple_offer_queue"),
         }
+    }
+
+    /// The queue whose call an agent's leg takes.
+    pub(crate) fn queue_id(&self) -> Option<&str> {
+        self.queue.strip_prefix(&self.account)?.strip_prefix('-')
     }
 }
 

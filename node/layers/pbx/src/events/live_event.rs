@@ -174,6 +174,7 @@ impl LiveEvent {
             "callee_id_number": event.callee_number,
             "callee_id_name": event.callee_name,
             "device_id": Some(&identity.device).filter(|it| !it.is_empty()),
+            "queue_id": identity.queue_id(),
             "digit": event.digit,
             "cause": event.cause,
             "flow": event.flow,

@@ -130,6 +130,9 @@ pub(super) fn content(event: &LegEvent, now_ms: u64) -> Value {
         "callee_id_number": event.callee_number,
         "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
     });
+    if let Some(queue) = event.identity.queue_id() {
+        content["queue_id"] = queue.into();
+    }
     let variables = application_vars::read(&event.identity.variables);
     if !variables.is_empty() {
         content["custom_application_vars"] = json!(variables);

@@ -1,5 +1,5 @@
-//! What a switch's scripts have noted during calls: missing prompts, and agents who were logged out
-//! for not answering.
+//! What a switch's scripts have noted during calls: missing prompts, agents who were logged out for
+//! not answering, and callbacks that have failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,9 +14,17 @@ use super::{Notice, Notices};
 impl Notices {
     pub(super) async fn about_callers(&self) -> Vec<Notice> {
         let (mut found, mut agents) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
+        let mut unreached = BTreeMap::<_, BTreeSet<_>>::new();
         for switch in self.health.reports().await.keys() {
             let prompts = self.noted(switch, "fipple_missing_prompts").await;
             found.extend((!prompts.is_empty()).then(|| missing(switch, prompts.into_keys())));
+            for note in self.noted(switch, "fipple_unreached").await.keys() {
+                if let Some((account, number)) = note.split_once(' ')
+                    && self.catalog.may_serve(switch, account)
+                {
+                    unreached.entry(account.to_owned()).or_default().insert(number.to_owned());
+                }
+            }
             for note in self.noted(switch, "fipple_logged_out").await.values() {
                 // An edge must not raise notices in the accounts of other sites.
                 if let Some((account, agent)) = note.split_once(' ')
@@ -28,6 +36,7 @@ impl Notices {
             }
         }
         found.extend(agents.into_iter().map(|(account, names)| logged_out(&account, names)));
+        found.extend(unreached.into_iter().map(|(account, all)| not_called_back(&account, all)));
         found
     }
 
@@ -68,6 +77,17 @@ fn missing(switch: &str, files: impl Iterator<Item = String>) -> Notice {
          announcement, they hear a warning tone.",
         "Add the files on the switch's machine, or upload custom prompts to the account.",
     )
+}
+
+fn not_called_back(account: &str, numbers: BTreeSet<String>) -> Notice {
+    Notice::new(
+        format!("callbacks_failed/{account}"),
+        message!("Callbacks have failed: {0}", named(numbers).message()),
+        "These callers were promised a callback. They did not answer, no agent took the call \
+         within a day, or it was no longer allowed.",
+        "Call them yourself. The Calls page lists them as missed.",
+    )
+    .of_account(account)
 }
 
 fn logged_out(account: &str, agents: BTreeSet<String>) -> Notice {

@@ -10,6 +10,7 @@ pub struct Feature(&'static str);
 
 impl Feature {
     pub const ALERT: Self = Self("alert");
+    pub const BREAKOUT: Self = Self("breakout");
     pub const CALLFLOW: Self = Self("callflow");
     pub const CREDIT: Self = Self("credit");
     pub const DIGITS: Self = Self("digits");

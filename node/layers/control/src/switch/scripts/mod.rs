@@ -49,6 +49,7 @@ pub struct Script(&'static str);
 
 impl Script {
     pub const ALERT: Self = Self("fipple_alert");
+    pub const BREAKOUT: Self = Self("fipple_breakout");
     pub const CARRIERS: Self = Self("fipple_carriers");
     pub const CREDIT: Self = Self("fipple_credit");
     pub const EMERGENCY: Self = Self("fipple_emergency");

@@ -1,10 +1,10 @@
 //! Where calls go, and what callers hear.
 
-use fipple_callflow::SPEECH_MAX;
 use fipple_callflow::schema::{
     ANY_TEXT, Field, Form, ID, Kind, Preset, Unit, Writer, advice, flag, formed, id_of, integer,
     list, map, object, step, text, text_of, word,
 };
+use fipple_callflow::{CALLBACK_DIGITS, SPEECH_MAX};
 
 use super::shared::{INTEGER_MAX, LANGUAGE, OWNER, name};
 use super::{CALLFLOW, Type, USER, kind};
@@ -213,7 +213,7 @@ pub(super) const DIRECTORIES: Type = kind(
     &["name"],
 );
 
-static QUEUE_FIELDS: [Field; 13] = [
+static QUEUE_FIELDS: [Field; 18] = [
     name("The name"),
     word(
         "strategy",
@@ -300,8 +300,39 @@ static QUEUE_FIELDS: [Field; 13] = [
             integer("interval", "Interval", "Seconds between two announcements", 10, 3_600)
                 .unit(Unit::Seconds)
                 .assumes(Preset::Integer(30)),
+            text("message", "Periodic message", "The ID of the media that plays at each interval")
+                .refers_to(super::MEDIA),
         ],
     ),
+    list("vip_numbers", "VIP callers", "The numbers of the callers who go first", &DIALED),
+    object(
+        "second_tier",
+        "Second tier",
+        "Agents who ring only for a caller who has waited",
+        &[
+            list("agents", "Agents", "The IDs of these users, who are on the roster too", &ID)
+                .refers_to(USER),
+            integer("delay", "Delay", "How long the caller has to have waited", 1, 3_600)
+                .unit(Unit::Seconds)
+                .assumes(Preset::Integer(20)),
+        ],
+    ),
+    list("pause_reasons", "Pause reasons", "What agents can choose from when they pause", &ID),
+    formed("crm_url", "CRM URL", "The link for an agent who answers", 0, 2048, Form::Url),
+    object(
+        "breakout",
+        "Callback",
+        "Lets callers hang up, keep their place, and be called back",
+        &[
+            word("dtmf", "Callback digit", "What callers press for it", &CALLBACK_DIGITS),
+            integer("attempts", "Callback attempts", "How often a caller is tried", 1, 10)
+                .assumes(Preset::Integer(3)),
+            integer("retry_delay", "Time between attempts", "The pause after a failure", 5, 3_600)
+                .unit(Unit::Seconds)
+                .assumes(Preset::Integer(300)),
+        ],
+    )
+    .lenient(),
 ];
 pub(super) const QUEUES: Type = kind(
     ("queue", "queues"),
