@@ -14,7 +14,7 @@ fn a_withhold_prefix_hides_the_caller_and_the_rest_is_priced() {
         (BERLIN, "#31#0304412345#", "+49304412345"),
         ("Pacific/Auckland", "0197032345678", "+6432345678"),
     ] {
-        for way in Way::all().into_iter().filter(|way| way.can_spell(dialed)) {
+        for way in Way::with_chosen_number().into_iter().filter(|way| way.can_spell(dialed)) {
             let mut office = Office::new(timezone);
             office.deny("acme", "international");
             office.set("acme", json!({ "tariffs": { number: TARIFF } }));

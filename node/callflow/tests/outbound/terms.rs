@@ -39,7 +39,7 @@ fn locked_down(timezone: &str) -> Office {
 
 #[test]
 fn every_way_carries_the_price_all_limits_and_the_callers_privacy() {
-    for way in Way::all() {
+    for way in Way::with_chosen_number() {
         let mut office = Office::new(BERLIN);
         office.set("acme", json!({ "tariffs": { MOBILE: TARIFF } }));
         office.set("limits", json!({ "resource_consuming_calls": 500 }));
@@ -53,6 +53,20 @@ fn every_way_carries_the_price_all_limits_and_the_callers_privacy() {
         assert_eq!(call.all_have("sip_h_Privacy=id"), has_caller, "{way:?}: {call:?}");
         assert!(call.none_has(CUSTOMER), "{way:?}: {call:?}");
     }
+}
+
+#[test]
+fn a_callback_carries_the_price_and_all_limits_and_reaches_no_other_pbx() {
+    let mut office = Office::new(BERLIN);
+    office.set("acme", json!({ "tariffs": { MOBILE: TARIFF } }));
+    office.set("limits", json!({ "resource_consuming_calls": 500 }));
+    office.set("provider/limits", json!({ "resource_consuming_calls": 1 }));
+    let call = Way::Callback.call(&office, "015112345678");
+    assert!(call.all_have("fipple_price=0.05/"), "{call:?}");
+    assert!(call.all_have("fipple_slots=acme/500+provider/1"), "{call:?}");
+    let mut office = locked_down(BERLIN);
+    office.set("trunk", json!({ "rules": [r"^2\d\d$"] }));
+    assert!(Way::Callback.call(&office, "204").legs.is_empty());
 }
 
 #[test]
@@ -93,7 +107,7 @@ fn only_free_short_codes_need_no_rights_and_no_rate() {
 
 #[test]
 fn a_trunks_rule_reaches_another_pbx_by_every_way() {
-    for way in Way::all() {
+    for way in Way::with_chosen_number() {
         let mut office = locked_down(BERLIN);
         office.set("trunk", json!({ "rules": [r"^2\d\d$"] }));
         way.configure(&mut office, "204");

@@ -63,6 +63,11 @@ impl Way {
         [&BY_PHONE[..], &[TransferredByUser], &FORWARDINGS, &BY_ACCOUNT].concat()
     }
 
+    /// Those whose number is not a caller ID, which gets stricter terms.
+    pub(crate) fn with_chosen_number() -> Vec<Self> {
+        Self::all().into_iter().filter(|way| *way != Callback).collect()
+    }
+
     /// Whether the settings of the document with this ID govern such a call.
     pub(crate) fn answers_to(self, id: &str) -> bool {
         match id {
