@@ -156,6 +156,6 @@ export function QueueForm({ document: queue, saved, beside }) {
         hint=${t`One on each line. Agents dial *221 for the first, *222 for the second.`}
         initial=${queue?.pause_reasons?.join("\n")} />
       <${Field} name="crm_url" type="url" label=${t`CRM URL`} initial=${queue?.crm_url}
-        hint=${t`The agent who answers gets this link. ${"{number}"} stands for the caller.`} />
+        hint=${t`The agent who answers gets this link. {number} stands for the caller.`} />
     </${Form}>`;
 }
