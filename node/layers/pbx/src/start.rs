@@ -132,6 +132,7 @@ impl Pbx {
             router: self.router.clone(),
             routes: self.routes.clone(),
             clock: host.clock.clone(),
+            requests: Default::default(),
         }));
         let (documents, router) = (self.store.documents.clone(), self.router.clone());
         calls.add_service(Arc::new(KeyLamps::new(documents, directory.clone(), router)));
