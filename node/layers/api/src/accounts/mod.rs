@@ -9,6 +9,7 @@ pub(super) mod history;
 pub(super) mod kinds;
 pub(super) mod logins;
 pub(super) mod own_login;
+pub(super) mod reach;
 pub(super) mod request;
 #[cfg(feature = "server")]
 pub(crate) mod spreadsheets;
