@@ -15,6 +15,7 @@ use super::charges::{add_up, field};
 use crate::accounts::request::AccountRequest;
 use crate::console::period::Period;
 use crate::console::spreadsheet;
+use crate::console::spreadsheet::Column::{self, Number, Text};
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{check_whole, invalid};
 use crate::http::route::Access::AccountAdmin;
@@ -22,14 +23,14 @@ use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
 
 /// The columns of a spreadsheet, by their fields.
-const COLUMNS: [(&str, &str); 7] = [
-    ("item", "Item"),
-    ("account", "Account"),
-    ("quantity", "Quantity"),
-    ("billed_minutes", "Billed minutes"),
-    ("price", "Price"),
-    ("tax", "Tax"),
-    ("currency", "Currency"),
+const COLUMNS: [Column; 7] = [
+    Text("item", "Item"),
+    Text("account", "Account"),
+    Number("quantity", "Quantity"),
+    Number("billed_minutes", "Billed minutes"),
+    Number("price", "Price"),
+    Number("tax", "Tax"),
+    Text("currency", "Currency"),
 ];
 
 pub(crate) fn routes() -> Vec<Route> {

@@ -5,7 +5,6 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 use fipple_pbx::records::csv::{BYTE_ORDER_MARK, cell};
-use fipple_rates::Money;
 use serde_json::Value;
 
 use super::legs::{Call, Leg};
@@ -78,37 +77,52 @@ impl Spreadsheet {
     }
 }
 
-/// A whole file of other rows. Each column is a field and its heading.
+/// A field of the rows, and its heading.
+#[derive(Clone, Copy)]
+pub(crate) enum Column {
+    Text(&'static str, &'static str),
+    /// Also a date or a time. It must not come from users, because it is not escaped.
+    Number(&'static str, &'static str),
+}
+
+/// A whole file of other rows.
 pub(crate) async fn respond(
     request: &AccountRequest,
     name: &str,
-    columns: &[(&str, &str)],
+    columns: &[Column],
     rows: &[Value],
 ) -> Result<Response, Failure> {
     let country = request.state.accounts.country(request.account()).await?;
     let separator = Spreadsheet::new(&country, String::new()).separator;
-    let shown = |value: &Value| match value.as_str().filter(|it| it.parse::<Money>().is_ok()) {
-        Some(decimal) if separator == ";" => decimal.replace('.', ","),
-        _ => cell(value),
+    let shown = |row: &Value, column: &Column| match *column {
+        Column::Text(field, _) => text(row[field].as_str().unwrap_or_default()),
+        Column::Number(field, _) => match row[field].as_str() {
+            Some(decimal) if separator == ";" => decimal.replace('.', ","),
+            Some(decimal) => decimal.to_owned(),
+            None => cell(&row[field]),
+        },
     };
+    let heading = |(Column::Text(_, it) | Column::Number(_, it)): &Column| (*it).to_owned();
     let line = |cells: Vec<String>| cells.join(separator) + "\r\n";
-    let heading = line(columns.iter().map(|(_, heading)| (*heading).to_owned()).collect());
-    let rows = rows.iter().map(|row| line(columns.iter().map(|it| shown(&row[it.0])).collect()));
+    let heading = line(columns.iter().map(heading).collect());
+    let rows = rows.iter().map(|row| line(columns.iter().map(|it| shown(row, it)).collect()));
     let text = format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>());
     let disposition = format!("attachment; filename=\"{name}.csv\"");
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &disposition)];
     Ok((headers, text).into_response())
 }
 
-/// A phone number becomes a formula that gives it as text. Otherwise it would lose its `+` or `0`.
+/// What looks like a number or a date becomes a formula that gives it as text. Otherwise a phone
+/// number would lose its `+` or `0`, and a queue named 24/7 would be the 24th of July.
 fn text(text: &str) -> String {
-    let is_number = !text.is_empty()
-        && text.bytes().all(|byte| byte.is_ascii_digit() || b"+*#".contains(&byte));
+    let is_number = text.bytes().any(|byte| byte.is_ascii_digit() || b"+*#".contains(&byte))
+        && text.bytes().all(|byte| byte.is_ascii_digit() || b"+*#-.,/:% eE".contains(&byte));
     if is_number { format!("\"=\"\"{text}\"\"\"") } else { cell(&text.into()) }
 }
 
 #[cfg(test)]
 mod tests {
+    use fipple_rates::Money;
 
     use super::*;
 
