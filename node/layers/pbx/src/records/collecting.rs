@@ -15,7 +15,7 @@ use super::facts::{Event, EventKind};
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content};
-use super::{Records, cdr, faxes, steps};
+use super::{Records, cdr, faxes, queue_visits, steps};
 use crate::media::Length;
 
 /// How often a node looks for new files, if nobody leaves a message. Starting a shell on the switch
@@ -183,6 +183,7 @@ impl<A: Link + Send> Collector<'_, A> {
             let (at_ms, kind) = (record.created_at_ms, EventKind::Offered);
             record.events.insert(0, Event { at_ms, kind, user, ..Event::default() });
         }
+        queue_visits::keep_settings(record, &**numbers).await;
         // No node sees such a call. The stock dialplan ends it normally.
         if [&record.account, &record.carrier, &record.other_leg].iter().all(|it| it.is_empty())
             && record.direction == "inbound"

@@ -63,12 +63,16 @@ pub(crate) enum EventKind {
     Voicemail,
     Conference,
     Fax,
-    /// It entered a queue. Unless one of the next two follows, the caller has hung up there.
+    /// It entered a queue. Unless one of the next three follows, the caller has hung up there.
     Queued,
     /// An agent took it from that queue.
     Dequeued,
     /// It left that queue without an agent, and the call went on.
     Overflowed,
+    /// It left that queue to be called back.
+    CallbackRequested,
+    /// It is an agent's leg, and the party that a queue has called back has answered.
+    CalledBack,
     /// From a later release.
     #[default]
     #[serde(other)]
@@ -90,6 +94,13 @@ pub struct Event {
     /// The ID of the queue.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) queue: String,
+    /// The names of the queue and the agent, and the queue's service level, when the leg ended.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) queue_name: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) agent_name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) service_level_seconds: Option<u64>,
 }
 
 /// Completes a record that has its parties and times.
@@ -124,7 +135,7 @@ pub(super) fn read(record: &mut Record, cdr: SwitchCdr<'_>) {
     let offers = steps::offers(cdr, &record.uuid).take(OFFERS_MAX);
     let offers = offers.map(|(at_ms, user)| Event { user, ..event(EventKind::Offered, at_ms) });
     let mut events: Vec<_> = offers.chain(bridge(record, variables)).collect();
-    events.extend(queue_visits::events(variables, &record.uuid));
+    events.extend(queue_visits::events(variables, record));
     let at_end = |kind| event(kind, record.ended_at_ms);
     let consultation = variables.consultation();
     if consultation.is_some() || variables.has_transferred_blind() {

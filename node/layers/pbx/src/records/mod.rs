@@ -124,6 +124,11 @@ pub(crate) trait Numbers: Send + Sync {
     /// Who uses a device now.
     async fn user_of(&self, account: &str, device: &str) -> Option<String>;
 
+    /// One of an account's documents as it is now.
+    async fn document(&self, _account: &str, _id: &str) -> Option<fipple_model::Fields> {
+        None
+    }
+
     /// Tells accounts that their legs have ended. Repeating it changes nothing.
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error>;
 

@@ -1,15 +1,52 @@
 //! A leg's waits in queues, as `fipple_queue.lua` notes them.
 
-use fipple_model::CdrVariables;
+use fipple_model::{CdrVariables, Document, Queue};
 
 use super::facts::{Event, EventKind};
+use super::{Numbers, Record};
+
+/// A callflow that loops has dozens of waits, and its record has to fit into the log.
+const NAME_CHARS_MAX: usize = 80;
 
 /// The variable has a word for each wait: `queue:entered[:left:outcome[:agent:leg]]`, with times in
 /// Unix milliseconds. An attended transfer copies variables, so its name ends like the leg's UUID.
-pub(super) fn events(variables: CdrVariables<'_>, uuid: &str) -> Vec<Event> {
+pub(super) fn events(variables: CdrVariables<'_>, record: &Record) -> Vec<Event> {
+    let uuid = &record.uuid;
     let end = uuid.get(uuid.len().saturating_sub(8)..).unwrap_or_default();
     let waits = variables.named(&format!("fipple_waits_{end}")).split_whitespace();
-    waits.flat_map(wait).collect()
+    waits.flat_map(wait).chain(callback(variables, &record.account)).collect()
+}
+
+/// The agent's leg of a callback has `queue agent customer time` once the customer has answered.
+fn callback(variables: CdrVariables<'_>, account: &str) -> Option<Event> {
+    let words: Vec<_> = variables.named("fipple_serves").split(' ').collect();
+    let [queue, agent, _, at_ms] = words[..] else { return None };
+    let event = Event {
+        at_ms: at_ms.parse().ok()?,
+        kind: EventKind::CalledBack,
+        queue: queue.strip_prefix(account)?.strip_prefix('-')?.into(),
+        user: agent.into(),
+        ..Event::default()
+    };
+    (!variables.named("fipple_breakout").is_empty()).then_some(event)
+}
+
+/// Copies what reports need from the configuration, so that later changes leave them as they are.
+pub(super) async fn keep_settings(record: &mut Record, accounts: &dyn Numbers) {
+    let name = |it: Document<'_>| it.display_name().chars().take(NAME_CHARS_MAX).collect();
+    for event in record.events.iter_mut().filter(|event| !event.queue.is_empty()) {
+        if matches!(event.kind, EventKind::Queued | EventKind::CalledBack)
+            && let Some(queue) = accounts.document(&record.account, &event.queue).await
+        {
+            event.queue_name = name(Document(&queue));
+            event.service_level_seconds = Some(Queue(&queue).service_level_seconds());
+        }
+        if !event.user.is_empty()
+            && let Some(agent) = accounts.document(&record.account, &event.user).await
+        {
+            event.agent_name = name(Document(&agent));
+        }
+    }
 }
 
 fn wait(word: &str) -> Vec<Event> {
@@ -27,6 +64,7 @@ fn wait(word: &str) -> Vec<Event> {
             leg: part(5).into(),
             ..event
         }),
+        "callback" => event(EventKind::CallbackRequested, 2),
         _ => event(EventKind::Overflowed, 2),
     };
     event(EventKind::Queued, 1)

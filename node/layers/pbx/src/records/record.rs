@@ -295,8 +295,9 @@ impl Record {
             &mut self.node,
         ];
         let facts = self.facts.iter_mut().flat_map(|it| [&mut it.parent, &mut it.user]);
-        let events =
-            self.events.iter_mut().flat_map(|it| [&mut it.leg, &mut it.user, &mut it.queue]);
+        let events = self.events.iter_mut().flat_map(|it| {
+            [&mut it.leg, &mut it.user, &mut it.queue, &mut it.queue_name, &mut it.agent_name]
+        });
         let levels = self.resale.iter_mut().flat_map(|it| [&mut it.account, &mut it.currency]);
         let media =
             self.media.iter_mut().flat_map(|it| [&mut it.codec, &mut it.local, &mut it.remote]);

@@ -116,6 +116,11 @@ pub(crate) fn user<'a>(id: &str, own_devices: impl Iterator<Item = &'a str>) -> 
     [vec![Term::whole(format!("u{id}"))], devices(own_devices)].concat()
 }
 
+/// Finds the callers who have waited in any queue, even a deleted one.
+pub fn any_queue() -> Vec<Term> {
+    vec![Term::beginning("q")]
+}
+
 /// Finds the callers who have waited in a queue.
 pub fn queue(id: &str) -> Vec<Term> {
     vec![Term::whole(format!("q{id}"))]

@@ -104,6 +104,10 @@ impl Numbers for Router {
         fipple_model::Device::new(device, &entry.fields()).user_id().map(str::to_owned)
     }
 
+    async fn document(&self, account: &str, id: &str) -> Option<fipple_model::Fields> {
+        Some(self.documents.get(&database_of(account), id).await.ok()??.fields())
+    }
+
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
         let announcement = |leg: Ended| {
             let Ended { account, uuid, call, switch, event } = leg;
