@@ -10,6 +10,7 @@ use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown}
 use serde_json::{Map, json};
 
 use super::own_login::LoginChange;
+use super::reach::Reach;
 use super::request::AccountRequest;
 use crate::crossbar::recovery::Welcome;
 use crate::crossbar::{derived, secrets, speech};
@@ -241,6 +242,10 @@ pub(crate) async fn list(
 ) -> Result<Response, Failure> {
     let (accounts, query) = (&request.state.accounts, request.query()?);
     let mut page = accounts.list(request.rights()?, request.account(), kind, &query).await?;
+    if kind.name == "queue" {
+        let reach = Reach::of(&request).await?;
+        page.entries.retain(|queue| reach.has_queue(Document::of(queue).id()));
+    }
     // The list is there even if a switch does not answer.
     if kind.name == "device"
         && request.parameter("with_status") == Some("true")
@@ -319,7 +324,11 @@ pub(crate) async fn read(
     request: AccountRequest,
     kind: &'static Type,
 ) -> Result<Response, Failure> {
-    read_at(&request, request.place(kind)).await
+    let place = request.place(kind);
+    if kind.name == "queue" && !Reach::of(&request).await?.has_queue(place.id) {
+        return Err(Rejection::Unknown(format!("queue {:?}", place.id)).into());
+    }
+    read_at(&request, place).await
 }
 
 async fn read_at(request: &AccountRequest, place: Place<'_>) -> Result<Response, Failure> {

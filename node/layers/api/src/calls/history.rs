@@ -8,6 +8,7 @@ use fipple_pbx::history::{Owners, Query};
 use fipple_pbx::records::words;
 use fipple_store::journal::{Key, Search, Term};
 
+use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::paging::{number, page_size, place};
@@ -60,6 +61,7 @@ pub(crate) async fn query_of(request: &AccountRequest) -> Result<Query, Failure>
         user: user.map(str::to_owned),
         is_missed: request.parameter("missed") == Some("true"),
         owners: if user.is_some() { owners(request).await? } else { Owners::new() },
+        reach: Reach::of(request).await?.0,
     })
 }
 

@@ -212,7 +212,7 @@ pub(crate) async fn list(
     let before = wanted.until_ms.map_or(before.clone(), |until_ms| before.min(end_at(until_ms)));
     let RecordFilter { account, since_ms, limit, calls_only, call, user, missed, .. } = wanted;
     let search = Search { since_ms, before, limit, calls_only, terms, ..Search::all(account) };
-    let query = Query { search, call, user, is_missed: missed, owners };
+    let query = Query { search, call, user, is_missed: missed, owners, reach: None };
     let page = History(&state.records).legs(&query).await?;
     let gaps = Gaps { unanswered: state.with_names(&page.unanswered), truncated: false };
     let next = page.next.map(|next| next.to_string());

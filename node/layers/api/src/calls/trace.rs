@@ -12,6 +12,7 @@ use fipple_protocol::peer::Refusal;
 use fipple_rest::operator::TraceEntry;
 
 use super::history::owners;
+use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::path::Names;
@@ -91,8 +92,11 @@ async fn story(
 async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
     let uuid = request.path.get(3).map_or("", String::as_str);
     let (rights, owners) = (request.rights()?, owners(&request).await?);
+    let Reach(limit) = Reach::of(&request).await?;
     let is_visible = |call: &Call| match rights {
-        Rights::All => true,
+        Rights::All => limit
+            .as_ref()
+            .is_none_or(|(user, queues)| call.was_in(queues) || call.involves(user, &owners)),
         Rights::Own(user) => call.involves(user, &owners),
     };
     Ok(tell(&request.state, Some(request.account()), uuid, rights, is_visible)

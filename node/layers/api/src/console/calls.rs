@@ -21,6 +21,7 @@ use super::legs::{Call, live_calls};
 use super::period::Period;
 use super::spreadsheet::Spreadsheet;
 use super::timezone;
+use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::query_of;
 use crate::http::outcome::{Failure, Success};
@@ -172,6 +173,9 @@ async fn live(request: AccountRequest) -> Result<Response, Failure> {
     let (mut calls, unanswered) = calls_up(&request).await?;
     if let Rights::Own(user) = request.rights()? {
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
+    } else if let Reach(Some((user, queues))) = Reach::of(&request).await? {
+        let own = super::queue_calls::legs_in(&request, &queues).await?;
+        calls.retain(|call| call.legs.iter().any(|it| it.user_id == user || own.contains(&it.id)));
     }
     log_page(&request, &calls, None, &unanswered)
 }

@@ -33,6 +33,8 @@ pub struct Query {
     /// Only missed calls; with a user, those that the user has missed.
     pub is_missed: bool,
     pub owners: Owners,
+    /// Only those of this supervisor and of their queues.
+    pub reach: Option<(String, Vec<String>)>,
 }
 
 impl Query {
@@ -43,6 +45,11 @@ impl Query {
     }
 
     pub fn accepts(&self, call: &Call) -> bool {
+        if let Some((user, queues)) = &self.reach
+            && !(call.was_in(queues) || call.involves(user, &self.owners))
+        {
+            return false;
+        }
         match (&self.user, self.is_missed) {
             (Some(user), true) => call.missed_by(&self.owners).contains(&**user),
             (Some(user), false) => call.involves(user, &self.owners),
@@ -135,12 +142,21 @@ impl History<'_> {
             search.terms.insert(0, legs.flat_map(|leg| words::call(leg)).collect());
         }
         search.terms.extend(query.is_missed.then(words::missed));
+        // Other words may be on another leg of the call.
+        if let Some((user, queues)) = query.reach.as_ref().filter(|_| search.terms.is_empty()) {
+            let queues = queues.iter().flat_map(|id| words::queue(id));
+            search.terms.push(queues.chain(words::user(user, std::iter::empty())).collect());
+        }
         Ok(search)
     }
 
     /// The calls of a page's legs. It looks for related legs until no new UUID turns up, and adds
     /// the nodes that did not answer to the page.
-    async fn complete(self, account: Option<&str>, page: &mut Page) -> Result<Vec<Call>, Error> {
+    pub(super) async fn complete(
+        self,
+        account: Option<&str>,
+        page: &mut Page,
+    ) -> Result<Vec<Call>, Error> {
         let mut legs: BTreeMap<_, _> =
             page.records.iter().map(|it| (it.key(), it.clone())).collect();
         let ends = || page.records.iter().map(|leg| leg.ended_at_ms);

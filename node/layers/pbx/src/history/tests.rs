@@ -165,7 +165,8 @@ async fn pages_list_each_call_once_and_any_leg_finds_its_call() {
     let mut expected = assemble(all.clone());
     let (history, owners) = (History(&records), Owners::new());
     let search = Search { limit: 1, ..Search::all(None) };
-    let mut query = Some(Query { search, call: None, user: None, is_missed: false, owners });
+    let mut query =
+        Some(Query { search, call: None, user: None, is_missed: false, owners, reach: None });
     let mut listed = Vec::new();
     while let Some(page) = query.take() {
         let found = history.calls(&page).await.unwrap();

@@ -197,7 +197,14 @@ pub(super) async fn list(asked: Asked) -> Result<Response, Failure> {
     };
     form.finish()?;
     let mut calls = if token.is_none() { calls_up(&asked).await? } else { Vec::new() };
-    let query = Query { search, call: None, user: None, is_missed: false, owners: Owners::new() };
+    let query = Query {
+        search,
+        call: None,
+        user: None,
+        is_missed: false,
+        owners: Owners::new(),
+        reach: None,
+    };
     let page = History(&asked.state.records).calls(&query).await?;
     calls.extend(page.records.iter().map(|call| CallState::of_record(call.first())));
     let fits = |filter: Option<&str>, value: &str| filter.is_none_or(|filter| filter == value);
