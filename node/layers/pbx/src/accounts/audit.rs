@@ -86,12 +86,40 @@ impl Accounts {
     ) -> Result<(), Error> {
         let entry = self.entry_about(requester, place, action, fields)?;
         let write = Write { requester: Some(requester.describe()), ..write };
+        let name = entry.document.clone();
+        self.documents().write_with_entry(write, Some(entry)).await?;
+        self.prune(place.account, &name).await;
+        Ok(())
+    }
+
+    /// Notes that a supervisor asks to join a call of this queue.
+    ///
+    /// # Errors
+    /// If it cannot be written, or an older member lets users choose their own queues. They must
+    /// not join then.
+    pub async fn note_eavesdrop(
+        &self,
+        requester: &Requester,
+        queue: Place<'_>,
+        details: Value,
+    ) -> Result<(), Error> {
+        self.check_format(fipple_cluster::OFFICES_FORMAT, "supervised_queues")?;
+        let mut entry = self.entry_about(requester, queue, "eavesdrop", Vec::new())?;
+        if let Edit::Create(fields) = &mut entry.edit {
+            fields.insert("eavesdrop".to_owned(), details);
+        }
+        let name = entry.document.clone();
+        self.documents().write(entry).await?;
+        self.prune(queue.account, &name).await;
+        Ok(())
+    }
+
+    /// Deletes old entries now and then, after the one with this name was written.
+    async fn prune(&self, account: &str, name: &str) {
         // One in 16 writes is enough, because each of them deletes more than 16 entries. Counting
         // takes longer, so one in 256 writes does it.
-        let (is_time_to_prune, is_time_to_count) =
-            (entry.document.ends_with('0'), entry.document.ends_with("00"));
-        self.documents().write_with_entry(write, Some(entry)).await?;
-        let database = database_of(place.account);
+        let (is_time_to_prune, is_time_to_count) = (name.ends_with('0'), name.ends_with("00"));
+        let database = database_of(account);
         let pruned = match (is_time_to_prune, is_time_to_count) {
             (_, true) => self.forget_surplus(&database, AUDIT_KEPT_ROWS).await,
             (true, _) => self.forget_old(&database).await,
@@ -100,7 +128,6 @@ impl Accounts {
         if let Err(error) = pruned {
             tracing::warn!(%error, "cannot delete old audit log entries, will try again later");
         }
-        Ok(())
     }
 
     fn entry_about(
