@@ -1,34 +1,37 @@
 // Queue calls by hour, day, queue and agent.
 import { useDocuments } from "../documents.js";
 import { download } from "../download.js";
-import { percent } from "../parts/board.js";
+import { percent, time } from "../parts/board.js";
 import { Chart } from "../parts/chart.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { below } from "../session.js";
 import { useAnswer } from "../store.js";
-import { span } from "../times.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
-
-/** @param {number | null} seconds */
-const time = (seconds) => (seconds === null ? "–" : span(seconds * 1000));
 
 /**
  * Each column's heading and cell, and whether agents have it: they only get answered calls.
  * @returns {[string, (row: Doc) => View, boolean?][]}
  */
-const columns = () => [
+const columns = (hasCallbacks = false) => [
   [t`Offered`, (row) => row.offered],
   [t`Answered`, (row) => row.answered, true],
   [t`Abandoned`, (row) => row.abandoned],
   [t`Overflowed`, (row) => row.overflowed],
+  ...(hasCallbacks ? callbackColumns() : []),
   [t`Average wait`, (row) => time(row.average_wait_seconds), true],
   [t`Longest wait`, (row) => time(row.longest_wait_seconds)],
   [t`Talk time`, (row) => time(row.talk_seconds), true],
   [t`Average talk time`, (row) => time(row.average_talk_seconds), true],
   [t`Service level`, (row) => percent(row.service_level)],
+];
+
+/** @returns {ReturnType<typeof columns>} */
+const callbackColumns = () => [
+  [t`Callbacks requested`, (row) => row.callbacks_requested],
+  [t`Callbacks completed`, (row) => row.callbacks_completed, true],
 ];
 
 export function QueueReport() {
@@ -70,16 +73,19 @@ export function QueueReport() {
 /** @param {{ report: Doc, query: string }} properties */
 function Results({ report, query }) {
   const { total, hours, days } = report;
-  if (!total.offered) return html`<p class="empty">${t`No queue had a call in this period.`}</p>`;
+  if (!days.length) return html`<p class="empty">${t`No queue had a call in this period.`}</p>`;
   const series = [
     [t`Answered`, "good"],
     [t`Overflowed`, "warn"],
     [t`Abandoned`, "bad"],
+    ...(total.callbacks_requested ? [[t`Callbacks requested`, ""]] : []),
   ];
   /** @param {string} name @param {Doc} [row] */
   const column = (name, row) => ({
     name,
-    values: [row?.answered ?? 0, row?.overflowed ?? 0, row?.abandoned ?? 0],
+    values: ["answered", "overflowed", "abandoned", "callbacks_requested"]
+      .slice(0, series.length)
+      .map((field) => row?.[field] ?? 0),
   });
   const allHours = Array.from({ length: 24 }, (_, hour) =>
     column(
@@ -113,7 +119,8 @@ function Results({ report, query }) {
 /** @param {{ by: string, heading: string, rows: Doc[], query: string, children?: View }} own */
 function Section({ by, heading, rows, query, children }) {
   const { run, refusal } = useAction();
-  const shown = columns().filter(([, , isForAgents]) => by !== "agent" || isForAgents);
+  const hasCallbacks = rows.some((row) => row.callbacks_requested || row.callbacks_completed);
+  const shown = columns(hasCallbacks).filter(([, , isForAgents]) => by !== "agent" || isForAgents);
   const save = () =>
     download(`queues/report?accept=csv&by=${by}&${query}`, `queue-calls-by-${by}.csv`);
   return html`

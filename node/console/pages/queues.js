@@ -4,7 +4,9 @@ import { QueueForm, agentsOf } from "../forms/queue.js";
 import { AgentButtons, Board, useBoard } from "../parts/board.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Silence } from "../parts/frame.js";
+import { Icon } from "../parts/icon.js";
 import { isAdmin } from "../session.js";
+import { clock } from "../times.js";
 import { html, useEffect } from "../ui.js";
 import { t } from "../words.js";
 
@@ -53,5 +55,14 @@ export function Wallboard({ id }) {
   useEffect(() => {
     document.title = name;
   }, [name]);
-  return html`<main class="wall"><${Silence} /><h1>${name}</h1><${Board} queue=${id} /></main>`;
+  return html`
+    <main class="wall">
+      <${Silence} />
+      <header>
+        <a class="button quiet" href="/" aria-label=${t`Close`}><${Icon} name="left" /></a>
+        <h1>${name}</h1>
+        <time>${clock(Date.now())}</time>
+      </header>
+      <${Board} queue=${id} />
+    </main>`;
 }

@@ -20,7 +20,7 @@ export function History({ path, label, headings, rowOf, empty, figuresFrom }) {
   const { data, answer, refusal } = useAnswer(path + query, INTERVAL_S);
   if (!data) return html`<${Waiting} refusal=${refusal} />`;
   const row = (/** @type {Doc} */ entry) => {
-    const at = fromGregorian(entry.created);
+    const at = entry.created ? fromGregorian(entry.created) : entry.at_ms;
     return [`${day(at)}, ${clock(at)}`, ...rowOf(entry)];
   };
   const next = answer.next_start_key;
