@@ -33,6 +33,7 @@ import { Prices } from "./pages/prices.js";
 import { Probes } from "./pages/probes.js";
 import { QueueReport } from "./pages/queue-report.js";
 import { Queues } from "./pages/queues.js";
+import { Supervisors } from "./pages/supervisors.js";
 import { Retention } from "./pages/retention.js";
 import { RouteTest } from "./pages/route-test.js";
 import { SipTraces } from "./pages/sip.js";
@@ -160,6 +161,7 @@ const table = () => [
         t`Statistics, Service level (SLA)`,
         hasRole("supervisor"),
       ],
+      ["/supervisors", "sound", t`Supervisors`, Supervisors, t`Eavesdrop, Whisper, Barge`],
       ["/conferences", "room", t`Conferences`, Conferences, t`Meeting rooms, Conference bridge`],
       ["/call-buttons", "outside", t`Call buttons`, CallButtons, t`Click to call, WebRTC`],
       [

@@ -21,6 +21,7 @@ const RECEPTIONIST: &str = "GET blocked_callers, PUT blocked_callers/{number}, \
                             GET contacts/{id}, POST contacts/{id}, PATCH contacts/{id}, \
                             DELETE contacts/{id}";
 const SUPERVISOR: &str = "GET queues/report, GET queues/stats, GET agents/status, \
+                          PUT queues/{id}/eavesdrop, \
                           GET agents/status/{id}, POST agents/status/{id}, \
                           GET agents/{id}/status, POST agents/{id}/status, \
                           GET agents/{id}/queue_status, POST agents/{id}/queue_status";

@@ -8,6 +8,7 @@ mod carriers;
 mod certificate;
 mod colleagues;
 mod customers;
+mod eavesdrop;
 mod email;
 mod example;
 pub(super) mod files;
@@ -20,6 +21,8 @@ mod people;
 pub(super) mod period;
 mod phone_setup;
 mod phones;
+mod queue_calls;
+mod queue_figures;
 mod queue_report;
 mod queues;
 mod session;
@@ -55,6 +58,7 @@ pub(super) fn routes() -> Vec<Route> {
         hours::routes(),
         queues::routes(),
         queue_report::routes(),
+        eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),
         email::routes(),

@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 65] = [
+pub const SCRIPTS: [(&str, Packed); 66] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
@@ -48,6 +48,7 @@ pub const SCRIPTS: [(&str, Packed); 65] = [
     ("fipple_overload.lua", packed!("fipple_overload.lua")),
     ("fipple_erase.lua", packed!("fipple_erase.lua")),
     ("fipple_selftest.lua", packed!("fipple_selftest.lua")),
+    ("fipple_eavesdrop.lua", packed!("fipple_eavesdrop.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_clock.lua", packed!("fipple_clock.lua")),

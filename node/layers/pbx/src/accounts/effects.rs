@@ -109,6 +109,10 @@ impl Accounts {
         if let Some(field) = has.into_iter().find(|it| !had.contains(it)) {
             self.check_format(SIP_SETTINGS_FORMAT, field)?;
         }
+        let supervised = |user| fipple_model::Supervisor(user).queue_ids().map(Vec::from_iter);
+        if supervised(after).is_some() && supervised(before).is_none() {
+            self.check_format(fipple_cluster::OFFICES_FORMAT, "supervised_queues")?;
+        }
         let waits = |fields| Conference(fields).waits_for_moderator();
         let for_applications = match place.kind.name {
             CALLFLOW => unsupported_step([before, after], is_for_applications),

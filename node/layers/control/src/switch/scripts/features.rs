@@ -13,6 +13,7 @@ impl Feature {
     pub const CALLFLOW: Self = Self("callflow");
     pub const CREDIT: Self = Self("credit");
     pub const DIGITS: Self = Self("digits");
+    pub const EAVESDROP: Self = Self("eavesdrop");
     pub const ERASE: Self = Self("erase");
     pub const HOMES: Self = Self("homes");
     pub const LEGS: Self = Self("legs");

@@ -51,6 +51,7 @@ impl Script {
     pub const ALERT: Self = Self("fipple_alert");
     pub const CARRIERS: Self = Self("fipple_carriers");
     pub const CREDIT: Self = Self("fipple_credit");
+    pub const EAVESDROP: Self = Self("fipple_eavesdrop");
     pub const EMERGENCY: Self = Self("fipple_emergency");
     pub const ERASE: Self = Self("fipple_erase");
     pub const FALLBACK: Self = Self("fipple_fallback");

@@ -213,7 +213,7 @@ pub(super) const DIRECTORIES: Type = kind(
     &["name"],
 );
 
-static QUEUE_FIELDS: [Field; 13] = [
+static QUEUE_FIELDS: [Field; 14] = [
     name("The name"),
     word(
         "strategy",
@@ -235,6 +235,14 @@ static QUEUE_FIELDS: [Field; 13] = [
         "Ring these agents without a login",
         "Whether the agents on the roster take calls without logging in",
     ),
+    word(
+        "eavesdrop_tone",
+        "Tone when a supervisor joins",
+        "Who hears a tone when a supervisor starts to listen, whisper or barge",
+        &fipple_model::EavesdropTone::WORDS,
+    )
+    .labeled(&["No tone", "For the agent", "For the agent and the caller"])
+    .assumes(Preset::Word("none")),
     integer(
         "service_level_seconds",
         "Service level",

@@ -13,7 +13,7 @@ use super::shared::{
 };
 use super::{CONTACT, MEDIA, Type, USER, kind};
 
-static USER_FIELDS: [Field; 24] = [
+static USER_FIELDS: [Field; 25] = [
     text_of("first_name", "First name", "The first name", 1, 128).self_service().required(),
     text_of("last_name", "Last name", "The last name; empty if there is none", 0, 128)
         .self_service()
@@ -86,6 +86,14 @@ static USER_FIELDS: [Field; 24] = [
         ],
     ),
     list("queues", "Queues", "The queues in which the user is an agent", &ID).refers_to("queue"),
+    list(
+        "supervised_queues",
+        "Supervised queues",
+        "The queues that a supervisor sees and can listen to. If unset, they see all and listen \
+         to none",
+        &ID,
+    )
+    .refers_to("queue"),
     flag(
         "send_email_on_creation",
         "Send an invitation",

@@ -396,8 +396,14 @@ pub(super) const ALERTS: Type = kind(
     &["title", "message", "category", "clearable"],
 );
 
-static AUDIT_FIELDS: [Field; 6] = [
-    word("action", "Action", "What was done", &["create", "replace", "patch", "delete", "import"]),
+static AUDIT_FIELDS: [Field; 7] = [
+    word(
+        "action",
+        "Action",
+        "What was done",
+        &["create", "replace", "patch", "delete", "import", "eavesdrop"],
+    ),
+    map("eavesdrop", "Monitored call", "The mode, call, supervisor and agent", &ANY_TEXT),
     text("type", "Type", "The kind of document"),
     text("document", "Document", "The ID of the document"),
     list("fields", "Fields", "The names of the changed fields", &ANY_TEXT),
@@ -421,6 +427,17 @@ pub(super) const AUDIT_LOG: Type = Type {
         ("an entry of the audit log", "the audit log, the latest entry first"),
         "A change that someone made",
         &AUDIT_FIELDS,
-        &["action", "type", "document", "fields", "by", "request_id", "from", "node"],
+        &[
+            "action",
+            "type",
+            "document",
+            "fields",
+            "by",
+            "request_id",
+            "from",
+            "node",
+            "eavesdrop",
+            "at_ms",
+        ],
     )
 };

@@ -41,6 +41,8 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Settings::ACCESSORS, "devices users accounts"),
     (model::Smpp::ACCESSORS, "resources.smpp"),
     (model::SpeechService::ACCESSORS, "speech"),
+    (model::Supervision::ACCESSORS, "queues"),
+    (model::Supervisor::ACCESSORS, "users"),
     (model::TimeRule::ACCESSORS, "temporal_rules temporal_rules_sets"),
     (model::Trunk::ACCESSORS, "resources"),
     (model::User::ACCESSORS, "users"),
