@@ -10,6 +10,7 @@ mod code_sheet;
 mod colleagues;
 mod customers;
 mod did_blocks;
+mod eavesdrop;
 mod email;
 mod example;
 pub(super) mod files;
@@ -22,6 +23,8 @@ mod people;
 pub(super) mod period;
 mod phone_setup;
 mod phones;
+mod queue_calls;
+mod queue_figures;
 mod queue_report;
 mod queues;
 mod session;
@@ -57,6 +60,7 @@ pub(super) fn routes() -> Vec<Route> {
         hours::routes(),
         queues::routes(),
         queue_report::routes(),
+        eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),
         email::routes(),

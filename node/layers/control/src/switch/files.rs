@@ -49,6 +49,7 @@ pub const SCRIPTS: [(&str, Packed); 66] = [
     ("fipple_overload.lua", packed!("fipple_overload.lua")),
     ("fipple_erase.lua", packed!("fipple_erase.lua")),
     ("fipple_selftest.lua", packed!("fipple_selftest.lua")),
+    ("fipple_eavesdrop.lua", packed!("fipple_eavesdrop.lua")),
     ("fipple_step.lua", packed!("fipple_step.lua")),
     ("fipple_fence.lua", packed!("fipple_fence.lua")),
     ("fipple_clock.lua", packed!("fipple_clock.lua")),
