@@ -29,7 +29,7 @@ const OF_OLDER_NODES = `
   gateway_for_emergency_calls_on machine_does_not_answer open_sip_and_rtp_ports
   see_freeswitchs_log_unless_disk server_answers_no_options_requests_emergency
   server_does_not_answer_if switch_does_not_answer_other last_five_calls_have_failed
-  pivot_answer_is_markup`;
+  list_is_too_long pivot_answer_is_markup`;
 
 const isXml = (text) => /^<\S+ name="/.test(text);
 const isSentence = (text) => /[a-z]{2}/.test(text) && /\S \S/.test(text) && !isXml(text);
@@ -71,17 +71,22 @@ test("the node builds every template, and those with holes only count in message
 });
 
 /** The string literals in a part of a Rust file. */
-function literals(file, part) {
+function literals(file, part, least = 11) {
   const [code] = part.exec(readFileSync(new URL(`../../${file}`, FOLDER), "utf8"));
   const found = [...code.matchAll(/"(.*?)"/g)].map(([, text]) => text);
-  assert.ok(found.length > 10, file);
+  assert.ok(found.length >= least, file);
   return found;
 }
 
 test("every meaning of an imported column has a code", () => {
   const people = literals("layers/pbx/src/accounts/people/systems.rs", /const MEANINGS[^]*?\n\];/);
   const prices = literals("rates/src/import/columns.rs", /const NAMES[^]*?\n\];/);
-  assert.deepEqual(uncoded([...people, ...prices]), []);
+  const contacts = literals(
+    "layers/pbx/src/accounts/contacts/headings.rs",
+    /const UNUSED[^]*?\n\];/,
+    10,
+  );
+  assert.deepEqual(uncoded([...people, ...prices, ...contacts]), []);
 });
 
 test("every form that a field must have has a code", () => {

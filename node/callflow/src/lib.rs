@@ -69,6 +69,7 @@ pub use routing::{Routing, Selected, pattern};
 pub use sound::is_url;
 pub use speech::{FLITE, Pace, SPEECH_MAX, SpeechRequest, Utterance};
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
+pub use text::display_name;
 pub use time::{GREGORIAN_1970_S, is_date, is_timezone, local_time, rule_applies, system_timezone};
 pub use users::{lamp, presence_id, user_of};
 pub use vacant::{FORMER_EXTENSION, Numbering, former_extension_id, is_extension};

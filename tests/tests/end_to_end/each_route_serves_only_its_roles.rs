@@ -19,7 +19,7 @@ const BOTH: &str = "GET calls, GET calls/live, GET calls/today, GET calls/{uuid}
 const RECEPTIONIST: &str = "GET blocked_callers, PUT blocked_callers/{number}, \
                             DELETE blocked_callers/{number}, GET contacts, PUT contacts, \
                             GET contacts/{id}, POST contacts/{id}, PATCH contacts/{id}, \
-                            DELETE contacts/{id}";
+                            DELETE contacts/{id}, POST contacts/raw";
 const SUPERVISOR: &str = "GET queues/report, GET queues/stats, GET agents/status, \
                           GET agents/status/{id}, POST agents/status/{id}, \
                           GET agents/{id}/status, POST agents/{id}/status, \

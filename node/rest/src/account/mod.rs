@@ -19,7 +19,10 @@ pub use carriers::{GatewayState, RefusedCall, TrunkPreset, TrunkTestStep};
 pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
 pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
 pub use import::{ImportedAudio, ImportedDocument};
-pub use lists::{ImportColumn, ImportLayout, ImportSheet, PeopleImport};
+pub use lists::{
+    ContactSample, ContactsImport, ImportColumn, ImportLayout, ImportSheet, ImportedExtension,
+    PeopleImport,
+};
 pub use people::{DeletedDocument, Mention, Person, PersonPhone, PhoneSettings};
 pub use phones::{
     AccountSwitches, DeviceStatus, Phone, PhoneListing, PhoneServer, RefusedLogin, ZoneServers,
@@ -42,6 +45,7 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<AccountSwitches>();
     schemas.subschema_for::<AllowedAddresses>();
     schemas.subschema_for::<CallRoute>();
+    schemas.subschema_for::<ContactsImport>();
     schemas.subschema_for::<Credit>();
     schemas.subschema_for::<DeviceStatus>();
     schemas.subschema_for::<EmergencyCall>();

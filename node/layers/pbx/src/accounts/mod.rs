@@ -14,6 +14,8 @@ mod caller_ids;
 pub mod changes;
 pub mod checker;
 pub mod collections;
+#[cfg(feature = "server")]
+pub mod contacts;
 pub mod credentials;
 #[cfg(feature = "server")]
 pub(crate) mod customers;

@@ -377,18 +377,22 @@ pub(super) const DEVICES: Type = kind(
     &["name", "device_type", "owner_id", "enabled", "mac_address", "flags"],
 );
 
-static CONTACT_FIELDS: [Field; 4] = [
+static CONTACT_FIELDS: [Field; 6] = [
     name("The name"),
     text_of("company", "Company", "The company", 0, 128),
     text_of("number", "Number", "The number to call", 1, 35).points_at(Target::Number).required(),
     text_of("mobile", "Mobile", "A second number", 0, 35).points_at(Target::Number),
+    text_of("fax", "Fax", "Names the sender of a fax", 0, 35).lenient(),
+    list("other_numbers", "Other numbers", "Further numbers to call", &ANY_TEXT)
+        .points_at(Target::Number)
+        .lenient(),
 ];
 pub(super) const CONTACTS: Type = kind(
     (CONTACT, "contacts"),
     ("a contact", "contacts"),
     "An entry in the phone book that all users of the account can read",
     &CONTACT_FIELDS,
-    &["name", "company", "number", "mobile"],
+    &["name", "company", "number", "mobile", "fax", "other_numbers"],
 );
 
 static ENDPOINT: Kind = Kind::Object(&[

@@ -21,6 +21,7 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Conference::ACCESSORS, "conferences"),
     (model::ConferenceRole::ACCESSORS, "conferences.member"),
     (model::Connectivity::ACCESSORS, "connectivity"),
+    (model::Contact::ACCESSORS, "contacts"),
     (model::Device::ACCESSORS, "devices"),
     (model::Directory::ACCESSORS, "directories"),
     (model::FraudLimits::ACCESSORS, "limits.fraud"),
