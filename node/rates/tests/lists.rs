@@ -298,3 +298,49 @@ fn an_sms_list_by_country_gets_the_price_of_its_most_expensive_network() {
     let for_calls = text.replace("msg", "min");
     assert!(list(&for_calls, &options, &Deck::default()).unwrap_err().contains("no row has"));
 }
+
+#[test]
+fn the_decks_of_kazoo_need_only_their_currency() {
+    let export = "prefix,rate_cost,ratedeck_name,account_id,iso_country_code,description,\
+                  rate_surcharge,rate_increment,rate_minimum,direction,pvt_rate_cost,\
+                  pvt_rate_surcharge,rate_nocharge_time,weight,rate_version|\
+                  49,0.3,retail,7,DE,Germany,0.05,6,30,outbound,0.4,0.09,0,10,2";
+    for (text, expected) in [
+        (export, "Germany 0.30 +0.05 30/6"),
+        ("rate_cost,description,name,prefix|0.1,GOLD,GOLD,49", "GOLD 0.10 +0.00 60/60"),
+        (
+            "carrier,caller_id_numbers,direction,options,prefix,pvt_internal_rate_cost,rate_cost,\
+             rate_increment,routes|7,[],\"[\"\"outbound\"\"]\",[],49,1,5.0e-4,6,^\\+?49.+$|\
+             7,,\"[\"\"inbound\"\"]\",[],49,1,2,6,",
+            "0.0005 +0.00 60/6",
+        ),
+    ] {
+        let (deck, _) = list(text, &choosing(&[]), &Deck::default()).unwrap();
+        assert_eq!(price_on(&deck, "4930123456", TODAY), expected, "{text}");
+    }
+    for column in ["pvt_rate_cost", "K"] {
+        let cost = Options { price_column: Some(column.into()), ..choosing(&[]) };
+        let (deck, _) = list(export, &cost, &Deck::default()).unwrap();
+        assert!(price_on(&deck, "4930123456", TODAY).starts_with("Germany 0.40"), "{column}");
+    }
+}
+
+#[test]
+fn all_questions_come_at_once_and_one_round_of_answers_is_enough() {
+    let text = "A connection fee of 0.05 applies|Prefix,Peak,Offpeak,Setup,Surcharge,Block,Date|\
+                49,2,1,3,4,6,2/1/2026|43,2,1,3,4,6,2/1/2026|Total,4,2";
+    let refusal = list(text, &options(), &Deck::default()).unwrap_err();
+    let topics = ["--ignore-remarks", "--price", "Setup", "Block", "--steps", "--currency", "2/1"];
+    assert_eq!(refusal.lines().count(), topics.len(), "{refusal}");
+    assert!(refusal.lines().zip(topics).all(|(line, topic)| line.contains(topic)), "{refusal}");
+    let answers = Options {
+        ignores_remarks: true,
+        price_column: Some("C".into()),
+        steps: "1/1".parse().ok(),
+        dates: Some(DateOrder::DayFirst),
+        ..choosing(&[("Setup", "connection fee"), ("Block", "not used")])
+    };
+    let (deck, preview) = list(text, &answers, &Deck::default()).unwrap();
+    assert_eq!(price_on(&deck, "4930123456", TODAY), "1.00 +3.00 1/1");
+    assert!(preview.notes.contains(&"Rows with a total are left out: 1 (rows 5).".to_owned()));
+}

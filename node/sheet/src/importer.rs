@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
 
-use fipple_message::{Message, message};
+use fipple_message::{Coded, Message, message};
 
 use crate::{BORROWED_MAX_BYTES, Book, Row, Sheet};
 
@@ -119,6 +119,16 @@ pub trait Importer<E = String> {
     /// # Errors
     /// What is wrong with it.
     fn take(&mut self, row: &Row) -> Result<(), E>;
+
+    /// The [questions](crate::Questions) that the last row has raised.
+    fn questions(&mut self) -> Vec<Message> {
+        Vec::new()
+    }
+
+    /// Follows the last row of the last sheet. Returns the questions about the file as a whole.
+    fn end(&mut self) -> Vec<Message> {
+        Vec::new()
+    }
 }
 
 /// A heading without capitals, spaces and signs.
@@ -130,7 +140,8 @@ pub fn plain(heading: &str) -> String {
 /// user can correct it.
 ///
 /// # Errors
-/// What is wrong or ambiguous, where, and what to do. Choices have the names of their flags.
+/// What is wrong or ambiguous, where, and what to do, with a line for each question. Choices have
+/// the names of their flags.
 pub fn import<I: Importer>(
     file: &[u8],
     choices: &Choices,
@@ -163,6 +174,7 @@ pub fn import_coded<E: Into<Message>, I: Importer<E>>(
     }
     let mut unused: BTreeSet<_> = choices.columns.iter().map(|(column, _)| &**column).collect();
     let columns = meanings_chosen(choices, I::MEANINGS)?;
+    let mut problems = Vec::new();
     for (sheet, shown) in sheets.iter().zip(&mut layout.sheets) {
         let is_chosen = choices.sheets.contains(&sheet.name);
         if !is_chosen && !choices.sheets.is_empty() {
@@ -170,22 +182,33 @@ pub fn import_coded<E: Into<Message>, I: Importer<E>>(
         }
         let mut table = Table::new(sheet, is_chosen, &columns, importer, shown);
         let read = book.read(sheet, &mut |row| table.take(&row));
+        let mut own = std::mem::take(&mut table.questions);
         let found = table.finish(&mut unused, sheets.len() > 1);
-        read.and(found).map_err(|mut why| {
-            if sheets.len() > 1 {
-                why = message!("sheet {0}: {1}", quoted(&sheet.name), why);
-            }
-            why.map(|text| shortened(&text, ERROR_MAX))
-        })?;
+        // A hidden table is only a question.
+        let has_failed = read.is_err() && shown.state != SheetState::Hidden;
+        own.extend(read.and(found).err());
+        problems.extend(own.into_iter().map(|why| match sheets.len() {
+            1 => why,
+            _ => message!("sheet {0}: {1}", quoted(&sheet.name), why),
+        }));
+        if has_failed {
+            return Err(in_lines(problems));
+        }
     }
-    match unused.first() {
-        Some(column) => Err(message!(
-            "the file has no column {0}",
-            format!("{:?}", shortened(column, SHOWN_MAX))
-        )),
-        None if layout.sheets.iter().any(|sheet| sheet.state == SheetState::Read) => Ok(()),
-        None => Err(importer.no_headings().into()),
+    problems.extend(unused.into_iter().map(|column| {
+        message!("the file has no column {0}", format!("{:?}", shortened(column, SHOWN_MAX)))
+    }));
+    if layout.sheets.iter().any(|sheet| sheet.state == SheetState::Read) {
+        problems.extend(importer.end());
+    } else if problems.is_empty() {
+        problems.push(importer.no_headings().into());
     }
+    if problems.is_empty() { Ok(()) } else { Err(in_lines(problems)) }
+}
+
+fn in_lines(problems: Vec<Message>) -> Message {
+    let lines = problems.into_iter().map(|why| why.map(|text| shortened(&text, ERROR_MAX)));
+    lines.collect::<Coded<Vec<_>>>().map(|lines| lines.join("\n"))
 }
 
 fn meanings_chosen<'a>(
@@ -211,6 +234,7 @@ struct Table<'a, 'c, E, I> {
     headings: Row,
     /// Whether a row above the headings has several numbers, as one with a rate does.
     has_figures: bool,
+    questions: Vec<Message>,
     error: PhantomData<E>,
 }
 
@@ -233,18 +257,25 @@ impl<'a, 'c, E: Into<Message>, I: Importer<E>> Table<'a, 'c, E, I> {
             shown,
             headings,
             has_figures: false,
+            questions: Vec::new(),
             error: PhantomData,
         }
     }
 
     fn take(&mut self, row: &Row) -> Result<bool, Message> {
         let in_row = |why: Message| message!("row {0}: {1}", row.number, why);
-        if self.shown.state != SheetState::Read && !self.find_headings(row).map_err(in_row)? {
+        let taken = self.pass_on(row).map_err(in_row);
+        self.questions.extend(self.importer.questions().into_iter().map(in_row));
+        taken
+    }
+
+    fn pass_on(&mut self, row: &Row) -> Result<bool, Message> {
+        if self.shown.state != SheetState::Read && !self.find_headings(row)? {
             return Ok(row.number < PREAMBLE_MAX_ROWS || self.shown.state == SheetState::Read);
         }
         self.note_examples(row);
         self.shown.rows += 1;
-        self.importer.take(row).map(|()| true).map_err(|why| in_row(why.into()))
+        self.importer.take(row).map(|()| true).map_err(E::into)
     }
 
     /// Returns whether the row is the first of a table without headings.
@@ -341,7 +372,7 @@ fn is_figure(cell: &str) -> bool {
 }
 
 /// `A` for the first column, and `AA` after `Z`.
-fn letter(at: usize) -> String {
+pub fn letter(at: usize) -> String {
     let before = if at < 26 { String::new() } else { letter(at / 26 - 1) };
     format!("{before}{}", char::from(b'A' + (at % 26) as u8))
 }

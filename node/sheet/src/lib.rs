@@ -1,15 +1,19 @@
 //! Reads tables as people and their spreadsheets save them: CSV in any usual encoding and with any
-//! separator, or XLSX. [`import`] is the one way in for rate decks and lists of people.
+//! separator, XLSX or vCard. [`import`] is the one way in for rate decks, people and contacts.
 
 mod importer;
+mod report;
 mod text;
+mod vcard;
 mod workbook;
 
 use fipple_message::{Message, message};
 
 pub use importer::{
-    Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, import_coded, plain, quoted,
+    Choices, ColumnUse, Importer, Layout, SheetState, SheetUse, import, import_coded, letter,
+    plain, quoted,
 };
+pub use report::{Omissions, QUESTIONS_MAX, Questions};
 
 /// The largest file: some 500,000 rows of CSV. It is in memory as a whole.
 pub const FILE_MAX_BYTES: usize = 32 * 1024 * 1024;
@@ -27,6 +31,9 @@ const OWNED_MAX_BYTES: usize = 8_000_000;
 /// The same if the caller only borrows each row, which costs time: 700,000 rows of 15 cells.
 const BORROWED_MAX_BYTES: usize = 500_000_000;
 
+/// What people call the row with a sum, below their list.
+const TOTALS: [&str; 5] = ["total", "sum", "summe", "gesamt", "totale"];
+
 /// A row in which at least one cell has a value.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
@@ -40,6 +47,20 @@ impl Row {
     /// The cell in a column, from 0; empty if the row ends before it.
     pub fn cell(&self, column: usize) -> &str {
         self.cells.get(column).map_or("", String::as_str)
+    }
+
+    /// Whether its first value is a word such as `Total`.
+    pub fn is_total(&self) -> bool {
+        let first = self.cells.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
+        TOTALS.iter().any(|word| first.trim_end_matches(':').eq_ignore_ascii_case(word))
+    }
+}
+
+/// A cell without the decimals that an export has added to digits, as in `201.0`.
+pub fn whole_number(cell: &str) -> &str {
+    match cell.split_once(['.', ',']) {
+        Some((digits, "0" | "00")) if digits.parse::<u64>().is_ok() => digits,
+        _ => cell,
     }
 }
 

@@ -7,7 +7,7 @@ use csv::{ByteRecord, Reader, ReaderBuilder};
 use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use fipple_message::{Message, message};
 
-use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Take, too_wide};
+use crate::{COLUMNS_MAX, ROW_MAX_BYTES, Row, Take, too_wide, vcard};
 
 /// The later one wins if two fit equally well: commas also occur in names and prices.
 const SEPARATORS: [u8; 4] = [b',', b'|', b';', b'\t'];
@@ -17,6 +17,9 @@ const SAMPLED_ROWS: usize = 200;
 
 pub(crate) fn read(file: &[u8], take: Take<'_>) -> Result<(), Message> {
     let (text, encoding) = ascii_compatible(file)?;
+    if vcard::is_vcard(&text) {
+        return vcard::read(&text, take);
+    }
     let (separator, text) = separator_of(&text);
     let (mut records, mut record) = (reader(separator, text), ByteRecord::new());
     let (mut number, mut width) = (0, 0);

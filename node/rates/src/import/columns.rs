@@ -1,7 +1,7 @@
 //! Finds out what the columns of a list mean, by the words in their headings.
 
 use fipple_message::{Message, message};
-use fipple_sheet::{Row, plain};
+use fipple_sheet::{Questions, Row, letter, plain};
 
 use super::amounts::{currency_in, is_in_cents, words};
 
@@ -122,6 +122,9 @@ const WORDS: [(Meaning, &str); 28] = [
 /// North America has prices within a state, between states, and for callers from elsewhere.
 const JURISDICTIONS: [&str; 6] = ["inter", "intra", "indeterm", "jurisd", "ij", "default"];
 
+/// How the headings begin that Kazoo does not charge by: its own costs, and what selects a carrier.
+const UNUSED_BY_KAZOO: [&str; 5] = ["pvt", "internal", "carrier", "options", "flags"];
+
 impl Meaning {
     fn of(heading: &str) -> Self {
         if words(&heading.to_lowercase()).next_back() == Some("id")
@@ -149,11 +152,11 @@ pub(super) struct Column {
 }
 
 impl Column {
-    fn new(heading: &str, chosen: Option<&str>, price_column: Option<&str>) -> Self {
+    fn new(heading: &str, chosen: Option<&str>, is_price: Option<bool>) -> Self {
         let chosen = NAMES.iter().find(|(name, ..)| Some(*name) == chosen);
-        let guessed = || match (Meaning::of(heading), price_column) {
-            (_, Some(wanted)) if plain(wanted) == plain(heading) => Price,
-            (Price, Some(_)) => Unused,
+        let guessed = || match (Meaning::of(heading), is_price) {
+            (_, Some(true)) => Price,
+            (Price, Some(false)) => Unused,
             (meaning, _) => meaning,
         };
         let meaning = chosen.map_or_else(guessed, |(_, meaning, _)| *meaning);
@@ -175,8 +178,22 @@ pub(super) struct Columns(pub(super) Vec<Column>);
 
 impl Columns {
     pub(super) fn new(headings: &[String], chosen: &[Option<&str>], price: Option<&str>) -> Self {
-        let all = headings.iter().zip(chosen);
-        let mut columns = Self(all.map(|(it, chosen)| Column::new(it, *chosen, price)).collect());
+        // A heading goes before a letter.
+        let is_heading = headings.iter().any(|it| Some(plain(it)) == price.map(plain));
+        let is_price = |at: usize, wanted: &str| match is_heading {
+            true => plain(&headings[at]) == plain(wanted),
+            false => letter(at) == wanted,
+        };
+        let is_price = |at| price.map(|wanted| is_price(at, wanted));
+        let column = |at: usize| Column::new(&headings[at], chosen[at], is_price(at));
+        let mut columns = Self((0..headings.len()).map(column).collect());
+        let is_kazoos = columns.are_kazoos();
+        for (at, column) in columns.0.iter_mut().enumerate().filter(|_| is_kazoos) {
+            let is_unused = UNUSED_BY_KAZOO.iter().any(|it| plain(&column.heading).starts_with(it));
+            if is_unused && !column.is_chosen && is_price(at) != Some(true) {
+                column.meaning = Unused;
+            }
+        }
         // The user's choice replaces the guess.
         let chosen = columns.0.iter().filter(|it| it.is_chosen && it.meaning != Name);
         for meaning in Vec::from_iter(chosen.map(|it| it.meaning)) {
@@ -198,6 +215,12 @@ impl Columns {
         columns
     }
 
+    /// Kazoo requires these two.
+    pub(super) fn are_kazoos(&self) -> bool {
+        let has = |name| self.0.iter().any(|it| it.heading.eq_ignore_ascii_case(name));
+        has("prefix") && has("rate_cost")
+    }
+
     fn has_prefixes(&self) -> bool {
         [Prefix, CountryCode, AreaCode, Npa].into_iter().any(|one| self.has(one))
     }
@@ -213,17 +236,15 @@ impl Columns {
         (self.has_prefixes() || self.has(Country)) && self.has(Price)
     }
 
-    /// Refuses columns that seem to have the same.
-    pub(super) fn check(&self) -> Result<(), Message> {
+    /// Asks about columns that seem to have the same.
+    pub(super) fn check(&self, questions: &mut Questions) -> Result<(), Message> {
         let prices: Vec<_> = self.all(Price).map(|(_, it)| (plain(&it.heading), it)).collect();
         let is_regional = |heading: &str| JURISDICTIONS.iter().any(|one| heading.contains(one));
         if prices.len() > 1 && !prices.iter().all(|(name, it)| it.is_chosen || is_regional(name)) {
             let names = self.names(Price);
-            return Err(message!(
-                "the columns {0} all have prices: choose one with {1}",
-                names,
-                "--price"
-            ));
+            questions.raise(&names, || {
+                message!("the columns {0} all have prices: choose one with {1}", names, "--price")
+            });
         }
         if prices
             .iter()
@@ -233,15 +254,17 @@ impl Columns {
         }
         // Of these, a list may have several.
         let many = [Price, Name, Status, Comment, Callers, Unused, Unknown];
-        let mut single = self.0.iter().filter(|column| !many.contains(&column.meaning));
-        match single.find(|column| self.all(column.meaning).count() > 1) {
-            Some(column) => Err(message!(
-                "the columns {0} all mean \"{1}\": choose one with --column",
-                self.names(column.meaning),
-                Message::from(column.word())
-            )),
-            None => Ok(()),
+        let single = self.0.iter().filter(|column| !many.contains(&column.meaning));
+        for column in single.filter(|column| self.all(column.meaning).count() > 1) {
+            questions.raise(column.word(), || {
+                message!(
+                    "the columns {0} all mean \"{1}\": choose one with --column",
+                    self.names(column.meaning),
+                    Message::from(column.word())
+                )
+            });
         }
+        Ok(())
     }
 
     /// Changes a guess.

@@ -39,7 +39,7 @@ pub struct Options {
     pub dates: Option<DateOrder>,
     /// The minimum and increment of rows that name none.
     pub steps: Option<Steps>,
-    /// The heading of the column with the price of a minute.
+    /// The heading or letter of the column with the price of a minute.
     pub price_column: Option<String>,
     /// The currency, such as `EUR`. A file that names another one is refused.
     pub currency: Option<String>,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_message::{Message, message};
-use fipple_sheet::{Importer, Row, quoted};
+use fipple_sheet::{Importer, Omissions, Questions, Row, quoted};
 
 use super::amounts::{DOLLAR, Steps, currency_in, read_amount};
 use super::columns::{Columns, MEANINGS, Meaning};
@@ -22,6 +22,9 @@ const NAME_MAX: usize = 48;
 /// North America have 200,000 prefixes.
 const PRICES_MAX: usize = 250_000;
 
+/// What Kazoo charges by if a rate does not say.
+const KAZOO_STEPS: Steps = Steps { minimum_s: 60, increment_s: 60 };
+
 /// The rows that are left out, by the reason.
 #[derive(Default)]
 struct LeftOut {
@@ -38,7 +41,7 @@ pub(super) struct Reader<'a> {
     columns: Columns,
     /// Whether its prefixes repeat the country code from the column next to them.
     repeats_country: Option<bool>,
-    /// Until `finish`, their times are places in `dates`.
+    /// Until `end`, their times are places in `dates`.
     lines: Vec<Line>,
     places: BTreeMap<Price, u32>,
     dates: Dates,
@@ -47,6 +50,8 @@ pub(super) struct Reader<'a> {
     remarks: Remarks,
     statuses: Statuses,
     left_out: LeftOut,
+    omissions: Omissions,
+    questions: Questions,
     notes: Vec<Message>,
     takes_highest: bool,
 }
@@ -75,11 +80,20 @@ impl Importer<Message> for Reader<'_> {
         if !self.columns.are_complete() {
             return Ok(false);
         }
-        self.columns.check()?;
+        self.columns.check(&mut self.questions)?;
         self.sheets.push(sheet.to_owned());
         (self.repeats_country, self.mark) = (None, None);
         self.takes_highest |= self.columns.has(Meaning::Country);
         let mut notes = Vec::new();
+        if self.columns.are_kazoos() {
+            let Steps { minimum_s, increment_s } = self.given_steps().unwrap_or(KAZOO_STEPS);
+            notes.push(message!(
+                "The deck has Kazoo's format. A missing minimum is {0} s, and a missing increment \
+                 {1} s.",
+                minimum_s,
+                increment_s
+            ));
+        }
         if self.columns.all(Meaning::Price).count() > 1 {
             notes.push("Each row has several prices. The highest one applies.".into());
         }
@@ -98,7 +112,10 @@ impl Importer<Message> for Reader<'_> {
     }
 
     fn remark(&mut self, row: &Row) -> Result<(), Message> {
-        self.remarks.read(row, self.options.ignores_remarks)
+        self.remarks.read(row, self.options.ignores_remarks).or_else(|why| {
+            self.questions.raise(&why.value, || why.clone());
+            self.remarks.read(row, true)
+        })
     }
 
     fn take(&mut self, row: &Row) -> Result<(), Message> {
@@ -112,15 +129,21 @@ impl Importer<Message> for Reader<'_> {
             self.left_out.remarks += 1;
             return Ok(());
         }
+        if row.is_total() {
+            self.omissions.add("Rows with a total are left out", &row.number.to_string());
+            return Ok(());
+        }
         self.check_unread(row)?;
         let is_for_all =
-            |cell: &str| matches!(&*cell.to_lowercase(), "" | "*" | "all" | "any" | "row");
+            |cell: &str| matches!(&*cell.to_lowercase(), "" | "*" | "all" | "any" | "row" | "[]");
         if !self.columns.all(Meaning::Callers).all(|(at, _)| is_for_all(row.cell(at))) {
             self.left_out.for_some_callers += 1;
             return Ok(());
         }
         let direction = self.columns.cell(row, Meaning::Direction).to_lowercase();
-        if direction.starts_with("in") && !direction.contains("out") {
+        // Kazoo exports a JSON list.
+        if direction.trim_start_matches(['[', '"']).starts_with("in") && !direction.contains("out")
+        {
             self.left_out.inbound += 1;
             return Ok(());
         }
@@ -136,6 +159,19 @@ impl Importer<Message> for Reader<'_> {
             return Err(message!("a list can have {0} prefixes", DECK_ENTRIES_MAX));
         }
         Ok(())
+    }
+
+    fn questions(&mut self) -> Vec<Message> {
+        self.questions.take()
+    }
+
+    fn end(&mut self) -> Vec<Message> {
+        if self.lines.is_empty() {
+            return vec!["the list has no prices below its headings".into()];
+        }
+        let dated = self.dates.apply(&mut self.lines, &self.remarks, self.options);
+        let dated = dated.map(|notes| self.notes.extend(notes));
+        self.currency().err().into_iter().chain(dated.err()).collect()
     }
 }
 
@@ -154,13 +190,15 @@ impl<'a> Reader<'a> {
             remarks: Remarks::default(),
             statuses: Statuses::default(),
             left_out: LeftOut::default(),
+            omissions: Omissions::default(),
+            questions: Questions::default(),
             notes: Vec::new(),
             takes_highest: false,
         }
     }
 
-    /// Refuses a row with a value that is not read, and that could change a price.
-    fn check_unread(&self, row: &Row) -> Result<(), Message> {
+    /// Asks about each value that is not read, and that could change a price.
+    fn check_unread(&mut self, row: &Row) -> Result<(), Message> {
         if row.cells.iter().skip(self.columns.0.len()).any(|cell| !cell.is_empty()) {
             return Err("it has more cells than there are headings. Prices or names with a comma \
                         need quotation marks"
@@ -170,15 +208,18 @@ impl<'a> Reader<'a> {
             cell.contains(|c: char| ('1'..='9').contains(&c))
                 && cell.chars().filter(|c| c.is_alphabetic()).count() < 2
         };
-        match self.columns.all(Meaning::Unknown).find(|(at, _)| is_figure(row.cell(*at))) {
-            Some((at, column)) => Err(message!(
-                "the column {0} has {1}, which may change the price: say what it is with \
-                 --column, or read it as \"not used\"",
-                quoted(&column.heading),
-                quoted(row.cell(at))
-            )),
-            None => Ok(()),
+        let unknown = self.columns.all(Meaning::Unknown);
+        for (at, column) in unknown.filter(|(at, _)| is_figure(row.cell(*at))) {
+            self.questions.raise(&column.heading, || {
+                message!(
+                    "the column {0} has {1}, which may change the price: say what it is with \
+                     --column, or read it as \"not used\"",
+                    quoted(&column.heading),
+                    quoted(row.cell(at))
+                )
+            });
         }
+        Ok(())
     }
 
     fn prefixes(&mut self, row: &Row) -> Result<Vec<Prefix>, Message> {
@@ -220,8 +261,13 @@ impl<'a> Reader<'a> {
     }
 
     fn price(&mut self, row: &Row) -> Result<u32, Message> {
-        if let Some(state) = self.statuses.of(&self.columns, row)? {
-            return Ok(state);
+        match self.statuses.of(&self.columns, row) {
+            Ok(None) => {}
+            Ok(Some(state)) => return Ok(state),
+            Err(why) => {
+                self.questions.raise("status", || why);
+                return Ok(BLOCKED);
+            }
         }
         let currency = self.columns.cell(row, Meaning::Currency);
         if !currency.is_empty() {
@@ -230,8 +276,10 @@ impl<'a> Reader<'a> {
         }
         let per_minute = self.highest(row, Meaning::Price)?.ok_or("it has no price")?;
         let connection_fee = self.highest(row, Meaning::Fee)?.unwrap_or_default();
-        if connection_fee != Money::default() {
-            self.check_unit_of_fee()?;
+        if connection_fee != Money::default()
+            && let Err(why) = self.check_unit_of_fee()
+        {
+            self.questions.raise("unit", || why);
         }
         let Steps { minimum_s, increment_s } = self.steps(row)?;
         let free = self.columns.cell(row, Meaning::FreeSeconds);
@@ -289,15 +337,32 @@ impl<'a> Reader<'a> {
         Ok(highest)
     }
 
-    fn steps(&self, row: &Row) -> Result<Steps, Message> {
+    fn given_steps(&self) -> Option<Steps> {
+        self.options.steps.or(self.remarks.steps)
+    }
+
+    fn steps(&mut self, row: &Row) -> Result<Steps, Message> {
         let cell = |meaning| self.columns.cell(row, meaning);
-        let given = self.options.steps.or(self.remarks.steps);
+        let given = self.given_steps();
         match ([Meaning::Steps, Meaning::Minimum, Meaning::Increment].map(cell), given) {
             (["", "", ""], Some(steps)) => Ok(steps),
+            (["", minimum @ "", increment] | ["", minimum, increment @ ""], _)
+                if self.columns.are_kazoos() =>
+            {
+                let Steps { minimum_s, increment_s } = given.unwrap_or(KAZOO_STEPS);
+                let both = [(minimum, minimum_s), (increment, increment_s)];
+                let or = |(own, usual): (&str, u16)| match own {
+                    "" => usual.to_string(),
+                    own => own.to_owned(),
+                };
+                Steps::read(&both.map(or).join("/"))
+            }
             (["", "", ""], None) if self.columns.is_for_sms() => Steps::read("60/60"),
             (["", "", ""], None) => {
-                Err("it does not say how seconds are charged: give --steps, such as 60/60 or 1/1"
-                    .into())
+                let why = "it does not say how seconds are charged: give --steps, such as 60/60 \
+                           or 1/1";
+                self.questions.raise("--steps", || why.into());
+                Steps::read("60/60")
             }
             (["", "", both] | ["", both, ""], _) => Steps::read(both),
             (["", minimum, increment], _) => Steps::read(&format!("{minimum}/{increment}")),
@@ -319,11 +384,8 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn finish(mut self) -> Result<List, Message> {
-        if self.lines.is_empty() {
-            return Err("the list has no prices below its headings".into());
-        }
         let currency = self.currency()?;
-        self.notes.extend(self.dates.apply(&mut self.lines, &self.remarks, self.options)?);
+        self.notes.extend(self.omissions.notes());
         let LeftOut { remarks, for_some_callers, inbound } = self.left_out;
         self.notes.extend(
             (remarks > 0).then(|| message!("Rows with only a remark are left out: {0}.", remarks)),
