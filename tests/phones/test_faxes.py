@@ -83,6 +83,7 @@ def test_there_and_back(cluster, account, far, mail, has_t38):
     cluster.settle()
     check_page(cluster.ask("a", "GET", f"{path}/inbox/{fax['id']}/attachment"))
     [message] = wait_for("the email arrives", lambda: mail.emails, 90)
+    assert message["Subject"] == f"Fax from City Lab ({MACHINE})"
     [pdf] = [part for part in message.walk() if part.get_content_type() == "application/pdf"]
     check_page(pdf.get_payload(decode=True))
 
@@ -112,6 +113,7 @@ def account(cluster, far):
     account = Account(cluster, 1)
     account.add_carrier("telco", far.external, "--address", far.host)
     account.ask("PUT", f"phone_numbers/{account.number('fax')}", {})
+    account.ask("PUT", "contacts", {"name": "City Lab", "number": "+13125550100", "fax": MACHINE})
     account.add_flow(["fax"], "receive_fax", {"emails": ["desk@practice.example"]}, {})
     wait_for("the gateway is there", lambda: account.id in cluster.switch.ask("sofia status"))
     yield account

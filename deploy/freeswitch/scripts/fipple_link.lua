@@ -55,7 +55,10 @@ function Link.party_of(leg)
   if number then
     return number, Common.from_hex(name)
   end
-  return get(leg, "fipple_party_number"), get(leg, "fipple_party_name")
+  number, name = get(leg, "fipple_party_number"), get(leg, "fipple_party_name")
+  -- A withheld number is "anonymous" here, and so matches no contact.
+  local known, contact = get(leg, "fipple_party_contact"):match("^(%S+) (.+)")
+  return number, known == number and name ~= "Anonymous" and contact or name
 end
 
 -- Tells the switch behind a leg, if there is one, who it talks to.

@@ -58,6 +58,12 @@ return function(session)
     if is_own and extension ~= number and extension ~= "" and variable("fipple_device") ~= "" then
       replace("number", extension)
     end
+    -- The profile keeps the carrier's name, because trunks get it too. So a contact's name needs
+    -- fipple_party.lua after an attended transfer. The first bridge is spared its cost.
+    if variable("fipple_party_contact") ~= "" then
+      session:setVariable("execute_on_post_bridge_fipple_party",
+        "set execute_on_pre_bridge_fipple_party=lua fipple_party.lua bridged")
+    end
     return {}
   end
   local name = variable("caller_id_name")

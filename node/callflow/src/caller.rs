@@ -4,6 +4,7 @@ use fipple_model::Party;
 
 use crate::engine::Turn;
 use crate::number::NATIONAL_MIN;
+use crate::privacy::Privacy;
 use crate::text::{display_name, name, number};
 
 /// The name and number that the called party sees. Both are harmless for the switch.
@@ -26,7 +27,9 @@ impl Caller {
             let party = turn.calling_party();
             Self { name: name(&party.internal_name()), ..Self::of(party, "internal") }
         } else {
-            Self::default()
+            let is_shown = |_: &&str| Privacy::of_caller(turn) == Privacy::default();
+            let contact = turn.facts.contact_name.as_deref().filter(is_shown);
+            Self { name: name(contact.unwrap_or_default()), number: String::new() }
         };
         own.or(Self::as_called(turn)).rewritten(turn)
     }

@@ -17,7 +17,7 @@ pub(crate) fn name(text: &str) -> String {
 }
 
 /// A name for a SIP header. The switch would drop all up to the last `:` or `/`, and all after `@`.
-pub(crate) fn display_name(text: &str) -> String {
+pub fn display_name(text: &str) -> String {
     name(&text.replace(": ", " - ").replace([':', '/'], "-").replace('@', " at "))
 }
 

@@ -115,6 +115,8 @@ pub struct Facts {
     pub raw_caller_number: Option<String>,
     /// The caller's name.
     pub caller_name: String,
+    /// Their name in the account's contacts, even if they withhold the number.
+    pub contact_name: Option<String>,
     /// The device that makes the call, if one of the account does.
     pub device: Option<String>,
     /// The device that has transferred the caller to the number that he has come to last, if one
@@ -158,7 +160,7 @@ impl Facts {
     }
 
     /// The caller's number for applications, which get the carrier's format.
-    pub(crate) fn caller_as_received(&self) -> &str {
+    pub fn caller_as_received(&self) -> &str {
         self.raw_caller_number.as_ref().unwrap_or(&self.caller_number)
     }
 }

@@ -284,7 +284,7 @@ impl Provisioning {
             clock: Clock::of(party.timezone().unwrap_or_default(), self.host.clock.unix_ms()),
             keys: keys(account, extensions, fields),
             pickup: office.pickup.clone(),
-            book: office.book.clone(),
+            book: office.book_for(brand),
             lines: lines.filter_map(|line| Line::parse(line, Some(brand))).collect(),
         }))
     }

@@ -1,16 +1,17 @@
-//! What the files of an account's phones need from all of its devices and callflows.
+//! What the files of an account's phones need from all of its devices, callflows and contacts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
 use fipple_model::{Callflow, Fields};
 use fipple_store::documents::{Documents, TYPE_INDEX};
 
 use super::mac_address;
-use crate::desk_phones::{Extensions, extension_of};
+use crate::contacts::{self, SMALLEST_DIRECTORY};
+use crate::desk_phones::{Brand, Extensions, extension_of};
 
-/// The most names in a telephone book. The smallest phones hold so many.
-const BOOK_MAX: usize = 500;
+/// The most entries in a directory: those of Yealink's remote phone book.
+const BOOK_MAX: usize = 5_000;
 
 /// How many devices to read at once.
 const PAGE: usize = 100;
@@ -20,7 +21,8 @@ pub(super) struct Office {
     pub(super) devices: BTreeMap<String, String>,
     pub(super) extensions: Extensions,
     pub(super) pickup: String,
-    pub(super) book: Vec<(String, String)>,
+    /// Extensions come first, so that a full directory lacks only contacts.
+    book: Vec<(String, String)>,
 }
 
 impl Office {
@@ -39,7 +41,25 @@ impl Office {
         let callflows = documents.find_all(database, TYPE_INDEX, "callflow").await?;
         let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
         let extensions = Extensions::read(documents, database).await?;
-        Ok(Self { devices, extensions, pickup: pickup(&callflows), book: book(&callflows) })
+        let mut book = book(&callflows);
+        book.extend(contacts::directory(documents, database).await?);
+        book.truncate(BOOK_MAX);
+        book.shrink_to_fit();
+        Ok(Self { devices, extensions, pickup: pickup(&callflows), book })
+    }
+
+    /// As much of the directory as a brand's phones hold.
+    pub(super) fn book_for(&self, brand: Brand) -> Vec<(String, String)> {
+        let most = match brand {
+            Brand::Polycom => SMALLEST_DIRECTORY,
+            Brand::Grandstream | Brand::Snom => 1_000,
+            Brand::Yealink => BOOK_MAX,
+        };
+        // Polycom identifies an entry by its number.
+        let mut seen = BTreeSet::new();
+        let all =
+            self.book.iter().filter(|it| brand != Brand::Polycom || seen.insert(it.1.as_str()));
+        all.take(most).cloned().collect()
     }
 }
 
@@ -59,6 +79,5 @@ fn book(callflows: &[Fields]) -> Vec<(String, String)> {
     };
     let mut book: Vec<_> = callflows.iter().map(Callflow).filter_map(entry).collect();
     book.sort_unstable();
-    book.truncate(BOOK_MAX);
     book
 }

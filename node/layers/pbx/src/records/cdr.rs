@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::record::{Record, source};
 use super::{charges, damaged, facts, media};
 use crate::carriers::{DID_VARIABLE, caller_forms};
+use crate::contacts;
 
 /// How far the switch's clock may be ahead, in milliseconds. Beyond that it is wrong, and its
 /// records would stay at the top of every list.
@@ -106,6 +107,10 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         source: (*source).to_owned(),
         ..Record::default()
     };
+    if let Some(name) = contacts::name_in(variables, record.party().1) {
+        let Record { caller_id_name, callee_id_name, .. } = &mut record;
+        name.clone_into(if is_outbound { callee_id_name } else { caller_id_name });
+    }
     record.ack_timeout = record.answered_at_ms.is_some() && is_ack_timeout(variables);
     if record.ack_timeout {
         record.hung_up_by = "system".to_owned();

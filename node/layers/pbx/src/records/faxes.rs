@@ -1,6 +1,6 @@
 //! The faxes that callers have sent. Like a voicemail message, each is named by its leg's record.
 
-use fipple_callflow::{FAX, GREGORIAN_1970_S};
+use fipple_callflow::{FAX, GREGORIAN_1970_S, Privacy};
 use fipple_crdt::{Edit, Write};
 use fipple_model::SwitchCdr;
 use fipple_store::documents::{NOTIFY_INDEX, UNCOLLECTED_INDEX, database_of};
@@ -15,14 +15,17 @@ pub(super) fn read(cdr: &Value, record: &Record) -> Option<Write> {
     let (path, owner) = (words.next()?, words.next()?);
     let pages = Some(variables.fax_pages()).filter(|it| *it > 0)?;
     let is_whole = variables.is_fax_complete();
+    let privacy = Privacy::of_channel(|name| Some(variables.named(name)));
+    let (name, number) =
+        privacy.shown(record.caller_id_name.clone(), record.caller_id_number.clone());
     let mut fields = json!({
         "pvt_type": "fax",
         "direction": "inbound",
         "status": if is_whole { "completed" } else { "failed" },
         "error": if is_whole { "" } else { variables.fax_result() },
         "pages": pages,
-        "from_number": record.caller_id_number,
-        "from_name": record.caller_id_name,
+        "from_number": number,
+        "from_name": name,
         "to_number": record.destination_number,
         "timestamp": record.ended_at_ms / 1_000 + GREGORIAN_1970_S,
         "emails": words.collect::<Vec<_>>(),

@@ -64,6 +64,7 @@ use voices::Voices;
 use crate::accounts::Rejection;
 use crate::ancestors::Chains;
 use crate::carriers::{Carriers, caller_forms};
+use crate::contacts::{self, CallerNames};
 use crate::emergency_callback::EmergencyCaller;
 use crate::events::Events;
 use crate::media::Sounds;
@@ -97,6 +98,7 @@ pub struct Router {
     /// With the country or time zone by which the numbers were read.
     routings: PerAccount<(String, Arc<Routing>)>,
     emergency_callers: PerAccount<Arc<[EmergencyCaller]>>,
+    caller_names: CallerNames,
     starts: Starts,
     /// The folder for recordings on each switch, and the run of the switch that has named it.
     folders: Mutex<BTreeMap<String, (u64, String)>>,
@@ -130,6 +132,7 @@ impl Router {
             programs,
             routings: PerAccount::new(programs::ROUTINGS_KEPT),
             emergency_callers: PerAccount::new(programs::ROUTINGS_KEPT),
+            caller_names: CallerNames::default(),
             starts,
             folders,
             voices,
@@ -278,6 +281,7 @@ impl Router {
                     let first = (application, next);
                     let planned = plan(&program, &first, &facts);
                     let mut steps = vec![for_switch(call, &program, first, result)];
+                    variables.extend(contacts::variable(&facts));
                     steps[0].extras.variables.splice(..0, variables);
                     // A call can begin in the middle of a callflow: see `Place::step`.
                     if call.channel.done == 0
@@ -363,6 +367,13 @@ impl Router {
                 Some(e164) => (e164.to_owned(), Some(number)),
                 None => (number, None),
             };
+        let contact_name = match call.origin.device.as_str() {
+            "" => {
+                Box::pin(self.caller_names.of(&self.documents, &program.account, &caller_number))
+                    .await
+            }
+            _ => None,
+        };
         let interruption = Interruption::of_channel(&all);
         all.retain(|_, _| uses_variables);
         let variables = all
@@ -378,6 +389,7 @@ impl Router {
             caller_number,
             raw_caller_number,
             caller_name,
+            contact_name,
             device: Some(call.origin.device.clone()).filter(|device| !device.is_empty()),
             actor: Some(call.origin.actor.clone()).filter(|device| !device.is_empty()),
             is_answered: channel.answered_at_ms.is_some() || channel.state == "active",

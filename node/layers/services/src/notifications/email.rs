@@ -8,7 +8,7 @@ use fipple_pbx::media::{SoundId, Sounds, seconds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use lettre::message::Mailbox;
 
-use super::letter::{File, Letter, language_of};
+use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::Letters;
 use crate::outbox::Outbox;
 
@@ -88,12 +88,7 @@ impl Words<'_> {
     /// Replaces the words in braces.
     fn fill(&self, template: &str, length_s: usize) -> String {
         let (name, number) = (self.message.caller_name(), self.message.caller_number());
-        let caller = match (name, number) {
-            ("", "") => self.language.email("somebody"),
-            ("", one) | (one, "") => one.to_owned(),
-            (name, number) if name == number => number.to_owned(),
-            (name, number) => format!("{name} ({number})"),
-        };
+        let caller = caller_in(self.language, name, number);
         let zone = self.mailbox.timezone(self.account.timezone());
         fill(template, |word| match word {
             "caller" => Some(caller.clone()),

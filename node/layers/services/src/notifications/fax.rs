@@ -7,7 +7,7 @@ use fipple_model::{Account, Audio, Fax, FaxStatus, User};
 use fipple_pbx::media::{SoundId, Sounds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 
-use super::letter::{File, Letter, language_of};
+use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::Letters;
 use crate::outbox::Outbox;
 
@@ -15,8 +15,9 @@ use crate::outbox::Outbox;
 fn words(fax: Fax<'_>, language: &Language, timezone: &str) -> [String; 2] {
     let pages = language.counted("pages", fax.pages());
     let time = language.written_time(fax.timestamp(), timezone);
+    let from = caller_in(language, fax.from_name(), fax.from_number());
     let values = [
-        ("from", fax.from_number()),
+        ("from", from.as_str()),
         ("to", fax.to_number()),
         ("pages", &pages),
         ("time", &time),

@@ -28,6 +28,16 @@ pub(super) struct File {
     pub(super) bytes: Vec<u8>,
 }
 
+/// A caller, as an email names them.
+pub(super) fn caller_in(language: &Language, name: &str, number: &str) -> String {
+    match (name, number) {
+        ("", "") => language.email("somebody"),
+        ("", one) | (one, "") => one.to_owned(),
+        (name, number) if name == number => number.to_owned(),
+        (name, number) => format!("{name} ({number})"),
+    }
+}
+
 impl Letter {
     /// One with only text.
     pub(super) fn plain(to: &str, subject: &str, text: &str) -> Result<Self, Problem> {
