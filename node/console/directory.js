@@ -14,10 +14,14 @@ const byName = (all) => all.toSorted((one, other) => compare(one.name, other.nam
 
 const sortedColleagues = oncePerAnswer(({ extensions }) => byName(extensions));
 
+/** The numbers that people call. @param {Doc} contact @returns {string[]} */
+export const numbersOf = ({ number, mobile, other_numbers }) =>
+  [...new Set([number, mobile, other_numbers].flat())].filter((it) => it && typeof it === "string");
+
 const contactNumbers = oncePerAnswer((/** @type {Doc[]} */ all) =>
   byName(
-    all.flatMap(({ id, name, company, number, mobile }) =>
-      [...new Set([number, mobile].filter(Boolean))].map((extension) => ({
+    all.flatMap(({ id, name, company, ...contact }) =>
+      numbersOf(contact).map((extension) => ({
         id: `${id} ${extension}`,
         name: company ? `${name} (${company})` : name,
         extension,

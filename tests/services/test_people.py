@@ -1,6 +1,7 @@
 """Exports of other systems, with their headings and made-up rows."""
 
 import json
+import re
 
 import pytest
 
@@ -12,6 +13,8 @@ EXPORTS = {
     "201,,Wheel-77,Ada Lovelace,office.example,true\n202,,Wheel-78,Gone,office.example,false\n",
     "3CX": "Number,FirstName,LastName,EmailAddress,MobileNumber,AuthID,AuthPassword,VMEnable\n"
     "201,Ada,Lovelace,ada@office.example,+14155550123,k3Jd9a,Wheel-77,1\n",
+    "Wazo": "firstname,lastname,username,password,exten,line_protocol,sip_username,sip_secret\n"
+    "Ada,Lovelace,ada,Portal-pass-1,201,sip,201,Wheel-77\n",
 }
 
 
@@ -65,3 +68,24 @@ def test_a_value_that_cannot_be_used_costs_nobody_their_phone(office, tmp_path):
     for note in ["first email address is used: 1 (rows 3)", "replaced: 1 (rows 3)", "(rows 4)"]:
         assert note in preview
     assert "Added 3 of 3" in imported(office, tmp_path, text, "--yes").stdout
+
+
+def extensions(office):
+    return {one["first_name"]: one["extension"] for one in office.ask("GET", "people")}
+
+
+def test_doubt_about_extensions_stops_the_import_with_all_questions(office, tmp_path):
+    text = "Name,Desk,Room,Email,Mail\nAda,1201.0,14,a@a.example,b@a.example\nBen,1202,15,,\n```\n"
+    refusal = imported(office, tmp_path, text, "--yes").stderr
+    for question in ['"Desk" may have', '"Room" may have', "two columns mean email"]:
+        assert question in refusal
+    assert not extensions(office)
+    imported(office, tmp_path, text, "--yes", "--column=Desk=extension", "--column=Mail=email")
+    assert extensions(office) == {"Ada": "1201", "Ben": "1202"}
+
+
+def test_people_get_the_previews_extensions_even_if_a_row_fails(office, tmp_path):
+    text = "Name,Ext,MAC\nAda,,wrong\nBen,,\nCy,102,\n"
+    shown = imported(office, tmp_path, text, "--yes").stdout
+    assert re.search(r"Ada +101 \(new\)\nBen +103 \(new\)\nCy +102\n", shown), shown
+    assert extensions(office) == {"Ben": "103", "Cy": "102"}

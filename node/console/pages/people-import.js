@@ -1,30 +1,17 @@
 // Adds the people in a spreadsheet.
 import { ask } from "../api.js";
 import { pathOf, reread } from "../documents.js";
-import { Field, Form, Refused, useAction } from "../parts/form.js";
+import { Refused, useAction } from "../parts/form.js";
 import { Panel } from "../parts/layers.js";
-import {
-  IMPORT_S,
-  Layout,
-  NO_CHOICES,
-  SPREADSHEETS,
-  queryOf,
-  withLabels,
-} from "../parts/layout.js";
-import { below } from "../session.js";
+import { SPREADSHEETS } from "../parts/layout.js";
+import { ListImport } from "../parts/list-import.js";
+import { Table } from "../parts/table.js";
 import { useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t, told } from "../words.js";
 
 const EXAMPLE = `Name,Extension,Email,Number,MAC address
 Ada Lindqvist,101,ada@example.com,+44 20 7946 0101,80:5e:c0:12:34:56`;
-
-/** @param {File} file @param {Doc} choices @param {boolean} isPreview */
-function send(file, choices, isPreview) {
-  const query = new URLSearchParams({ ...queryOf(choices), preview: `${isPreview}` });
-  const body = new Blob([file], { type: "application/octet-stream" });
-  return ask("POST", below(`people/raw?${query}`), body, IMPORT_S);
-}
 
 export function PeopleImport() {
   const [id, setId] = useState();
@@ -37,37 +24,23 @@ export function PeopleImport() {
 
 /** @param {{ started: (task: string) => void }} properties */
 function Choice({ started }) {
-  const [[read, setRead], { run, refusal, isBusy }] = [useState(), useAction()];
-  /** @param {File} file @param {Doc} choices */
-  const show = async (file, choices) =>
-    setRead({ file, choices, ...(await send(file, choices, true)) });
-  const start = async () => started((await send(read.file, read.choices, false)).task_id);
-  const problem = read?.layout.problem;
   return html`
-    <p>${t`Choose a CSV or XLSX file, or an export of FreePBX, FusionPBX, 3CX or Microsoft 365.
-      Only the name is needed. Everybody gets an extension, a phone and a mailbox.`}</p>
-    <pre>${EXAMPLE}</pre>
-    <div onInput=${() => setRead(undefined)}>
-      <${Form} submit=${(/** @type {Doc} */ { csv }) => show(csv, NO_CHOICES)} done=""
-        button=${t`Show how it is read`}>
-        <${Field} name="csv" type="file" accept=${SPREADSHEETS} label=${t`File`} required />
-      </${Form}>
-    </div>
-    ${
-      read &&
-      html`
-      ${problem && html`<p class="refused" role="alert">${withLabels(problem)}</p>`}
-      ${!problem && html`<p role="status"><strong>${t`People: ${read.people}`}</strong></p>`}
-      ${read.notes.map((/** @type {string} */ note) => html`<p>${told(note)}</p>`)}
-      <${Layout} layout=${read.layout} choices=${read.choices}
-        choose=${(/** @type {Doc} */ choices) => run(() => show(read.file, choices))} />
-      <${Refused} refusal=${refusal} />
-      <div class="buttons">
-        <button class="main" disabled=${Boolean(problem || isBusy)} onClick=${() => run(start)}>
-          ${t`Import`}
-        </button>
-      </div>`
-    }`;
+    <${ListImport} collection="people" accept=${SPREADSHEETS} Preview=${Preview}
+      done=${(/** @type {Doc} */ { task_id }) => started(task_id)}>
+      <p>${t`Choose a CSV or XLSX file, or an export of FreePBX, FusionPBX, 3CX, Wazo or Microsoft
+        365. Only the name is needed. Everybody gets an extension, a phone and a mailbox.`}</p>
+      <pre>${EXAMPLE}</pre>
+    </${ListImport}>`;
+}
+
+/** @param {Doc} found */
+function Preview({ people, extensions = [] }) {
+  /** @param {Doc} one */
+  const row = (one) => [one.name, one.is_assigned ? t`${one.extension} (new)` : one.extension];
+  return html`
+    <p role="status"><strong>${t`People: ${people}`}</strong></p>
+    <${Table} label=${t`People`} headings=${[t`Name`, t`Extension`]}
+      rows=${extensions.map(row)} />`;
 }
 
 /** @param {{ path: string }} properties */

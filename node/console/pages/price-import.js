@@ -86,7 +86,7 @@ export function PriceImport({ deck, saved }) {
     ${
       read &&
       html`
-      ${problem && html`<p class="refused" role="alert">${withLabels(problem, labels())}</p>`}
+      ${problem && html`<div class="refused" role="alert">${withLabels(problem, labels())}</div>`}
       ${!problem && html`<${Preview} ...${read.found} isReplacing=${!deck && read.found.id} />`}
       <${Layout} layout=${read.found.layout} choices=${read.choices}
         choose=${(/** @type {Doc} */ choices) => run(() => show(read.values, choices))} />

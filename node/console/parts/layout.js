@@ -8,6 +8,8 @@ export const IMPORT_S = 180;
 
 export const SPREADSHEETS = ".csv,.txt,.tsv,.psv,.xlsx";
 
+const UNUSED = "not used";
+
 /** @typedef {{ sheets: string[], columns: Record<string, string> }} Choices */
 
 /** @type {Choices} */
@@ -20,17 +22,19 @@ export const queryOf = ({ sheets, columns }) => ({
 });
 
 /**
- * The node names the flags of the command line. `labels` has the fields for them.
+ * A paragraph for each question. They name the command's flags, for which `labels` has the fields.
  * @param {string} problem @param {Record<string, string>} labels
  */
 export function withLabels(problem, labels = {}) {
   /** @type {Record<string, string>} */
   const all = { column: t`Read as`, sheet: t`Read this sheet`, ...labels };
-  return stated(problem).replace(/--([\w-]+)/g, (flag, name) => t`“${all[name] ?? flag}”`);
+  const labeled = (/** @type {string} */ line) =>
+    stated(line).replace(/--([\w-]+)/g, (flag, name) => t`“${all[name] ?? flag}”`);
+  return problem.split("\n").map((line) => html`<p>${labeled(line)}</p>`);
 }
 
 /** @param {{ layout: Doc, choices: Choices, choose: (choices: Choices) => void }} properties */
-export function Layout({ layout: { sheets, meanings }, choices, choose }) {
+export function Layout({ layout: { sheets, meanings, problem }, choices, choose }) {
   const isRead = (/** @type {Doc} */ { name, state }) =>
     choices.sheets.length > 0 ? choices.sheets.includes(name) : state === "read";
   const toggle = (/** @type {Doc} */ sheet) => {
@@ -52,7 +56,15 @@ export function Layout({ layout: { sheets, meanings }, choices, choose }) {
       html`<select aria-label=${label} onChange=${changed}>${meanings.map(option)}</select>`,
     ];
   };
-  return sheets.map(
+  // A select cannot confirm what it already shows.
+  const confirm = () => {
+    const columns = { ...choices.columns };
+    for (const sheet of sheets.filter(isRead))
+      for (const { letter, meaning, example } of sheet.columns)
+        if (meaning === UNUSED && example) columns[`${sheet.name}!${letter}`] = UNUSED;
+    choose({ ...choices, columns });
+  };
+  const sections = sheets.map(
     (/** @type {Doc} */ sheet) => html`
     <section key=${sheet.name}>
       ${
@@ -72,4 +84,8 @@ export function Layout({ layout: { sheets, meanings }, choices, choose }) {
       }
     </section>`,
   );
+  const button = html`<button onClick=${confirm}>${t`Ignore the unused columns`}</button>`;
+  return html`
+    ${sections}
+    ${problem?.includes(`"${UNUSED}"`) && html`<div class="buttons">${button}</div>`}`;
 }

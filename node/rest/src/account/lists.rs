@@ -10,7 +10,7 @@ pub struct ImportLayout {
     pub sheets: Vec<ImportSheet>,
     /// What a column can be.
     pub meanings: Vec<String>,
-    /// Why the file is refused. Only a preview has it.
+    /// Why the file is refused, with a line for each question. Only a preview has it.
     pub problem: Option<String>,
 }
 
@@ -50,8 +50,53 @@ pub struct PeopleImport {
     pub task_id: Option<String>,
     /// How many people it has.
     pub people: usize,
+    /// The extension that each of them gets.
+    #[serde(default)]
+    pub extensions: Vec<ImportedExtension>,
     /// What the import has decided by itself, or has left out.
     pub notes: Vec<String>,
     /// Its sheets and columns.
     pub layout: ImportLayout,
+}
+
+/// A person in an imported list.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ImportedExtension {
+    /// Their full name.
+    pub name: String,
+    /// Their extension.
+    pub extension: String,
+    /// Whether the import has chosen it, because the file has none.
+    pub is_assigned: bool,
+}
+
+/// How a list of contacts was read, and what it changes.
+#[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ContactsImport {
+    /// How many contacts it has.
+    pub contacts: usize,
+    /// How many of them are new.
+    pub new: usize,
+    /// How many exist, and get a further number or a company.
+    pub updated: usize,
+    /// The first ten.
+    pub samples: Vec<ContactSample>,
+    /// What the import has left out.
+    pub notes: Vec<String>,
+    /// Its sheets and columns.
+    pub layout: ImportLayout,
+}
+
+/// A contact in an imported list.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct ContactSample {
+    /// That of a person or a company.
+    pub name: String,
+    /// Where the person works.
+    pub company: String,
+    /// As the file spells them.
+    pub numbers: Vec<String>,
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use fipple_model::{Document, Task, TaskStatus};
-use fipple_rest::account::PeopleImport;
+use fipple_rest::account::{ImportedExtension, PeopleImport};
 use fipple_rest::read;
 use serde_json::json;
 use tokio::time::sleep;
@@ -14,7 +14,7 @@ use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::lookup::find_account;
 use crate::cli::output::{agrees, print, print_json};
-use crate::cli::table::cell;
+use crate::cli::table::{Table, cell};
 
 /// How often the task is asked how far it is.
 const POLL: Duration = Duration::from_millis(250);
@@ -38,11 +38,12 @@ pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Resu
     let path = format!("{account}/people/raw?{}", wanted.spreadsheet.query()?);
     let file = wanted.spreadsheet.read()?;
     let answer = client.upload(&format!("{path}&preview=true"), file.clone()).await?;
-    let PeopleImport { people, notes, layout, .. } = read(&answer)?;
+    let PeopleImport { people, extensions, notes, layout, .. } = read(&answer)?;
     check(&layout, json)?;
     if !json {
         let notes: String = notes.iter().map(|note| cell(note) + "\n").collect();
-        print(&format!("{}\n\n{notes}People in the list: {people}.", described(&layout)))?;
+        let (columns, extensions) = (described(&layout), listed(&extensions));
+        print(&format!("{columns}\n\n{extensions}\n\n{notes}People in the list: {people}."))?;
     } else if wanted.dry_run {
         print_json(&answer)?;
     }
@@ -65,6 +66,14 @@ pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Resu
         true => Err(Error::Incomplete("not everybody in the list was added".to_owned())),
         false => Ok(()),
     }
+}
+
+fn listed(extensions: &[ImportedExtension]) -> String {
+    let mut table = Table::new(["NAME", "EXTENSION"]);
+    for ImportedExtension { name, extension, is_assigned } in extensions {
+        table.row([cell(name), cell(extension) + if *is_assigned { " (new)" } else { "" }]);
+    }
+    table.render().trim_end().to_owned()
 }
 
 /// Waits until the task has ended or stopped. Returns how many people it has added.

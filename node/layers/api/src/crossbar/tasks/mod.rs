@@ -4,6 +4,7 @@
 //! again, at any node: it continues where it was.
 
 mod columns;
+mod contacts;
 mod failures;
 mod people;
 mod run;
@@ -15,7 +16,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use csv::Writer;
-use fipple_base::message::Message;
+use fipple_base::message::{Coded, Message};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, Fields, Task, TaskStatus};
 use fipple_pbx::accounts::checker::discarded;
@@ -51,6 +52,8 @@ const DELETE: &str = "delete";
 
 /// The category that creates people, each with a phone, a mailbox and an extension.
 const PEOPLE: &str = "people";
+
+const CONTACTS: &str = "contacts";
 
 fn too_long() -> String {
     format!("has more than {ROWS_MAX} lines: split the file")
@@ -92,6 +95,7 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(Method::DELETE, &one, AccountAdmin, remove, "Delete a task")
             .returns(Data("tasks")),
         people::route(),
+        contacts::route(),
         failures::route(),
         file_route("input", "Get the CSV file of a task"),
         file_route("output", "Get what became of each line of a task"),
@@ -208,23 +212,44 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
     let category = category.unwrap_or_default();
     if category == PEOPLE && action == Some(CREATE) {
         let file = sent(&request, fipple_sheet::FILE_MAX_BYTES).await?;
-        let (shown, input) = people::read(&request, file).await?;
-        let mut task = create(&request, (PEOPLE, CREATE), input?).await?;
-        task["import"] = json!(shown.value);
-        return Ok(Success::coded(shown.map(|_| task))?
-            .status(StatusCode::CREATED)
-            .into_response());
+        let (shown, entries) = people::read(&request, file).await?;
+        let input = people::input(&entries?)?;
+        return add_import(&request, PEOPLE, input, shown.map(|it| json!(it))).await;
     }
     let unknown = || Rejection::Unknown(format!("task category {category:?}: see GET /v2/tasks"));
     let kind = kinds().find(|kind| kind.collection == category).ok_or_else(unknown)?;
     let action = action.filter(|action| [CREATE, DELETE].contains(action));
     let action = action.ok_or_else(|| invalid("action", "must be create or delete"))?;
-    let file = sent(&request, INPUT_MAX_BYTES).await?;
+    let adds_contacts = (category, action) == (CONTACTS, CREATE);
+    let max_bytes = if adds_contacts { fipple_sheet::FILE_MAX_BYTES } else { INPUT_MAX_BYTES };
+    let file = sent(&request, max_bytes).await?;
+    // A file that names the fields can set any of them, such as `flags`.
+    let names_fields = || {
+        file.len() <= INPUT_MAX_BYTES
+            && request.parameter("columns").is_none()
+            && read(&file, kind, action).is_ok_and(|it| it.0.iter().any(|name| name == "number"))
+    };
+    if adds_contacts && !names_fields() {
+        let (shown, input) = contacts::input(&request, file).await?;
+        return add_import(&request, CONTACTS, input, shown.map(|it| json!(it))).await;
+    }
     let (fields, rows) = read(&file, kind, action)?;
     judge(&request, (kind, action), &fields, &rows).await?;
     let input = Input { rows: rows.len(), file, has_secrets: false };
     let task = create(&request, (category, action), input).await?;
     Ok(Success::ok(&task)?.status(StatusCode::CREATED).into_response())
+}
+
+/// Adds the task for a file that an importer has read, and says how it was read.
+async fn add_import(
+    request: &AccountRequest,
+    category: &str,
+    input: Input,
+    Coded { value: shown, codes }: Coded<Value>,
+) -> Result<Response, Failure> {
+    let mut task = create(request, (category, CREATE), input).await?;
+    task["import"] = shown;
+    Ok(Success::coded(Coded { value: task, codes })?.status(StatusCode::CREATED).into_response())
 }
 
 /// Warns of the faults in a file's rows, before anybody starts its task.

@@ -1,14 +1,16 @@
 //! The task that adds the people in a spreadsheet.
 
+use std::collections::BTreeSet;
+
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_base::message::{Coded, Message};
-use fipple_model::Document;
+use fipple_model::{Document, full_name};
 use fipple_pbx::accounts::people::Roster;
 use fipple_pbx::accounts::people::list::{Entry, List, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
-use fipple_rest::account::PeopleImport;
+use fipple_rest::account::{ImportedExtension, PeopleImport};
 use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
 
 use super::failures::reason;
@@ -36,9 +38,15 @@ pub(super) fn columns() -> Vec<String> {
 }
 
 async fn import(request: AccountRequest) -> Result<Response, Failure> {
-    let (mut shown, input) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
+    let (mut shown, entries) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
     if !request.is_on("preview")? {
-        let task = create(&request, (PEOPLE, CREATE), input?).await?;
+        // Otherwise a row that fails would shift the extensions of those below it.
+        let mut entries = entries?;
+        for (entry, own) in entries.iter_mut().zip(&shown.extensions).filter(|it| it.1.is_assigned)
+        {
+            entry.insert("extension", own.extension.clone());
+        }
+        let task = create(&request, (PEOPLE, CREATE), input(&entries)?).await?;
         let id = Document::of(&task).id();
         begin(&request, id).await?;
         shown.value.task_id = Some(id.to_owned());
@@ -46,29 +54,65 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::coded(shown)?.into_response())
 }
 
-/// How a file is read, and what a task keeps of it: only the columns that are used.
+/// How a file is read, and its people.
 pub(super) async fn read(
     request: &AccountRequest,
     file: Vec<u8>,
-) -> Result<(Coded<PeopleImport>, Result<Input, Failure>), Failure> {
+) -> Result<(Coded<PeopleImport>, Result<Vec<Entry>, Failure>), Failure> {
     let choices = choices(request)?;
     let read = move |layout: &mut Layout| {
         let list = List::read(&file, &choices, layout)?;
-        Ok((written(&list.entries)?, list))
+        written(&list.entries).map(|_| list)
     };
     let (layout, read) = request.state.rates.read_in_turn(request.account(), read).await?;
     let Coded { value: layout, mut codes } =
         spreadsheets::shown(layout, &MEANINGS, read.as_ref().err().cloned());
     let shown = PeopleImport { layout, ..PeopleImport::default() };
     Ok(match read {
-        Ok((file, List { entries, notes })) => {
-            let input = Input { file, rows: entries.len(), has_secrets: true };
+        Ok(List { entries, mut notes }) => {
+            let extensions = extensions(request, &entries).await?;
+            let count = extensions.iter().filter(|it| it.is_assigned).count();
+            notes.extend((count > 0).then(|| {
+                message!("People who get a new extension, because the file has none: {0}.", count)
+            }));
             let notes = notes.into_iter().map(|note| note.into_part(&mut codes)).collect();
-            let value = PeopleImport { people: entries.len(), notes, ..shown };
-            (Coded { value, codes }, Ok(input))
+            let value = PeopleImport { people: entries.len(), extensions, notes, ..shown };
+            (Coded { value, codes }, Ok(entries))
         }
         Err(why) => (Coded { value: shown, codes }, Err(invalid("csv", why))),
     })
+}
+
+/// What nobody gets without asking for it.
+fn reserved(entries: &[Entry]) -> BTreeSet<String> {
+    let of = |meaning| entries.iter().filter_map(move |entry| entry.get(meaning).cloned());
+    of("extension").chain(of("extension alias")).collect()
+}
+
+async fn extensions(
+    request: &AccountRequest,
+    entries: &[Entry],
+) -> Result<Vec<ImportedExtension>, Failure> {
+    let (accounts, account) = (&request.state.accounts, request.account());
+    let roster = accounts.roster(account, reserved(entries)).await?;
+    let country = accounts.country(account).await?;
+    let mut free = roster.free_extensions(&country);
+    let person = |entry: &Entry| {
+        let text = |meaning: &str| entry.get(meaning).map_or("", String::as_str);
+        let own = entry.get("extension alias").or(entry.get("extension"));
+        ImportedExtension {
+            name: full_name(text("first name"), text("last name")),
+            extension: own.cloned().or_else(|| free.next()).unwrap_or_default(),
+            is_assigned: own.is_none(),
+        }
+    };
+    Ok(entries.iter().map(person).collect())
+}
+
+/// What a task keeps of a file: only the columns that are used.
+pub(super) fn input(entries: &[Entry]) -> Result<Input, Failure> {
+    let file = written(entries).map_err(|why| invalid("csv", why))?;
+    Ok(Input { file, rows: entries.len(), has_secrets: true })
 }
 
 fn written(entries: &[Entry]) -> Result<Vec<u8>, Message> {
@@ -103,9 +147,7 @@ impl People {
             Choices { columns: own.map(|it| (it.into(), it.into())).collect(), sheets: Vec::new() };
         let list = List::read(input, &choices, &mut Layout::default());
         let entries = list.map_err(|why| invalid("csv", why))?.entries;
-        let of = |meaning| entries.iter().filter_map(move |entry| entry.get(meaning).cloned());
-        let reserved = of("extension").chain(of("extension alias")).collect();
-        let roster = run.state.accounts.roster(&run.account, reserved).await?;
+        let roster = run.state.accounts.roster(&run.account, reserved(&entries)).await?;
         Ok(Self { entries, roster })
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use fipple_base::message::Message;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Document, Fields, Task, TaskStatus};
+use fipple_pbx::accounts::contacts::PhoneBook;
 use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{Place, Requester, Rights};
 use serde_json::{Map, Value, json};
@@ -12,7 +13,7 @@ use serde_json::{Map, Value, json};
 use super::failures::{Reasons, reason};
 use super::people::People;
 use super::sheet::Row;
-use super::{DELETE, columns, content, csv_file, kind, lines, read};
+use super::{CONTACTS, CREATE, DELETE, columns, contacts, content, csv_file, kind, lines, read};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
@@ -34,7 +35,7 @@ pub(super) struct Line {
 
 /// The lines of a task.
 enum Work {
-    Documents { kind: &'static Type, fields: Vec<String>, rows: Vec<Row> },
+    Documents { kind: &'static Type, fields: Vec<String>, rows: Vec<Row>, book: Option<PhoneBook> },
     People(People),
 }
 
@@ -45,7 +46,11 @@ impl Work {
         }
         let kind = kind(task.category())?;
         let (fields, rows) = read(input, kind, task.action())?;
-        Ok(Self::Documents { kind, fields, rows })
+        let book = match (task.category(), task.action()) {
+            (CONTACTS, CREATE) => Some(contacts::phone_book(run).await?),
+            _ => None,
+        };
+        Ok(Self::Documents { kind, fields, rows, book })
     }
 
     fn count(&self) -> usize {
@@ -57,9 +62,12 @@ impl Work {
 
     async fn line(&mut self, run: &Run, task: Task<'_>, index: usize) -> Line {
         match self {
-            Self::Documents { kind, fields, rows } => {
+            Self::Documents { kind, fields, rows, book } => {
                 let document = columns::document(kind, fields, &rows[index].cells);
-                let outcome = run.change(task, kind, document).await;
+                let outcome = match book {
+                    Some(book) => contacts::add(run, book, document).await,
+                    None => run.change(task, kind, document).await,
+                };
                 Line { row: rows[index].number.to_string(), outcome }
             }
             Self::People(people) => people.add(run, index).await,

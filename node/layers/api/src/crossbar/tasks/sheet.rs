@@ -6,9 +6,6 @@ pub(super) use fipple_sheet::Row;
 
 use super::{ROWS_MAX, too_long};
 
-/// What people call the row with a sum, below their list.
-const TOTALS: [&str; 5] = ["total", "sum", "summe", "gesamt", "totale"];
-
 pub(super) struct Sheet {
     /// The headings of the columns.
     pub(super) headings: Vec<String>,
@@ -28,11 +25,7 @@ impl Sheet {
             rows.push(row);
             Ok(())
         })?;
-        let is_total = |row: &mut Row| {
-            let first = row.cells.iter().find(|cell| !cell.is_empty());
-            first.is_some_and(|cell| TOTALS.contains(&cell.to_lowercase().trim_end_matches(':')))
-        };
-        rows.pop_if(is_total);
+        rows.pop_if(|row| row.is_total());
         if rows.len() < 2 {
             return Err("needs a line with the names of the fields, and others below".into());
         }

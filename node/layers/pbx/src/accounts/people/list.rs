@@ -1,11 +1,14 @@
 //! Reads a list of people.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::email_address::is_address;
 use fipple_base::message;
 use fipple_base::message::Message;
-use fipple_sheet::{Choices, Importer, Layout, Row, flag, plain};
+use fipple_sheet::{
+    Choices, Importer, Layout, Omissions, QUESTIONS_MAX, Questions, Row, flag, letter, plain,
+    quoted, whole_number,
+};
 use serde_json::{Map, Value, json};
 
 use super::saving::{PersonChange, is_pin};
@@ -18,11 +21,8 @@ pub(crate) const ROWS_MAX: usize = 1_000;
 /// Longer than any field of a person.
 const CELL_MAX_BYTES: usize = 512;
 
-/// What people call the row with a sum, below their list.
-const TOTALS: [&str; 5] = ["total", "sum", "summe", "gesamt", "totale"];
-
-/// How many rows a note names.
-const NAMED_MAX: usize = 10;
+/// How many values of a column show whether it has extensions.
+const SAMPLED_VALUES: usize = 50;
 
 /// What a row says, by the meanings of its columns. No value is empty.
 pub type Entry = BTreeMap<&'static str, String>;
@@ -40,18 +40,8 @@ impl List {
     pub fn read(file: &[u8], choices: &Choices, layout: &mut Layout) -> Result<Self, Message> {
         let mut reader = Reader::default();
         fipple_sheet::import_coded(file, choices, &mut reader, layout)?;
-        let Reader { mut list, left_out, .. } = reader;
-        for (what, rows) in left_out {
-            let more = if rows.len() > NAMED_MAX { ", …" } else { "" };
-            let named = rows[..rows.len().min(NAMED_MAX)].join(", ");
-            list.notes.push(message!(
-                "{0}: {1} (rows {2}{3}).",
-                Message::from(what),
-                rows.len(),
-                named,
-                more
-            ));
-        }
+        let Reader { mut list, omissions, .. } = reader;
+        list.notes.extend(omissions.notes());
         match list.entries.is_empty() {
             true => Err("the list has no people below its headings".into()),
             false => Ok(list),
@@ -66,6 +56,42 @@ struct Column {
     is_guess: bool,
 }
 
+/// An unused column that the user has not ruled out as the one with the extensions.
+#[derive(Default)]
+struct Candidate {
+    at: usize,
+    name: String,
+    values: usize,
+    short_numbers: BTreeSet<String>,
+}
+
+impl Candidate {
+    fn sample(&mut self, row: &Row) {
+        let cell = whole_number(row.cell(self.at));
+        if !cell.is_empty() && self.values < SAMPLED_VALUES {
+            self.values += 1;
+            // As in `x201` or `-20`.
+            let digits = cell.trim_start_matches(['x', '-', '#']);
+            self.short_numbers
+                .extend((digits.len() > 1 && is_short(digits)).then(|| digits.to_owned()));
+        }
+    }
+
+    fn question(self) -> Option<Message> {
+        (self.values > 0 && 2 * self.short_numbers.len() >= self.values).then(|| {
+            message!(
+                "the column {0} may have the extensions: with --column, read it as \"extension\", \
+                 or as \"not used\" to assign new ones",
+                self.name
+            )
+        })
+    }
+}
+
+fn is_short(cell: &str) -> bool {
+    cell.len() <= 6 && cell.bytes().all(|byte| byte.is_ascii_digit())
+}
+
 #[derive(Default)]
 struct Reader {
     list: List,
@@ -73,8 +99,12 @@ struct Reader {
     is_foreign: bool,
     /// What precedes the row numbers, from the second sheet on.
     sheet: Option<String>,
-    /// The rows that are not taken whole, by what is missing.
-    left_out: BTreeMap<&'static str, Vec<String>>,
+    omissions: Omissions,
+    questions: Questions,
+    /// Those of the present sheet, until a row has an extension.
+    candidates: Vec<Candidate>,
+    /// The questions about those of earlier sheets.
+    doubts: Vec<Message>,
 }
 
 impl Importer<Message> for Reader {
@@ -91,14 +121,14 @@ impl Importer<Message> for Reader {
         headings: &[String],
         chosen: &[Option<&'static str>],
     ) -> Result<bool, Message> {
-        let headings: Vec<_> = headings.iter().map(|heading| plain(heading)).collect();
-        let system = System::of(&headings);
+        let words: Vec<_> = headings.iter().map(|heading| plain(heading)).collect();
+        let system = System::of(&words);
         let column = |(heading, own): (&String, &Option<&'static str>)| {
             let (guess, rank) = system.meaning(heading);
             let guess = if chosen.contains(&Some(guess)) { UNUSED } else { guess };
             Column { meaning: own.unwrap_or(guess), rank, is_guess: own.is_none() }
         };
-        self.columns = headings.iter().zip(chosen).map(column).collect();
+        self.columns = words.iter().zip(chosen).map(column).collect();
         if !["name", "first name", "last name", "extension"].into_iter().any(|it| self.has(it)) {
             return Ok(false);
         }
@@ -111,6 +141,12 @@ impl Importer<Message> for Reader {
                 .for_each(|it| it.meaning = "SIP password");
         }
         self.is_foreign = system.is_foreign();
+        self.doubts = self.end();
+        for (at, heading) in headings.iter().enumerate().filter(|_| !system.is_foreign()) {
+            let name = if heading.is_empty() { letter(at) } else { quoted(heading) };
+            let candidate = Candidate { at, name, ..Candidate::default() };
+            self.candidates.extend(chosen[at].is_none().then_some(candidate));
+        }
         self.sheet = Some(self.sheet.take().map_or(String::new(), |_| format!("{sheet}!")));
         let note = message!("The list is an export of {0}.", system.name);
         if self.is_foreign && !self.list.notes.contains(&note) {
@@ -128,34 +164,49 @@ impl Importer<Message> for Reader {
     }
 
     fn take(&mut self, row: &Row) -> Result<(), Message> {
-        let first = row.cells.iter().find(|cell| !cell.is_empty()).map(|it| it.to_lowercase());
         let place = format!("{}{}", self.sheet.as_deref().unwrap_or_default(), row.number);
-        if first.is_some_and(|first| TOTALS.contains(&first.trim_end_matches(':'))) {
-            return self.leave_out("Rows with a total are left out", place);
+        if row.is_total() {
+            return self.leave_out("Rows with a total are left out", &place);
+        } else if !row.cells.iter().any(|cell| cell.contains(char::is_alphanumeric)) {
+            return self.leave_out("Rows with only punctuation are left out", &place);
         }
         if row.cells.iter().skip(self.columns.len()).any(|cell| !cell.is_empty()) {
-            return Err("it has a value in a column without a heading".into());
+            self.questions.raise("width", || "it has a value in a column without a heading".into());
         }
         self.settle(row);
         let mut entry = self.entry(row)?;
         let is = |meaning, value| entry.get(meaning).and_then(|it| flag(it)) == Some(value);
         if is("enabled", false) || is("disabled", true) {
-            return self.leave_out("Disabled users are left out", place);
+            return self.leave_out("Disabled users are left out", &place);
         } else if row.cells.iter().any(|cell| cell.contains("#EXT#@")) {
-            return self.leave_out("Guests are left out", place);
+            return self.leave_out("Guests are left out", &place);
         } else if entry.is_empty() {
-            return self.leave_out("Rows with only unused columns are left out", place);
+            return self.leave_out("Rows with only unused columns are left out", &place);
         } else if self.list.entries.len() == ROWS_MAX {
             return Err(message!("a list can have {0} people: split the file", ROWS_MAX));
         }
         entry.retain(|meaning, _| !["enabled", "disabled"].contains(meaning));
+        if entry.contains_key("extension") {
+            self.candidates.clear();
+        }
+        let unused = self.candidates.iter_mut().filter(|it| self.columns[it.at].meaning == UNUSED);
+        unused.for_each(|candidate| candidate.sample(row));
         self.name(&mut entry);
         if self.is_foreign {
-            self.adapt(&mut entry, &place)?;
+            self.adapt(&mut entry, &place);
         }
         entry.entry("source row").or_insert(place);
         self.list.entries.push(entry);
         Ok(())
+    }
+
+    fn questions(&mut self) -> Vec<Message> {
+        self.questions.take()
+    }
+
+    fn end(&mut self) -> Vec<Message> {
+        let last = self.candidates.drain(..).filter_map(Candidate::question);
+        self.doubts.drain(..).chain(last).take(QUESTIONS_MAX).collect()
     }
 }
 
@@ -164,10 +215,9 @@ impl Reader {
         self.columns.iter().any(|column| column.meaning == meaning)
     }
 
-    fn leave_out(&mut self, what: &'static str, place: String) -> Result<(), Message> {
-        let rows = self.left_out.entry(what).or_default();
-        rows.push(place);
-        (rows.len() <= 100 * ROWS_MAX).then_some(()).ok_or_else(|| "the list is too long".into())
+    fn leave_out(&mut self, what: &'static str, place: &str) -> Result<(), Message> {
+        self.omissions.add(what, place);
+        Ok(())
     }
 
     /// `Number` can have extensions, and `Phone` can have numbers instead of yes or no.
@@ -175,7 +225,7 @@ impl Reader {
         let has_extensions = self.has("extension");
         let columns = self.columns.iter_mut().zip(&row.cells);
         for (column, cell) in columns.filter(|(it, cell)| it.is_guess && !cell.is_empty()) {
-            let is_short = cell.len() <= 6 && cell.bytes().all(|byte| byte.is_ascii_digit());
+            let is_short = is_short(whole_number(cell));
             column.is_guess = false;
             column.meaning = match column.meaning {
                 "phone" if flag(cell).is_some() => "phone",
@@ -186,7 +236,7 @@ impl Reader {
         }
     }
 
-    fn entry(&self, row: &Row) -> Result<Entry, Message> {
+    fn entry(&mut self, row: &Row) -> Result<Entry, Message> {
         let cells = self.columns.iter().zip(&row.cells);
         let mut cells: Vec<_> =
             cells.filter(|(it, cell)| it.meaning != UNUSED && !cell.is_empty()).collect();
@@ -200,16 +250,18 @@ impl Reader {
                     CELL_MAX_BYTES
                 ));
             }
+            let has_digits = ["extension", "extension alias", "PIN"].contains(meaning);
+            let cell = if has_digits { whole_number(cell) } else { cell };
             match entry.get_mut(meaning) {
-                None => drop(entry.insert(meaning, cell.clone())),
+                None => drop(entry.insert(meaning, cell.to_owned())),
                 Some(numbers) if *meaning == "numbers" => *numbers = format!("{numbers},{cell}"),
                 Some(first) if self.is_foreign || first == cell => {}
-                Some(_) => {
-                    return Err(message!(
+                Some(_) => self.questions.raise(meaning, || {
+                    message!(
                         "two columns mean {0}: choose one with --column",
                         Message::from(*meaning)
-                    ));
-                }
+                    )
+                }),
             }
         }
         Ok(entry)
@@ -234,7 +286,7 @@ impl Reader {
     }
 
     /// Turns what other systems allow into what fipple does.
-    fn adapt(&mut self, entry: &mut Entry, place: &str) -> Result<(), Message> {
+    fn adapt(&mut self, entry: &mut Entry, place: &str) {
         // FreePBX has the name of the voicemail context there.
         let is_on = |text: &str| flag(text).unwrap_or(!["novm", "disabled"].contains(&text));
         let voicemail = entry.remove("voicemail").map(|text| is_on(&text));
@@ -247,7 +299,7 @@ impl Reader {
             && let Some((first, _)) = email.split_once(['|', ',', ';'])
         {
             *email = first.trim().to_owned();
-            self.leave_out("Only the first email address is used", place.to_owned())?;
+            self.omissions.add("Only the first email address is used", place);
         }
         let is_password = |text: &str| (5..=64).contains(&text.chars().count());
         let rules = [
@@ -262,10 +314,9 @@ impl Reader {
         for (meaning, is_usable, note) in rules {
             if entry.get(meaning).is_some_and(|value| !is_usable(value)) {
                 entry.remove(meaning);
-                self.leave_out(note, place.to_owned())?;
+                self.omissions.add(note, place);
             }
         }
-        Ok(())
     }
 }
 

@@ -84,6 +84,18 @@ pub struct Roster {
     reserved: BTreeSet<String>,
 }
 
+impl Roster {
+    /// What new people get who ask for no extension, in turn.
+    pub fn free_extensions(&self, country: &str) -> impl Iterator<Item = String> {
+        let taken = self.office.numbers_and_logins();
+        EXTENSIONS.map(|number| number.to_string()).filter(move |number| {
+            !taken.contains(number.as_str())
+                && !self.reserved.contains(number)
+                && !emergency_numbers::is_emergency(number, country)
+        })
+    }
+}
+
 /// The numbers that a person is to have, after they were checked.
 struct Numbers {
     extension: Option<String>,
@@ -199,12 +211,12 @@ impl Accounts {
     async fn numbers_for(
         &self,
         account: &str,
-        Roster { office, reserved }: &Roster,
+        roster: &Roster,
         person: Option<&Person<'_>>,
         wanted: &PersonChange,
     ) -> Result<Numbers, Error> {
         let country = self.country(account).await?;
-        let check_free = |field: &str, number: &str| match office.holder(number, person) {
+        let check_free = |field: &str, number: &str| match roster.office.holder(number, person) {
             Some(holder) => {
                 Err(invalid(field, "unique", message!("{0} belongs to {1}", number, holder)))
             }
@@ -223,14 +235,7 @@ impl Accounts {
                 Some(extension.to_owned())
             }
             None if person.is_some() => present.map(str::to_owned),
-            _ => present.map(str::to_owned).or_else(|| {
-                let taken = office.numbers_and_logins();
-                EXTENSIONS.map(|number| number.to_string()).find(|number| {
-                    !taken.contains(number.as_str())
-                        && !reserved.contains(number)
-                        && !emergency_numbers::is_emergency(number, &country)
-                })
-            }),
+            _ => present.map(str::to_owned).or_else(|| roster.free_extensions(&country).next()),
         };
         let Some(typed) = &wanted.numbers else {
             let present = person.into_iter().flat_map(Person::numbers);

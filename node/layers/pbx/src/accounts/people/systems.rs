@@ -46,7 +46,7 @@ static OWN: System = System {
         ("name", "fullname displayname"),
         ("first name", "givenname vorname"),
         ("last name", "surname familyname nachname"),
-        ("extension", "ext durchwahl nebenstelle"),
+        ("extension", "ext exten extn extensionnumber durchwahl nebenstelle"),
         ("email", "emailaddress mail emailadresse"),
         ("numbers", "number phonenumber outsidenumber did rufnummer"),
         ("MAC address", "mac macadresse"),
@@ -59,7 +59,7 @@ static OWN: System = System {
     ],
 };
 
-static OTHERS: [System; 4] = [
+static OTHERS: [System; 5] = [
     System {
         name: "FreePBX",
         marks: "ringtimer voicemailvmpwd outboundcid",
@@ -102,6 +102,19 @@ static OTHERS: [System; 4] = [
             ("PIN", "pin vmpin"),
             ("MAC address", "mac0 mac"),
             ("disabled", "disabled"),
+        ],
+    },
+    System {
+        name: "Wazo",
+        marks: "lineprotocol incallexten",
+        columns: &[
+            ("extension", "exten"),
+            ("first name", "firstname"),
+            ("last name", "lastname"),
+            ("email", "email voicemailemail"),
+            ("SIP username", "sipusername"),
+            ("SIP password", "sipsecret"),
+            ("PIN", "voicemailpassword"),
         ],
     },
     // Its phone numbers are contact details, and need not arrive on the account's trunks.
