@@ -71,6 +71,7 @@ pub use routing::{Routing, Selected, pattern};
 pub use sound::is_url;
 pub use speech::{FLITE, Pace, SPEECH_MAX, SpeechRequest, Utterance};
 pub use stream::{STREAM_SCRIPT, is_stream_url, listen_argument, stream_wish};
+pub use text::display_name;
 pub use time::{
     GREGORIAN_1970_S, is_date, is_timezone, local_time, override_end, rule_applies, system_timezone,
 };
