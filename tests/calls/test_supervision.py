@@ -10,6 +10,7 @@ from calls.test_queues import SETTLES_S, Center
 from rig.codecs import SAMPLES
 from rig.media import SOUNDS
 from rig.office import transfer
+from rig.peer import Answer
 from rig.quirks import Quirks
 from rig.rest import Rest, envelope
 from rig.tenant import step
@@ -249,6 +250,10 @@ def test_a_supervisor_sees_only_their_queues(desk):
     for path in (f"queues/{other}", f"queues/{other}/board", f"queues/report?queue_id={other}"):
         assert (limited("GET", path)[0], unlimited("GET", path)[0]) == (404, 200)
     assert [it["name"] for it in limited("GET", "queues")[1]] == ["Support"]
+    assert [it["name"] for it in limited("GET", "queues/stats")[1]["stats"]] == ["Support"]
+    office.change(f"users/{office.users['108']}", queues=[other])
+    assert list(limited("GET", "agents/status")[1]) == [office.users["101"]]
+    assert limited("POST", f"agents/{office.users['108']}/status", {"status": "login"})[0] == 404
     office.report(3)
     assert limited("GET", "queues/report")[1]["total"]["offered"] == 2
     office.rest("DELETE", f"queues/{office.queue}?force=true")
@@ -283,3 +288,41 @@ def test_figures_agree_and_outlast_the_configuration(desk, provider):
     assert office.report(3) == office.rest("GET", f"queues/report?queue_id={office.queue}") == report
     text = provider.ask("GET", f"accounts/{office.id}/queues/report?accept=csv").decode()
     assert text.splitlines()[1].startswith('"=""007.50""";3;1;1;1;')
+
+
+@pytest.mark.parametrize("name", ["101", "102"])
+def test_a_callback_is_shown_can_be_joined_and_counts_once(desk, name):
+    breakout = {"dtmf": "1", "attempts": 2, "retry_delay": 5}
+    office = desk([name], breakout=breakout, pause_reasons=["Lunch"])
+    pause = {"status": "pause", "reason": "Lunch"}
+    office.rest("POST", f"agents/{office.users[name]}/status", pause)
+    ask = office.log_in("103", queues=[office.queue])
+    office.flow(step("acdc_member", id=office.queue, priority=5), "301")
+
+    def line():
+        return [(it["priority"], it["is_callback"]) for it in office.board()["waiting"]]
+
+    caller = office.dial("customer", "300")
+    wait_for("it waits", line)
+    time.sleep(1)
+    caller.sound.press("1")
+    wait_for("the queue hangs up", lambda: caller.has_ended, 20)
+    vip = office.dial("105", "301")
+    wait_for("the later caller is ahead", lambda: line() == [(5, False), (0, True)])
+    assert office.board()["agents"][0]["pause_reason"] == "Lunch"
+    vip.hang_up()
+    office.status(name, "resume")
+    first = office.answer(office.rung(name))
+    office.rung(office.customer).answer(Answer(0, 486))
+    wait_for("the first attempt ends", lambda: first.has_ended, 20)
+    agent = office.answer(office.rung(name, 30))
+    customer = office.answer(office.rung(office.customer))
+    check_mode("listen", customer, agent, office.join(ask, "103"))
+    assert office.board()["agents"][0]["call"]["number"] == office.customer
+    office.finish()
+    report = office.report(2)
+    names = ("offered", "answered", "abandoned", "callbacks_requested", "callbacks_completed")
+    for figures in (report["total"], office.board()["figures"]):
+        assert [figures[it] for it in names] == [2, 0, 1, 1, 1]
+    [row] = report["agents"]
+    assert row["name"] == f"User {name}" and row["talk_seconds"] >= 1

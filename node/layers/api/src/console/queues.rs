@@ -55,7 +55,7 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
     // A feature code can log in somebody who is not on the roster.
     users.retain(|id, user| {
         User::new(id, user).queue_ids().any(|queue| queue == place.id)
-            || staff.status(phones_of(id)) != AgentStatus::LoggedOut
+            || staff.status(User::new(id, user), phones_of(id)) != AgentStatus::LoggedOut
     });
     let oversees =
         *request.rights()? == Rights::All && Reach::of(&request).await?.has_queue(place.id);
@@ -74,14 +74,18 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
             Party::of(phone.fields, Some(user.fields), no_fields()).is_on_dnd()
         };
         let status =
-            match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(phones)) {
+            match (activity.unwrap_or_else(|| seen(phones, &channels)), staff.status(user, phones))
+            {
                 ("talking", _) => "talking",
                 ("ready", AgentStatus::Ready) if phones.iter().all(is_on_dnd) => "dnd",
                 (activity, AgentStatus::Ready) => activity,
                 (_, away) => away.word(),
             };
         let call = calls.iter().find(|call| call.agent == *id).map(|call| &call.caller);
-        json!({ "id": id, "name": user.full_name(), "status": status, "call": call })
+        json!({
+            "id": id, "name": user.full_name(), "status": status, "call": call,
+            "pause_reason": staff.pause_reason(user).filter(|_| status == "paused"),
+        })
     });
     let agents: Vec<Value> = agents.collect();
     let (sums, is_complete) = today(&request, place.id, Queue(&queue)).await?;
