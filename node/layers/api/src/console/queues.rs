@@ -82,7 +82,10 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
                 (_, away) => away.word(),
             };
         let call = calls.iter().find(|call| call.agent == *id).map(|call| &call.caller);
-        json!({ "id": id, "name": user.full_name(), "status": status, "call": call })
+        json!({
+            "id": id, "name": user.full_name(), "status": status, "call": call,
+            "pause_reason": staff.pause_reason(user).filter(|_| status == "paused"),
+        })
     });
     let agents: Vec<Value> = agents.collect();
     let (sums, is_complete) = today(&request, place.id, Queue(&queue)).await?;
