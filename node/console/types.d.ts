@@ -52,6 +52,7 @@ interface Account {
   emergency_sites?: Record<string, Address>;
   emergency_alerts?: { users?: string[]; emails?: string[] };
   max_connect_failures?: number;
+  operator_number?: string;
 }
 
 type Address = Record<string, string | undefined>;

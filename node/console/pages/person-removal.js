@@ -19,6 +19,7 @@ function titleOf({ collection, name }) {
     queues: t`the queue ${name}`,
     directories: t`the directory ${name}`,
     devices: t`the phone ${name}`,
+    vmboxes: t`the mailbox ${name}`,
   };
   return titles[collection] ?? name;
 }
