@@ -39,9 +39,10 @@ def test_the_generator_has_strict_types(tmp_path):
     subprocess.run(command, cwd=tmp_path, check=True)
 
 
-def test_plans_are_generated_from_the_pinned_release():
-    generated = subprocess.check_output([sys.executable, NUMBERING / "generate.py"], text=True)
-    assert generated.splitlines() == (NUMBERING / "plans.txt").read_text().splitlines()
+@pytest.mark.parametrize("part", ["plans", "formats", "examples"])
+def test_tables_are_generated_from_the_pinned_release(part):
+    printed = subprocess.check_output([sys.executable, NUMBERING / "generate.py", part], text=True)
+    assert printed.splitlines() == (NUMBERING / f"{part}.txt").read_text().splitlines()
 
 
 @every_region

@@ -1,0 +1,32 @@
+//! `/v2/accounts/{account_id}/number_formats`: how the console writes phone numbers.
+
+use std::collections::BTreeMap;
+
+use axum::http::Method;
+use axum::response::{IntoResponse, Response};
+use fipple_callflow::number::{Format, calling_code, formats};
+use serde_json::json;
+
+use crate::accounts::request::AccountRequest;
+use crate::http::outcome::{Failure, Success};
+use crate::http::route::Access::AccountUser;
+use crate::http::route::Content::Data;
+use crate::http::route::{Route, account_route};
+
+pub(super) fn routes() -> Vec<Route> {
+    let path = "/v2/accounts/{account_id}/number_formats";
+    vec![
+        account_route(Method::GET, path, AccountUser, get, "Get each country's number formats")
+            .returns(Data("NumberFormats")),
+    ]
+}
+
+async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    let home = calling_code(&request.state.accounts.country(request.account()).await?);
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for Format { code, leading, groups, national, international, .. } in formats() {
+        let layout = if code == home { national } else { international };
+        all.entry(code).or_default().push([leading, groups, layout]);
+    }
+    Ok(Success::ok(&json!({ "calling_code": home, "formats": all }))?.into_response())
+}
