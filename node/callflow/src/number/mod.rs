@@ -5,6 +5,7 @@ mod allocation;
 mod class;
 mod dialed;
 mod emergency;
+mod formats;
 mod habits;
 mod inbound;
 mod patterns;
@@ -23,6 +24,7 @@ pub use emergency::{
     ALWAYS_EMERGENCY, OUTSIDE_LINE_EMERGENCY, emergency_numbers, has_emergency_numbers,
     is_emergency,
 };
+pub use formats::{Format, formats, formatted};
 pub use habits::{is_routable, without_end_key};
 pub use inbound::{DID_SOURCES, caller_in_e164, did_in, did_variable};
 pub use short::Cost;

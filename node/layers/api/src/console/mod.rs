@@ -15,6 +15,7 @@ mod hours;
 mod legs;
 pub(super) mod listener;
 mod logins;
+mod number_formats;
 mod operators;
 mod people;
 pub(super) mod period;
@@ -51,6 +52,7 @@ pub(super) fn routes() -> Vec<Route> {
         phone_setup::routes(),
         browsers::routes(),
         calls::routes(),
+        number_formats::routes(),
         phones::routes(),
         hours::routes(),
         queues::routes(),
