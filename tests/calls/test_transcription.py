@@ -52,7 +52,7 @@ def body(mail):
 
 def test_no_message_leaves_the_cluster_unless_somebody_has_asked(tenant, service, mail):
     transcription = leave_message(tenant())
-    assert "has left a message" in body(mail)
+    assert "0160 1237777 has left a message" in body(mail)
     assert not transcription() and not uploads(service)
 
 

@@ -3,12 +3,13 @@
 use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
 use fipple_callflow::language::{Language, fill};
+use fipple_callflow::number::account_country;
 use fipple_model::{Account, Audio, Folder, Mailbox as VoicemailBox, Message as Voicemail, User};
 use fipple_pbx::media::{SoundId, Sounds, seconds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use lettre::message::Mailbox;
 
-use super::letter::{File, Letter, language_of};
+use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::Letters;
 use crate::outbox::Outbox;
 
@@ -88,12 +89,7 @@ impl Words<'_> {
     /// Replaces the words in braces.
     fn fill(&self, template: &str, length_s: usize) -> String {
         let (name, number) = (self.message.caller_name(), self.message.caller_number());
-        let caller = match (name, number) {
-            ("", "") => self.language.email("somebody"),
-            ("", one) | (one, "") => one.to_owned(),
-            (name, number) if name == number => number.to_owned(),
-            (name, number) => format!("{name} ({number})"),
-        };
+        let caller = caller_in(self.language, &account_country(self.account.fields), name, number);
         let zone = self.mailbox.timezone(self.account.timezone());
         fill(template, |word| match word {
             "caller" => Some(caller.clone()),

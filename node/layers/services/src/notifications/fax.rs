@@ -3,21 +3,25 @@
 use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
 use fipple_callflow::language::Language;
+use fipple_callflow::number::{account_country, formatted};
 use fipple_model::{Account, Audio, Fax, FaxStatus, User};
 use fipple_pbx::media::{SoundId, Sounds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 
-use super::letter::{File, Letter, language_of};
+use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::Letters;
 use crate::outbox::Outbox;
 
 /// The subject and the text.
-fn words(fax: Fax<'_>, language: &Language, timezone: &str) -> [String; 2] {
+fn words(fax: Fax<'_>, language: &Language, account: Account<'_>) -> [String; 2] {
     let pages = language.counted("pages", fax.pages());
-    let time = language.written_time(fax.timestamp(), timezone);
+    let time = language.written_time(fax.timestamp(), account.timezone());
+    let country = account_country(account.fields);
+    let from = caller_in(language, &country, "", fax.from_number());
+    let to = formatted(fax.to_number(), &country);
     let values = [
-        ("from", fax.from_number()),
-        ("to", fax.to_number()),
+        ("from", from.as_str()),
+        ("to", &to),
         ("pages", &pages),
         ("time", &time),
         ("error", fax.error()),
@@ -48,8 +52,7 @@ pub(super) async fn letters(
         .await?;
     let pages = pages.ok_or_else(|| Problem::Later("no reachable node has the fax".into()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
-    let [subject, text] =
-        words(fax, language_of(&account, &owner), Account::new("", &account).timezone());
+    let [subject, text] = words(fax, language_of(&account, &owner), Account::new("", &account));
     let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });
     let mut letters = Letters { shown_in: Some(document.to_owned()), ..Letters::default() };
     for address in all {

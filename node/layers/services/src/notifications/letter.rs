@@ -3,6 +3,7 @@
 use fipple_base::external::Problem;
 use fipple_base::message;
 use fipple_callflow::language::Language;
+use fipple_callflow::number::formatted;
 use fipple_model::{Fields, Party, no_fields};
 use lettre::Message;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
@@ -26,6 +27,18 @@ pub(super) struct File {
     pub(super) name: &'static str,
     pub(super) content_type: &'static str,
     pub(super) bytes: Vec<u8>,
+}
+
+/// A caller, as an email to somebody in `country` names them.
+pub(super) fn caller_in(language: &Language, country: &str, name: &str, number: &str) -> String {
+    let [name, number] = [name, number].map(|it| formatted(it, country));
+    match (name.as_str(), number.as_str()) {
+        ("", "") => language.email("somebody"),
+        ("", one) | (one, "") => one.to_owned(),
+        (name, number) if name == number => number.to_owned(),
+        (name, number) if number.starts_with('(') => format!("{name} {number}"),
+        (name, number) => format!("{name} ({number})"),
+    }
 }
 
 impl Letter {
