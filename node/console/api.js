@@ -1,6 +1,6 @@
 // Sends requests to the node, and notices when it falls silent.
 import { announce } from "./changes.js";
-import { language, learn, stated, t } from "./words.js";
+import { learn, stated, t } from "./words.js";
 
 /** After this time without an answer, a node counts as silent. */
 const PATIENCE_S = 8;
@@ -41,7 +41,7 @@ function refusal(status, answer) {
     // An entry of a list is wrong in the field with the whole list.
     return [field.replace(/\.\d+$/, ""), messages.join(" ")];
   });
-  const text = answer.data?.message ?? answer.message ?? t`The node has refused this.`;
+  const text = answer.data?.message ?? answer.message ?? t`The phone system has refused this.`;
   const message = fields.map(([, why]) => why).join(" ") || stated(text);
   const code = answer.error === `${status}` ? answer.message : answer.error;
   return Object.assign(new Refusal(message, status, Object.fromEntries(fields)), { code });
@@ -66,7 +66,7 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
       cache: "no-store",
       headers: {
         ...(!file && { "Content-Type": "application/json" }),
-        ...(language !== "en" && { Prefer: "message-codes" }),
+        Prefer: "message-codes",
         ...headers,
       },
       body: file || (data === undefined ? undefined : JSON.stringify({ data })),
@@ -75,7 +75,7 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
     text = await response.text();
   } catch {
     note(true);
-    throw new Refusal(t`The node does not answer. Check the result before you try again.`);
+    throw new Refusal(t`The phone system does not answer. Check the result before you try again.`);
   }
   // A proxy whose node is gone answers with a page of its own.
   const isFromNode = response.headers.get("Content-Type") === "application/json";

@@ -1,8 +1,9 @@
 // Calls in words.
+import { formatNumber } from "./phone-numbers.js";
 import { list, t } from "./words.js";
 
 /** @param {Leg} leg */
-export const partyOf = (leg) => leg.name || leg.number || t`Unknown caller`;
+export const partyOf = (leg) => formatNumber(leg.name || leg.number) || t`Unknown caller`;
 
 /** @param {Leg[]} legs */
 const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
@@ -11,7 +12,8 @@ const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
 export const answeredLegs = (call) => call.legs.slice(1).filter((leg) => leg.has_talked);
 
 /** Who has answered, or else what the caller has dialled. @param {Call} call */
-export const calledOf = (call) => namesOf(answeredLegs(call)) || call.dialled_name || call.dialled;
+export const calledOf = (call) =>
+  namesOf(answeredLegs(call)) || formatNumber(call.dialled_name || call.dialled);
 
 /** What the switch does with a caller who talks to nobody. */
 const activities = () => ({
@@ -44,6 +46,7 @@ export const lastDigits = (number) => number.replace(/[ ()/-]/g, "").slice(-8);
 /**
  * Callers who reached nobody, and with whom nobody has spoken since. By default, outside ones.
  * @param {Call[]} calls The latest first. @param {(caller: Leg) => boolean} [counts]
+ * @returns {Call[]}
  */
 export function notCalledBack(calls, counts = (caller) => !caller.device_id) {
   const digits = (/** @type {Leg} */ leg) => lastDigits(leg.number);

@@ -1,6 +1,7 @@
 // What needs attention: the node's notices, and what the page sees for itself.
 import { isDemo } from "./demo/mode.js";
 import { nameOf } from "./lists.js";
+import { isAdmin } from "./session.js";
 import { list, stated, t, told } from "./words.js";
 
 /** How many people are named one by one whose phones are not connected. */
@@ -13,9 +14,9 @@ export function connectionOf(state) {
     refused: t`The phone uses a wrong password`,
     silent: t`The phone has stopped answering`,
     unreachable: t`The phone is unreachable`,
-    sip_down: t`SIP is down on its switch`,
+    sip_down: isAdmin() ? t`SIP is down on its switch` : t`The phone is unreachable`,
     logged_out: t`The phone has logged out`,
-    switch_unreachable: t`Its switch does not answer`,
+    switch_unreachable: isAdmin() ? t`Its switch does not answer` : t`The phone is unreachable`,
     username_conflict: t`Another phone has its username and gets its calls`,
     disabled: t`The phone is disabled`,
   };

@@ -1,4 +1,5 @@
 // The lists that several pages show.
+import { formatNumber } from "./phone-numbers.js";
 import { below, isAdmin, isOperator } from "./session.js";
 import { isSoftphone } from "./softphone.js";
 import { oncePerAnswer, useAnswer, useData } from "./store.js";
@@ -61,7 +62,7 @@ export function useMessages() {
       .map((message) => ({
         id: message.media_id,
         call: message.call_id,
-        who: message.caller_id_name || message.caller_id_number,
+        who: formatNumber(message.caller_id_name || message.caller_id_number),
         number: message.caller_id_number,
         mailbox: box,
         where: names.get(box) ?? "",
@@ -79,8 +80,8 @@ export function useMessages() {
 export const soundOfRecording = (recording) => ({
   id: recording.id,
   call: recording.call,
-  who: recording.caller_name || recording.caller_number,
-  where: recording.dialled_number,
+  who: formatNumber(recording.caller_name || recording.caller_number),
+  where: formatNumber(recording.dialled_number),
   at_ms: fromGregorian(recording.timestamp),
   is_new: false,
   path: below(`recordings/${recording.id}/raw`),

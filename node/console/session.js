@@ -1,8 +1,11 @@
 // Who has logged in, and which account the pages show.
 import { ask, silentSince } from "./api.js";
 import { announce } from "./changes.js";
+import { withoutJargon } from "./jargon.js";
+import { showNumbersIn } from "./phone-numbers.js";
 import { refresh } from "./store.js";
 import { showTimesIn } from "./times.js";
+import { rewordWith } from "./words.js";
 
 /** How often the page asks for its session, in milliseconds. This also renews it. */
 const HEARTBEAT_MS = 3000;
@@ -21,6 +24,8 @@ sessionStorage.removeItem("new role");
 export const isOperator = () => session?.role === "operator";
 export const isAdmin = () => isOperator() || session?.role === "admin";
 
+rewordWith((text, message) => (isAdmin() ? undefined : withoutJargon(text, message)));
+
 /** Admins have every role. @param {Role} role */
 export const hasRole = (role) => isAdmin() || session?.user_role === role;
 
@@ -36,6 +41,9 @@ export async function openAccount(id, own = session) {
   const all = mayList ? await ask("GET", "/v2/accounts?paginate=false") : [{ id: own.account_id }];
   const wanted = [id, localStorage.getItem("account"), own.account_id, all[0]?.id];
   const chosen = wanted.find((one) => all.some((/** @type {Account} */ it) => it.id === one));
+  // An older node has no formats.
+  if (chosen)
+    await ask("GET", `/v2/accounts/${chosen}/number_formats`).then(showNumbersIn, () => {});
   account = chosen && (await ask("GET", `/v2/accounts/${chosen}`));
   accounts = all;
   if (id) localStorage.setItem("account", id);

@@ -61,7 +61,7 @@ const aboutFailure = (failure) =>
     402: t`There is no credit for this call.`,
     403: t`You may not call this number.`,
     404: t`This number does not exist.`,
-    408: t`The connection to the switch was lost.`,
+    408: t`The connection to the phone system was lost.`,
     480: t`Nobody has answered.`,
     486: t`The number is busy.`,
   })[failure] ?? t`The call has failed (${failure}).`;
@@ -101,7 +101,7 @@ export const answer = async (call) => (await holdOthers(call)) && call.answer();
 /** @param {Call} call */
 export async function toggleHold(call) {
   if (call.isHeld && !(await holdOthers(call))) return;
-  set({ trouble: (await call.hold(!call.isHeld)) ? "" : t`The switch has refused this.` });
+  set({ trouble: (await call.hold(!call.isHeld)) ? "" : t`The phone system has refused this.` });
 }
 
 /** The call that a transfer applies to: the one being talked on, or else the latest on hold. */
@@ -187,7 +187,8 @@ async function keepRegistered(own) {
 /** @param {BrowserLogin} login @param {() => boolean} isWanted */
 async function connect(login, isWanted) {
   const opened = await Connection.open(login);
-  if (!opened) throw new Error(t`No switch answers, or the browser refuses its certificate.`);
+  if (!opened)
+    throw new Error(t`The phone system does not answer, or the browser refuses its certificate.`);
   if (!isWanted()) return opened.close();
   [connection, registration] = [opened, opened.dialog()];
   opened.onCall = (invite) =>
@@ -214,7 +215,7 @@ async function register(login) {
   const headers = [`Expires: ${REGISTERS_S}`];
   const { status } = await own.ask(registration, { method: "REGISTER", headers });
   if (status === 408) own.close();
-  if (status !== 200) throw new Error(t`The switch refuses this phone (${status}).`);
+  if (status !== 200) throw new Error(t`The phone system refuses this phone (${status}).`);
 }
 
 addEventListener("pagehide", leave);

@@ -53,15 +53,23 @@ export function learn(all = {}) {
   }
 }
 
+/** @type {typeof import("./jargon.js").withoutJargon | undefined} */
+let reword;
+
+/** Sets what replaces the sentences that are not for the reader. @param {typeof reword} rule */
+export const rewordWith = (rule) => void (reword = rule);
+
 /** Translates a sentence of the node, and its arguments. @param {string} text @returns {string} */
 export function told(text) {
   if (text.includes("\n")) return text.split("\n").map(told).join("\n");
   const message = sentences.get(text);
   const own = message && messages[keyOf(message.code)];
-  if (!own) return text;
-  const { arguments: values, literals = [] } = message;
+  const { arguments: values = [], literals = [] } = message ?? {};
   const shown = values.map((value, place) => (literals.includes(place) ? value : told(value)));
-  return filled(own, shown);
+  const reworded = reword?.(text, message);
+  if (reworded) return reworded(shown[0]);
+  if (own) return filled(own, shown);
+  return values.reduce((all, value, place) => all.replace(value, () => shown[place]), text);
 }
 
 /** @param {string} text */

@@ -2,12 +2,14 @@
 import { ask } from "../api.js";
 import { calledOf, partyOf } from "../calls.js";
 import { useNow } from "../changes.js";
+import { systemProblem } from "../jargon.js";
 import { nameOf, useMessages, usePeople, useRecordings } from "../lists.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { Panel, Waiting } from "../parts/layers.js";
 import { Player } from "../parts/player.js";
+import { formatNumber } from "../phone-numbers.js";
 import { below, hasRole, isAdmin, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, day, span } from "../times.js";
@@ -28,7 +30,8 @@ export function CallPanel({ id, live }) {
     return html`<${Panel} title=${t`Call`} back="/calls"><${Waiting} refusal=${why} /></${Panel}>`;
   }
   const [caller] = call.legs;
-  const about = `${caller.number} · ${day(caller.started_at_ms)}, ${clock(caller.started_at_ms)}`;
+  const at = caller.started_at_ms;
+  const about = `${formatNumber(caller.number)} · ${day(at)}, ${clock(at)}`;
   return html`
     <${Panel} title=${`${partyOf(caller)} → ${calledOf(call)}`} about=${about} back="/calls">
       <${Verification} caller=${caller} />
@@ -109,7 +112,11 @@ function Controls({ call }) {
 }
 
 /** A sentence of the story. Numbers stay on a line with their units. @param {string} text */
-const sentence = (text) => told(text).replace(/(\d) (?=%|m?s\b|min\b)/g, "$1\u00a0");
+const sentence = (text) => formatNumber(told(text)).replace(/(\d) (?=%|m?s\b|min\b)/g, "$1\u00a0");
+
+/** Employees read what the parties did, not how it was routed. @param {Story["moments"][0]} it */
+const isShown = ({ kind, text }) =>
+  isAdmin() || !(["skipped", "pivot"].includes(kind) || told(text) === systemProblem());
 
 /** @param {{ call: Call, path: string }} properties */
 function Told({ call, path }) {
@@ -124,7 +131,7 @@ function Told({ call, path }) {
   return html`
     <p>${sentence(story.summary)}</p>
     <ol class="told" aria-label=${t`Call timeline`}>
-      ${story.moments.map(
+      ${story.moments.filter(isShown).map(
         (moment) => html`
         <li class=${moment.kind}>
           <time>${span(moment.at_ms - call.legs[0].started_at_ms)}</time><span class="knot" />

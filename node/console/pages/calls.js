@@ -6,7 +6,8 @@ import { download } from "../download.js";
 import { soundOfRecording, useLiveCalls, useMessages, usePastCalls } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
-import { Waiting } from "../parts/layers.js";
+import { Gaps, Waiting } from "../parts/layers.js";
+import { filterFor } from "../parts/listing.js";
 import { Player } from "../parts/player.js";
 import { below, isAdmin } from "../session.js";
 import { useAnswer } from "../store.js";
@@ -90,8 +91,6 @@ function Download({ query }) {
     </button>
     <${Refused} refusal=${refusal} />`;
 }
-
-const Gaps = () => html`<p class="refused">${t`Calls may be missing: a node does not answer.`}</p>`;
 
 /** @param {{ calls: Call[], chosen?: string }} properties */
 function Live({ calls, chosen }) {
@@ -206,9 +205,8 @@ function Recordings({ text, period }) {
 function Messages({ text }) {
   const [sounds, [count, setCount]] = [useMessages(), useState(SOUNDS_SHOWN)];
   if (!sounds) return html`<${Waiting} />`;
-  const found = sounds.filter((one) =>
-    `${one.who} ${one.where}`.toLowerCase().includes(text.toLowerCase()),
-  );
+  const fits = filterFor(text);
+  const found = sounds.filter((one) => fits(`${one.who}, ${one.number}, ${one.where}`));
   if (!found.length) return html`<p class="empty">${t`No messages.`}</p>`;
   return html`
     <ul class="rows">

@@ -58,8 +58,8 @@ function Password({ toggle }) {
       : t`The name, the password or the office is wrong.`,
   );
   const advice = session.full_members
-    ? t`This node is an edge. Operators log in at ${list(session.full_members)}.`
-    : t`Operators without a password run \`fipple console\` on the machine of a node.`;
+    ? t`Operators log in at ${list(session.full_members)}.`
+    : t`Operators without a password run \`fipple console\` on the server.`;
   const forgot = html`
     <button type="button" class="quiet" onClick=${toggle}>${t`Forgot your password?`}</button>`;
   return html`

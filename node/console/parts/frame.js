@@ -126,7 +126,7 @@ function Side({ pages, page, search }) {
       )}
       <div class="own">
         <${Refused} refusal=${refusal} />
-        <small>${t`${session.name} at the node ${session.node}`}</small>
+        <small>${isAdmin() ? t`${session.name} at the node ${session.node}` : session.name}</small>
         <div class="buttons">
           <${Language} /><button onClick=${() => run(logOut)}>${t`Log out`}</button>
         </div>
@@ -158,8 +158,8 @@ export function Silence() {
       silentSince > 0 &&
       html`
       <p class="silence">
-        ${t`The node has not answered since ${clock(silentSince)}. This page shows what it knew
-          then, and keeps trying.`}
+        ${t`The phone system has not answered since ${clock(silentSince)}. This page shows what it
+          knew then, and keeps trying.`}
         ${names && ` ${t`The same console is on ${names}.`}`}
       </p>`
     }

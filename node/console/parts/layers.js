@@ -80,3 +80,7 @@ export const Waiting = ({ refusal }) =>
   refusal
     ? html`<${Refused} refusal=${refusal} />`
     : html`<div class="waiting" role="status" aria-label=${t`Loading…`} />`;
+
+/** Above a list of calls that may be incomplete. */
+export const Gaps = () => html`
+  <p class="refused">${t`Calls may be missing: part of the phone system does not answer.`}</p>`;

@@ -1,4 +1,5 @@
 // A list that people filter, sort and page through, and change in bulk.
+import { formatNumber } from "../phone-numbers.js";
 import { html, useState } from "../ui.js";
 import { compare, t } from "../words.js";
 import { BulkChange } from "./bulk.js";
@@ -28,14 +29,21 @@ export const plain = (text) =>
  * @param {string} typed
  */
 export const wordsIn = (typed) =>
-  /^0[\d /-]{5,}$/.test(typed)
-    ? [typed.replace(/^0+|\D/g, "")]
+  /^[0(][\d ()/-]{5,}$/.test(typed)
+    ? [typed.replace(/^\(?0+|\D/g, "")]
     : plain(typed).split(" ").filter(Boolean);
 
-/** Whether a text has all typed words. @param {string} typed */
+/** @param {string} text */
+const unpunctuated = (text) => text.replace(/[ ()./-]/g, "");
+
+/** Whether a text has all typed words, or the typed number in any form. @param {string} typed */
 export function filterFor(typed) {
   const words = wordsIn(typed);
-  return (/** @type {string} */ text) => words.every((word) => plain(text).includes(word));
+  const digits = /^\+?\d{3,}$/.exec(unpunctuated(typed))?.[0];
+  const number = unpunctuated(formatNumber(digits));
+  return (/** @type {string} */ text) =>
+    words.every((word) => plain(text).includes(word)) ||
+    Boolean(number && unpunctuated(`${text},${formatNumber(text)}`).includes(number));
 }
 
 /**
