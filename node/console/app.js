@@ -28,7 +28,8 @@ function App() {
   const page = queue
     ? html`<${EmergencyBanner} /><${Wallboard} id=${queue} />`
     : html`<${Frame} pages=${pages()} />`;
-  return html`${page}${session.owner_id && html`<${Softphone} />`}`;
+  return html`
+    <div class="desk"><div>${page}</div>${session.owner_id && html`<${Softphone} />`}</div>`;
 }
 
 document.documentElement.lang = language;

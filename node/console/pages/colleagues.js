@@ -1,11 +1,10 @@
 // Who can be reached, and which callers are parked.
 import { presenceOf, useColleagues } from "../directory.js";
+import { Colleague } from "../parts/colleague.js";
 import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
-import { CallBack } from "../parts/messages.js";
 import { SoftphoneSwitch } from "../parts/softphone.js";
-import { EntryButtons, Parked } from "../parts/softphone-directory.js";
-import { softphone } from "../softphone.js";
+import { Parked } from "../parts/softphone-directory.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
@@ -18,16 +17,8 @@ function rowOf(entry) {
 export function Colleagues() {
   const { colleagues, codes, parked } = useColleagues();
   if (!colleagues) return html`<${Waiting} />`;
-  const draw = (/** @type {DirectoryEntry} */ entry, /** @type {Doc} */ { state }) => html`
-    <div class="line">
-      <span class="who"><strong>${entry.name}</strong><small>${entry.extension}</small></span>
-      ${state && html`<span class="connection"><span class="dot" />${state}</span>`}
-      ${
-        softphone.isReady
-          ? html`<${EntryButtons} entry=${entry} codes=${codes} />`
-          : html`<${CallBack} number=${entry.extension} text=${t`Call`} />`
-      }
-    </div>`;
+  const draw = (/** @type {DirectoryEntry} */ entry) =>
+    html`<${Colleague} entry=${entry} codes=${codes} />`;
   return html`
     <div class="page narrow">
       <header class="head"><div><h1>${t`Colleagues`}</h1></div><${SoftphoneSwitch} /></header>

@@ -23,6 +23,7 @@ const PATHS = {
     " 1-.8-1v-1.700a12.5 12.5 0 0 0-8 0v1.700a1 1 0 0 1-.8 1l-3 .6A1 1 0 0 1 3 16z",
   home: "M4 11 12 4l8 7M6 9.5V20h12V9.5M10 20v-6h4v6",
   hook: "M12 5v6M9 5h6M12 11a5 5 0 1 1-5 5M7 16l-2 2M7 16l2 2",
+  incoming: "M17 7 7 17M7 9v8h8",
   key: "M8 19a4 4 0 1 0 0-8 4 4 0 0 0 0 8ZM11 12l8-8M16 7l3 3",
   left: "m15 6-6 6 6 6",
   lock: "M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 0 1 7 0v3",
@@ -32,11 +33,14 @@ const PATHS = {
   missed: "M3.5 8 10 14.5 19.5 5M13.5 5h6v6M4 19.500h16",
   more: "M5 12h.01M12 12h.01M19 12h.01",
   office: "M5 20V4h10v16M15 9h4v11M3 20h18M8.5 8h3M8.5 12h3M8.5 16h3",
+  outgoing: "M7 17 17 7M9 7h8v8",
   outside: "M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18ZM3 12h18M12 3c4.5 5 4.5 13 0 18-4.5-5-4.5-13 0-18",
+  pause: "M9 6v12M15 6v12",
   people:
     "M9 11a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7ZM2.5 20c0-3.6 2.9-6 6.5-6s6.5 2.4 6.5 6M16" +
     " 4.300a3.5 3.5 0 0 1 0 6.400M18 14.500c2.1.8 3.5 2.8 3.5 5.5",
   phone: "M5 9h14v11H5zM8 9V6.5M16 9V6.5M4 6.5C8 3 16 3 20 6.5M9 13h6M9 16.5h6",
+  play: "M8.5 6v12l10-6z",
   plus: "M12 5v14M5 12h14",
   price: "M4 4h8l8 8-8 8-8-8zM8.5 8.500h.01",
   pulse: "M3 12h4l3-7 4 14 3-7h4",
@@ -50,6 +54,7 @@ const PATHS = {
   sound: "M4 9.5v5h3.5L12 18.5v-13L7.5 9.5zM15.5 9a4.2 4.2 0 0 1 0 6M18 6.5a8 8 0 0 1 0 11",
   sum: "M17 7V4.500H7l6 7.500-6 7.500h10V17",
   text: "M4 5h16v11H10l-4 4v-4H4zM8 9h8M8 12h5",
+  trash: "M5 7h14M10 7V4h4v3M7 7l1 13h8l1-13",
   undo: "M8 5 4 9l4 4M4 9h10a5.5 5.5 0 0 1 0 11H9",
   up: "m6 15 6-6 6 6",
   update: "M12 20V9M7.5 13 12 8.5 16.5 13M5 4.5h14",
@@ -64,3 +69,10 @@ export const Icon = ({ name, size = 18 }) => html`
   <svg class="icon" width=${size} height=${size} viewBox="0 0 24 24" aria-hidden="true">
     <path d=${PATHS[name]} />
   </svg>`;
+
+/** The attributes of a button or link that shows only an icon. @param {string} label */
+export const iconButton = (label, kind = "quiet") => ({
+  class: `button round ${kind}`,
+  title: label,
+  "aria-label": label,
+});

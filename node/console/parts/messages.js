@@ -7,6 +7,7 @@ import { refresh } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Refused, useAction } from "./form.js";
+import { Icon, iconButton } from "./icon.js";
 import { Waiting } from "./layers.js";
 import { dialFrom, useConnectedPhones } from "./phone-call.js";
 import { Player } from "./player.js";
@@ -17,18 +18,22 @@ const SHOWN = 10;
 /**
  * Dials with the browser phone, or rings the reader's own phone, which then dials. Without either,
  * it is a link for the browser.
- * @param {{ number: string, text?: string }} properties
+ * @param {{ number: string, text?: string, isIcon?: boolean }} properties
  */
-export function CallBack({ number, text = t`Call back` }) {
+export function CallBack({ number, text = t`Call back`, isIcon }) {
   const phone = useConnectedPhones().find(
     ({ owner_id }) => owner_id && owner_id === session.owner_id,
   );
   const { run, isBusy, refusal } = useAction();
   if (!/^\+?\d+$/.test(number)) return undefined;
-  if (softphone.isReady) return html`<button onClick=${() => dial(number)}>${text}</button>`;
-  if (!phone) return html`<a class="button" href="tel:${number}">${text}</a>`;
+  const [face, look] = isIcon
+    ? [html`<${Icon} name="call" />`, iconButton(text)]
+    : [text, { class: "button" }];
+  if (softphone.isReady)
+    return html`<button ...${look} onClick=${() => dial(number)}>${face}</button>`;
+  if (!phone) return html`<a ...${look} href="tel:${number}">${face}</a>`;
   return html`
-    <button onClick=${() => run(() => dialFrom(phone.id, number))}>${text}</button>
+    <button ...${look} onClick=${() => run(() => dialFrom(phone.id, number))}>${face}</button>
     <span role="status">${isBusy ? t`Your phone is ringing. Answer it.` : refusal?.message}</span>`;
 }
 
@@ -50,10 +55,12 @@ export function MessageList({ mailboxes }) {
       await refresh(/messages/);
     });
   const row = (/** @type {Sound} */ message) => html`
-    <${Player} key=${message.id} ...${message}
+    <${Player} key=${message.id} ...${message} where=${mailboxes?.length === 1 ? "" : message.where}
       onEnded=${() => message.is_new && file(message, "saved")}>
-      <${CallBack} number=${message.number} />
-      <button class="danger" onClick=${() => file(message, "deleted")}>${t`Delete`}</button>
+      <${CallBack} number=${message.number} isIcon />
+      <button ...${iconButton(t`Delete`)} onClick=${() => file(message, "deleted")}>
+        <${Icon} name="trash" />
+      </button>
     </${Player}>`;
   return html`
     <${Refused} refusal=${refusal} />

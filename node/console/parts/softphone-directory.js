@@ -1,11 +1,13 @@
 // Finds whom to call or transfer to, and lists the parked callers.
 import { presenceOf } from "../directory.js";
+import { formatNumber } from "../phone-numbers.js";
 import { currentCall, dial, softphone, transfer } from "../softphone.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
+import { Icon, iconButton } from "./icon.js";
 import { filterFor } from "./listing.js";
 
-/** More would cover the page. */
+/** Typing narrows a longer list down. */
 const SHOWN_MAX = 30;
 
 /** @typedef {Record<string, string | undefined>} Codes */
@@ -13,32 +15,37 @@ const SHOWN_MAX = 30;
 /** @param {{ entry: DirectoryEntry, codes: Codes, done?: () => void }} properties */
 export function EntryButtons({ entry: { name, extension, status, has_voicemail }, codes, done }) {
   const call = currentCall();
-  /** @param {string} text @param {string} label @param {() => unknown} action */
-  const button = (text, label, action) => html`
-    <button aria-label=${label} onClick=${() => (action(), done?.())}>${text}</button>`;
+  /** @param {string} icon @param {string} label @param {() => unknown} action */
+  const button = (icon, label, action) => html`
+    <button ...${iconButton(label, icon === "incoming" ? "main" : "quiet")}
+      onClick=${() => (action(), done?.())}><${Icon} name=${icon} /></button>`;
   return html`
     <div class="buttons">
-      ${
-        status === "ringing" && codes.pickup
-          ? button(t`Pick up`, t`Pick up the call for ${name}`, () =>
-              dial(codes.pickup + extension),
-            )
-          : button(t`Call`, t`Call ${name}`, () => dial(extension))
-      }
-      ${call && button(t`Transfer`, t`Transfer to ${name}`, () => transfer(call, extension))}
+      ${call && button("redo", t`Transfer to ${name}`, () => transfer(call, extension))}
       ${
         call &&
         has_voicemail &&
         codes.voicemail &&
-        button(t`Voicemail`, t`Transfer to the voicemail of ${name}`, () =>
+        button("voicemail", t`Transfer to the voicemail of ${name}`, () =>
           transfer(call, codes.voicemail + extension),
         )
+      }
+      ${
+        status === "ringing" && codes.pickup
+          ? button("incoming", t`Pick up the call for ${name}`, () =>
+              dial(codes.pickup + extension),
+            )
+          : button("call", t`Call ${name}`, () => dial(extension))
       }
     </div>`;
 }
 
-/** @param {{ entries: DirectoryEntry[], codes: Codes, showsAll: boolean }} properties */
-export function Dialer({ entries, codes, showsAll }) {
+/**
+ * `status` and `children` share a row with the number field.
+ * @param {{ entries: DirectoryEntry[], codes: Codes, showsAll: boolean, status: View,
+ *   children: View }} properties
+ */
+export function Dialer({ entries, codes, showsAll, status, children }) {
   const [[text, setText], call] = [useState(""), currentCall()];
   const [fits, clear] = [filterFor(text), () => setText("")];
   const found =
@@ -55,18 +62,18 @@ export function Dialer({ entries, codes, showsAll }) {
   const row = (/** @type {DirectoryEntry} */ entry) => {
     const [tone, state] = presenceOf(entry);
     return html`
-      <li key=${entry.id} class="line tone-${tone}">
+      <li key=${entry.id} class="item tone-${tone}">
         <span class="dot" />
-        <span class="who">${entry.name}<small>
-          ${[entry.extension, state].filter(Boolean).join(" · ")}</small></span>
+        <span class="who"><strong>${entry.name}</strong><small>
+          ${[formatNumber(entry.extension), state].filter(Boolean).join(" · ")}</small></span>
         <${EntryButtons} entry=${entry} codes=${codes} done=${clear} />
       </li>`;
   };
-  return html`
+  const form = html`
     <form class="buttons" onSubmit=${submitted}>
       <input value=${text} aria-label=${t`Name or number to call`} placeholder=${t`Name or number`}
-        autocomplete="off"
-          onInput=${(/** @type {Changed} */ { target }) => setText(target.value)} />
+        autocomplete="off" title="Alt+P" aria-keyshortcuts="Alt+P"
+        onInput=${(/** @type {Changed} */ { target }) => setText(target.value)} />
       <button class="main" disabled=${!softphone.isReady || !number}>${t`Dial`}</button>
       ${
         call &&
@@ -76,11 +83,13 @@ export function Dialer({ entries, codes, showsAll }) {
           ${t`Transfer`}
         </button>`
       }
-    </form>
+    </form>`;
+  return html`
+    <div class="buttons">${status}${form}${children}</div>
     ${
       found.length > 0 &&
       html`
-      <ul class="entries" aria-label=${t`Directory`}>${found.slice(0, SHOWN_MAX).map(row)}</ul>`
+      <ul aria-label=${t`Directory`}>${found.slice(0, SHOWN_MAX).map(row)}</ul>`
     }`;
 }
 
@@ -92,7 +101,9 @@ export const Parked = ({ parked, codes }) =>
       ${parked.map(
         ({ slot, name, number }) => html`
         <li key=${slot} class="line">
-          <span class="who">${name || number}<small>${t`Parked in slot ${slot}`}</small></span>
+          <span class="who">
+            ${formatNumber(name || number)}<small>${t`Parked in slot ${slot}`}</small>
+          </span>
           ${
             softphone.isReady &&
             codes.retrieve &&

@@ -1,8 +1,9 @@
-// The phone in the browser, above whichever page is open.
+// The phone in the browser, below whichever page is open.
 import { lastDigits } from "../calls.js";
 import { useChanges, useNow } from "../changes.js";
 import { useColleagues, useContacts } from "../directory.js";
 import { KEYS } from "../flow/steps.js";
+import { formatNumber } from "../phone-numbers.js";
 import {
   answer,
   currentCall,
@@ -14,7 +15,7 @@ import {
   transfer,
 } from "../softphone.js";
 import { span } from "../times.js";
-import { html, useEffect, useState } from "../ui.js";
+import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Icon } from "./icon.js";
 import { Dialer, Parked } from "./softphone-directory.js";
@@ -34,7 +35,19 @@ export function Softphone() {
   return softphone.isOn && html`<${Phone} />`;
 }
 
+/** Alt+P leads to Answer, or else to the number field. @param {KeyboardEvent} event */
+function focusPhone(event) {
+  if (!event.altKey || event.ctrlKey || event.code !== "KeyP") return;
+  event.preventDefault();
+  const find = (/** @type {string} */ part) => document.querySelector(`.softphone ${part}`);
+  /** @type {HTMLElement} */ (find(".answer") ?? find("input")).focus();
+}
+
 function Phone() {
+  useEffect(() => {
+    addEventListener("keydown", focusPhone);
+    return () => removeEventListener("keydown", focusPhone);
+  }, []);
   const [{ isReady, problem, trouble, calls }, [open, setOpen]] = [softphone, useState("")];
   const [{ colleagues = [], codes, parked }, contacts] = [useColleagues(), useContacts()];
   const entries = [...colleagues, ...contacts];
@@ -47,31 +60,26 @@ function Phone() {
     const known = entries.find(({ extension }) => lastDigits(extension) === lastDigits(number));
     // A queue's name, or a prefix, stays.
     const shown = /\p{L}/u.test(name) ? name : known?.name;
-    return shown ? `${shown} (${number})` : number;
+    return formatNumber(shown ? `${shown} (${number})` : number);
   };
-  const ready = trouble || (calls.length ? "" : t`Ready for calls`);
-  const isSmall = open === "small" && !calls.length;
+  const ready = trouble || (calls.length ? t`Connected` : t`Ready for calls`);
+  const status = html`
+    <p class="connection tone-${isReady && !trouble ? "good" : "warn"}" role="status">
+      <span class="dot" />${isReady ? ready : problem || t`Connecting…`}
+    </p>`;
   return html`
-    <aside class="softphone card" aria-label=${t`Phone`}>
-      <div class="buttons">
-        <p class="connection who tone-${isReady && !trouble ? "good" : "warn"}" role="status">
-          <span class="dot" />${isReady ? ready : problem || t`Connecting…`}
-        </p>
+    <aside class="softphone" aria-label=${t`Phone`}>
+      <${Dialer} entries=${entries} codes=${codes} showsAll=${open === "directory"}
+        status=${status}>
         ${toggle("directory", "book", t`Directory`)}
-          ${toggle("settings", "sound", t`Audio and notifications`)}
-        ${toggle("small", open === "small" ? "up" : "down", t`Minimize`)}
-      </div>
+        ${toggle("settings", "sound", t`Audio and notifications`)}
+      </${Dialer}>
+      ${open === "settings" && html`<div class="devices"><${PhoneSettings} /></div>`}
       ${calls.map(
         (call) => html`
         <${Line} key=${call.dialog.id} call=${call} partyOf=${partyOf} parkCode=${codes.park} />`,
       )}
-      ${
-        !isSmall &&
-        html`
-        <${Parked} parked=${parked} codes=${codes} />
-        <${Dialer} entries=${entries} codes=${codes} showsAll=${open === "directory"} />`
-      }
-      ${open === "settings" && html`<${PhoneSettings} />`}
+      <${Parked} parked=${parked} codes=${codes} />
     </aside>`;
 }
 
@@ -104,13 +112,18 @@ function Line({ call, partyOf, parkCode }) {
       ? t`Calling ${party}…`
       : party;
   useEffect(() => (isRinging ? alert(title) : undefined), [isRinging]);
+  // On a small screen, the other calls can fill the phone.
+  const line = useRef();
+  useEffect(() => void line.current.scrollIntoView({ block: "nearest" }), []);
   const active = currentCall();
   const consulted = isHeld && active && !active.isHeld ? active : undefined;
   /** @param {string} text @param {() => unknown} action @param {string} [kind] */
   const button = (text, action, kind) =>
     html`<button class=${kind} onClick=${action}>${text}</button>`;
   return html`
-    <section class="fields" aria-label=${party}>
+    <section class="buttons tone-${state === "talking" && !isHeld ? "good" : "warn"}"
+      aria-label=${party} ref=${line}>
+      <${Icon} name=${isHeld ? "pause" : "call"} size="20" />
       <p>
         <strong role=${isRinging ? "alert" : "status"}>${title}</strong>
         ${
@@ -119,7 +132,7 @@ function Line({ call, partyOf, parkCode }) {
         }
       </p>
       <div class="buttons">
-        ${isRinging && button(t`Answer`, () => answer(call), "main")}
+        ${isRinging && button(t`Answer`, () => answer(call), "main answer")}
         ${
           !isRinging &&
           !isHeld &&
