@@ -30,16 +30,19 @@ const contactNumbers = oncePerAnswer((/** @type {Doc[]} */ all) =>
 export const useContacts = () => contactNumbers(useData(own("contacts?paginate=false"), 60)) ?? [];
 
 /**
- * @returns {{ colleagues?: DirectoryEntry[], codes: Record<string, string | undefined>,
+ * @returns {{ colleagues?: DirectoryEntry[], reader?: DirectoryEntry,
+ *   codes: Record<string, string | undefined>,
  *   parked: { slot: string, name: string | null, number: string | null }[] }}
  */
 export function useColleagues() {
   const all = useData(own("colleagues"), 15);
   const { busy = {}, parked = [] } = useData(own("colleagues/presence"), PRESENCE_S) ?? {};
-  const colleagues = sortedColleagues(all)
-    ?.filter(({ id }) => id !== session?.owner_id)
-    .map((one) => (busy[one.id] ? { ...one, status: busy[one.id] } : one));
-  return { colleagues, codes: all?.codes ?? {}, parked };
+  const everybody = sortedColleagues(all)?.map((one) =>
+    busy[one.id] ? { ...one, status: busy[one.id] } : one,
+  );
+  const reader = everybody?.find(({ id }) => id === session?.owner_id);
+  const colleagues = everybody?.filter((one) => one !== reader);
+  return { colleagues, reader, codes: all?.codes ?? {}, parked };
 }
 
 /** A tone and a text. @param {DirectoryEntry} entry */
