@@ -1,4 +1,5 @@
 // What happens to a call: the way through a callflow, and a sentence about it.
+import { formatNumber } from "../phone-numbers.js";
 import { capital, t } from "../words.js";
 import { key } from "./edit.js";
 import { armsOf, kindOf } from "./steps.js";
@@ -72,5 +73,9 @@ export function courseOf(flow, things, { applying, keys = [], isAnswered = true 
     step = children[place.at(-1)];
     if (!step) say(t`the call ends`);
   }
-  return { places, forks, sentence: `${capital(parts.join(" → ") || t`the call ends`)}.` };
+  return {
+    places,
+    forks,
+    sentence: `${capital(formatNumber(parts.join(" → ")) || t`the call ends`)}.`,
+  };
 }

@@ -1,5 +1,6 @@
 // Draws a callflow as a tree. Nothing in it can be placed wrongly, or get lost.
 import { Icon } from "../parts/icon.js";
+import { formatNumber } from "../phone-numbers.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { drag } from "./drag.js";
@@ -128,7 +129,7 @@ function Step({ tree, place }) {
       onPointerDown=${(event) => tree.press(event, place)} onClick=${() => tree.choose(place)}>
       <span class="badge ${kind.tone}"><${Icon} name=${kind.icon} size="16" /></span>
       <span>
-        <strong>${kind.title(step, things)}</strong>
+        <strong>${formatNumber(kind.title(step, things))}</strong>
         <small class=${fault ? "fault" : ""}>${fault || detail}</small>
       </span>
     </button>

@@ -5,6 +5,7 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
 import { dialled } from "../parts/sender.js";
+import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
 import { refresh, useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
@@ -32,7 +33,7 @@ export function Block({ number }) {
   return html`
     <div class="buttons">
       <button onClick=${() => run(() => change(listed ? "DELETE" : "PUT", listed ?? number))}>
-        ${listed ? t`Unblock ${listed}` : t`Block this caller`}
+        ${listed ? t`Unblock ${formatNumber(listed)}` : t`Block this caller`}
       </button>
     </div>
     <${Refused} refusal=${refusal} />`;
@@ -45,8 +46,8 @@ export function BlockedCallers() {
   const hidesAnonymous = numbers.length < data.length;
   const draw = (/** @type {{ id: string }} */ { id }) => html`
     <div class="line">
-      <strong class="who">${id}</strong>
-      <button aria-label=${t`Unblock ${id}`}
+      <strong class="who">${formatNumber(id)}</strong>
+      <button aria-label=${t`Unblock ${formatNumber(id)}`}
         onClick=${() => action.run(() => change("DELETE", id))}>
         ${t`Unblock`}
       </button>

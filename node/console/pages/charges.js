@@ -1,7 +1,7 @@
 // Adds up the prices, taxes and costs of calls.
 import { exchange } from "../api.js";
 import { millionths, money } from "../money.js";
-import { Waiting } from "../parts/layers.js";
+import { Gaps, Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { account, below } from "../session.js";
 import { monthName, span } from "../times.js";
@@ -112,7 +112,7 @@ export function Charges() {
       <header class="head">
         <div><h1>${t`Charges`}</h1><p>${t`The sums of all calls that have records.`}</p></div>
       </header>
-      ${hasGaps && html`<p class="refused">${t`Calls may be missing: a node does not answer.`}</p>`}
+      ${hasGaps && html`<${Gaps} />`}
       ${!isComplete && html`<${Waiting} refusal=${refusal} />`}
       ${isEmpty && html`<p class="empty">${t`No call has a price or a cost.`}</p>`}
       ${

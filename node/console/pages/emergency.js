@@ -10,6 +10,7 @@ import { Field, Form } from "../parts/form.js";
 import { Confirm, Dialog, Waiting } from "../parts/layers.js";
 import { filterFor } from "../parts/listing.js";
 import { Table } from "../parts/table.js";
+import { formatNumber } from "../phone-numbers.js";
 import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, day } from "../times.js";
@@ -67,7 +68,7 @@ function Sites() {
   const rows = Object.entries(all).map(([name, { street_address, locality, callback_number }]) => [
     name || t`Main address`,
     street_address ? `${street_address}, ${locality}` : t`No address`,
-    callback_number,
+    formatNumber(callback_number),
     html`
       <div class="buttons">
         <${Edit} text=${t`Edit`} title=${name || t`Main address`} Content=${SiteForm}
@@ -123,7 +124,7 @@ function Recent({ switches }) {
     call.is_test ? t`${call.number} (test)` : call.number,
     callerOf(call),
     placeOf(call),
-    call.callback_number,
+    formatNumber(call.callback_number),
   ]);
   const tests = switches.map(({ name, test_number }) =>
     test_number
@@ -153,7 +154,7 @@ function Phones({ phones }) {
     .map((phone) => [
       phone.name,
       placeOf(phone),
-      phone.callback_number || t`No callback number`,
+      formatNumber(phone.callback_number) || t`No callback number`,
       html`<${Edit} key=${phone.id} text=${t`Edit`} title=${phone.name} Content=${PhoneLocationForm}
       id=${phone.id} />`,
     ]);

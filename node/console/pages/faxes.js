@@ -4,6 +4,7 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { History } from "../parts/history.js";
 import { Confirm } from "../parts/layers.js";
 import { SenderAndReceiver, dialled } from "../parts/sender.js";
+import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
 import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -22,7 +23,7 @@ async function send({ from_number, to_number, file }) {
 /** The login does not count for a link, so the page fetches the file. @param {string} path */
 async function download(path) {
   const response = await fetch(`${path}/attachment`);
-  if (!response.ok) throw new Error(t`The node has refused this.`);
+  if (!response.ok) throw new Error(t`The phone system has refused this.`);
   const href = URL.createObjectURL(await response.blob());
   Object.assign(document.createElement("a"), { href, download: "fax.pdf" }).click();
   URL.revokeObjectURL(href);
@@ -46,7 +47,12 @@ export function Faxes() {
         <button onClick=${() => run(() => download(path))}>${t`Download`}</button>
         <button class="danger" onClick=${() => setDoomed(path)}>${t`Delete`}</button>
       </div>`;
-    return [fax.from_number, fax.to_number, fax.pages, stateOf(fax), buttons];
+    return [
+      ...[fax.from_number, fax.to_number].map(formatNumber),
+      fax.pages,
+      stateOf(fax),
+      buttons,
+    ];
   };
   const folder = (/** @type {string} */ name, /** @type {string} */ label) => html`
     <${History} path=${below(`faxes/${name}`)} label=${label} rowOf=${rowOf} empty=${t`No faxes.`}

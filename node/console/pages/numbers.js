@@ -15,6 +15,7 @@ import { Icon } from "../parts/icon.js";
 import { Dialog, Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
 import { Dangling } from "../parts/used-by.js";
+import { formatNumber } from "../phone-numbers.js";
 import { account, below } from "../session.js";
 import { refresh, useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
@@ -89,7 +90,9 @@ function List({ callflows, things, kind }) {
     const isBroken = things && all(flow).some(([step]) => faultOf(step, things));
     return html`
       <a href="/numbers/${callflow.id}${location.search}">
-        <span class="where"><strong>${name}</strong><small>${numbers.join(", ")}</small></span>
+        <span class="where">
+          <strong>${name}</strong><small>${formatNumber(numbers.join(", "))}</small>
+        </span>
         <span class="says">
           ${now && things && courseOf(flow, things, now).sentence}
           ${isBroken && html`<small class="fault">${t`A step is not complete.`}</small>`}
@@ -106,7 +109,7 @@ function List({ callflows, things, kind }) {
   const idleRow = (/** @type {string} */ number) => html`
     <li key=${number}>
       <a href="/numbers/new?number=${encodeURIComponent(number)}">
-        <span class="where"><strong>${number}</strong></span>
+        <span class="where"><strong>${formatNumber(number)}</strong></span>
         <span class="says fault">${t`Leads nowhere: callers hear that it does not exist.`}</span>
       </a>
     </li>`;

@@ -6,6 +6,7 @@ import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
+import { formatNumber } from "../phone-numbers.js";
 import { session } from "../session.js";
 import { softphoneOf } from "../softphone.js";
 import { html, useState } from "../ui.js";
@@ -74,7 +75,9 @@ export function People({ id }) {
   const draw = (/** @type {Person} */ person, /** @type {Doc} */ { name, state }) => html`
     <a href="/people/${person.id}" aria-current=${person.id === id}>
       <span class="extension">${person.extension}</span>
-      <span class="who"><strong>${name}</strong><small>${person.numbers.join(", ")}</small></span>
+      <span class="who">
+        <strong>${name}</strong><small>${formatNumber(person.numbers.join(", "))}</small>
+      </span>
       <span class="connection"><span class="dot" />${state}</span>
     </a>`;
   return html`

@@ -5,6 +5,7 @@ import { History } from "../parts/history.js";
 import { Icon } from "../parts/icon.js";
 import { Panel, Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
+import { formatNumber } from "../phone-numbers.js";
 import { account, below, isOperator } from "../session.js";
 import { useAnswer, useData } from "../store.js";
 import { clock, toGregorian } from "../times.js";
@@ -68,7 +69,7 @@ export function Probes({ id }) {
     probe.paths.map((/** @type {Doc} */ path) => {
       const carrier = carriers.find((one) => one.id === probe.through)?.name;
       const way = carrier ? t`${probe.to} through ${carrier}` : probe.to;
-      const name = path.switches?.join(" ↔ ") ?? (probe.name || way);
+      const name = path.switches?.join(" ↔ ") ?? (probe.name || formatNumber(way));
       return { key: [probe.id, path.path].filter(Boolean).join("~"), name, probe, path };
     }),
   );

@@ -4,6 +4,7 @@ import { money } from "../money.js";
 import { Field, Form } from "../parts/form.js";
 import { History } from "../parts/history.js";
 import { SenderAndReceiver, dialled } from "../parts/sender.js";
+import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
 import { refresh } from "../store.js";
 import { html } from "../ui.js";
@@ -21,8 +22,8 @@ function rowOf({ from, to, body, state, reason, price, currency }) {
   }[state];
   const outcome = reason ? `${name}: ${told(reason)}` : name;
   return [
-    from,
-    to,
+    formatNumber(from),
+    formatNumber(to),
     html`<span class="prose">${body}</span>`,
     outcome,
     price && money(price, currency),

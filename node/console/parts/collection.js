@@ -2,6 +2,7 @@
 import { go } from "../address.js";
 import { forceDeletion, pathOf, remove } from "../documents.js";
 import { collectionAt } from "../homes.js";
+import { formatNumber } from "../phone-numbers.js";
 import { WithAdvanced } from "../schema/form.js";
 import { isAdmin } from "../session.js";
 import { html, useState } from "../ui.js";
@@ -27,7 +28,9 @@ export function Collection(properties) {
   const chosen = documents.find((one) => one.id === id);
   const draw = (/** @type {Doc} */ one, /** @type {Row} */ { about: text, state }) => html`
     <a href="${path}/${one.id}" aria-current=${one === chosen}>
-      <span class="who"><strong>${one.name}</strong><small>${text}</small></span>
+      <span class="who">
+        <strong>${formatNumber(one.name)}</strong><small>${formatNumber(text)}</small>
+      </span>
       ${state && html`<span class="connection"><span class="dot" />${state}</span>`}
     </a>`;
   // Somebody may have gone to another page before the node answers.

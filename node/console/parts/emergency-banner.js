@@ -1,5 +1,6 @@
 // Shows the office's emergency calls above every page, until the reader dismisses them.
 import { announce } from "../changes.js";
+import { formatNumber } from "../phone-numbers.js";
 import { below, session } from "../session.js";
 import { refresh, useData } from "../store.js";
 import { clock, day } from "../times.js";
@@ -69,7 +70,7 @@ function banner(call) {
       <div>
         <strong>${title}</strong>
         <p>${placeOf(call)}</p>
-        <p>${details.filter(Boolean).join(" · ")}</p>
+        <p>${formatNumber(details.filter(Boolean).join(" · "))}</p>
       </div>
       <button onClick=${() => dismiss(call_id)}>${t`Dismiss`}</button>
     </div>`;

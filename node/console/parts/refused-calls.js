@@ -1,4 +1,5 @@
 // The inbound calls that a trunk has refused lately.
+import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
 import { useData } from "../store.js";
 import { clock, day } from "../times.js";
@@ -15,7 +16,7 @@ export function RefusedCalls({ id }) {
   const row = (/** @type {Doc} */ { at_ms, source, number, why }) => html`
     <li class="phone tone-warn">
       <p class="connection">
-        <span class="dot" /><strong>${t`To ${number} from ${source}`}</strong>
+        <span class="dot" /><strong>${t`To ${formatNumber(number)} from ${source}`}</strong>
         ${`${day(at_ms)}, ${clock(at_ms)}`}
       </p>
       <p>${stated(why)}</p>

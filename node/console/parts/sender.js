@@ -1,5 +1,6 @@
 // The numbers of a text message or a fax.
 import { useDocuments } from "../documents.js";
+import { formatNumber } from "../phone-numbers.js";
 import { account, below } from "../session.js";
 import { useData } from "../store.js";
 import { html } from "../ui.js";
@@ -18,7 +19,7 @@ export function SenderAndReceiver({ from, to }) {
   return html`
     <div class="pair">
       <${Field} key=${numbers.join()} name=${from} label=${t`From`} initial=${usual} required
-        options=${numbers.map((number) => [number, number])}
+        options=${numbers.map((number) => [number, formatNumber(number)])}
         hint=${!numbers.length && t`The office needs a phone number for this.`} />
       <${Field} name=${to} type="tel" label=${t`To`} required />
     </div>`;

@@ -5,6 +5,7 @@ import { isStarCode, numbersOf } from "../flow/numbers.js";
 import { palette } from "../flow/steps.js";
 import { usePeople } from "../lists.js";
 import { Single } from "../pages/generated.js";
+import { formatNumber } from "../phone-numbers.js";
 import { choicesOf, schemas, useSchemas, writable } from "../schema/all.js";
 import { MODULE, allSettings } from "../schema/read.js";
 import { below } from "../session.js";
@@ -46,7 +47,8 @@ function onPage({ name, path, icon, collection }, labels = []) {
   const others = [...new Map(labels.toSorted(([, one], [, other]) => other - one))].filter(
     ([label]) => !taken.has(translated(label)),
   );
-  const shared = { path, icon, hint: name, setting: "" };
+  // The fields of Me are in a panel.
+  const shared = { path: path === "/me" ? "/me/settings" : path, icon, hint: name, setting: "" };
   return [
     ...settings,
     ...others.map(([label, distance]) => ({
@@ -79,7 +81,7 @@ function objectOn({ path, icon, name, collection }, one) {
     path: `${path}/${encodeURIComponent(one.id)}`,
     icon,
     name: isCode ? `${numbers} ${featureOf(one)}` : titleOf(one),
-    hint: isCode ? t`Star code` : [name, ...details].join(" · "),
+    hint: isCode ? t`Star code` : formatNumber([name, ...details].join(" · ")),
     terms: [...details, email, mac_address, sip?.username].filter(Boolean).map(String),
     // A person comes before their phone, mailbox and callflow.
     weight: one.owner_id || isCode ? 0 : OBJECT,
