@@ -118,7 +118,7 @@ browserTest("phones in the browser", async ({ lab, open, step, context }) => {
       await other.goto(node.url);
       await fill(other, { "Email or username": "bob", Password: bob.password });
       await press(other, "Log in");
-      await sees(other, "Missed calls");
+      await sees(other, "Recent calls");
       assert.equal(await statusOf(other, below(`users/${ann.id}/browser_phone`), "POST"), 403);
       const register = { origin: node.url, method: "REGISTER" };
       const own = await node.ask("POST", below(`users/${bob.id}/browser_phone`), {});

@@ -56,8 +56,32 @@ export function browserTest(title, body) {
   });
 }
 
-/** axe-core finds nothing, wide and light, and 320 pixels narrow and dark. */
+/** The browser phone is in view, and no part of the page is drawn beneath it. */
+export async function coversNothing(page) {
+  const covered = await page.evaluate(() => {
+    const phone = document.querySelector(".softphone");
+    if (!phone) return [];
+    const { left, top, right, bottom } = phone.getBoundingClientRect();
+    if (bottom > innerHeight + 1 || top < innerHeight / 3) return [`it spans ${top} to ${bottom}`];
+    return [left + 2, (left + right) / 2, right - 2]
+      .flatMap((x) => [top + 2, bottom - 2].flatMap((y) => document.elementsFromPoint(x, y)))
+      .filter((one) => one.closest("main, nav") && !one.closest("dialog"))
+      .map((one) => `${one.tagName}.${one.className}`);
+  });
+  assert.deepEqual(covered, [], `the phone on ${page.url()} at ${page.viewportSize().width}`);
+}
+
+/** What only admins may read, in English and German. */
+export const JARGON =
+  /\b(nodes?|Knotens?|cluster|callflows?|module?s?|(the|a|its|der|den|dem) switch)\b/i;
+
+/**
+ * axe-core finds nothing, wide and light, and 320 pixels narrow and dark. The phone covers nothing,
+ * and an employee reads no jargon.
+ */
 export async function audit(page) {
+  const role = await page.evaluate(async () => (await import("/console/session.js")).session?.role);
+  if (role === "user") assert.doesNotMatch(await page.locator("body").innerText(), JARGON);
   await page.evaluate(`if (!window.axe) { ${axe.source} }; undefined`);
   for (const [size, colorScheme] of [
     [NARROW, "dark"],
@@ -69,10 +93,13 @@ export async function audit(page) {
       const rules = { "target-size": { enabled: true } };
       const { violations } = await window.axe.run({ rules, preload: false });
       const all = violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}`));
-      const { scrollWidth, clientWidth } = document.documentElement;
-      return scrollWidth > clientWidth ? [...all, "the page scrolls sideways"] : all;
+      const scrollers = [...document.querySelectorAll("html, .desk > *")];
+      return scrollers.some((one) => one.scrollWidth > one.clientWidth)
+        ? [...all, "the page scrolls sideways"]
+        : all;
     });
     assert.deepEqual(found, [], `${page.url()} at ${size.width} pixels`);
+    await coversNothing(page);
   }
 }
 

@@ -97,7 +97,7 @@ browserTest("emergency calls", async ({ lab, open, step }) => {
     for (const one of [page, ben]) {
       await sees(one, "Emergency call: Cleo Marsh dialed 911");
       await sees(one, "Test call: Cleo Marsh dialed 933");
-      await sees(one, "Callback number +16515550199");
+      await sees(one, "Callback number (651) 555-0199");
       await audit(one);
     }
     const read = async (path) => (await (await fetch(path)).json()).data;

@@ -63,12 +63,13 @@ browserTest("an employee", async ({ lab, open, step }) => {
     await fill(page, { Büro: "praxis" });
     await press(page, "Anmelden");
     // She has spoken to Jan since he left his message.
+    await press(page, "Verpasst");
     await sees(page, "Keine verpassten Anrufe.");
     await audit(page);
     await press(page, "Löschen");
     await sees(page, "Keine Nachrichten.");
     await press(page, "Rückgängig");
-    await sees(page, "→ Ute Müller");
+    await sees(page.getByRole("region", { name: "Sprachnachrichten" }), "Jan Weber");
     await press(page, "Anrufe");
     await sees(page, "Niemand telefoniert.");
     assert.equal(await page.getByRole("link", { name: "Personen" }).count(), 0);
@@ -92,7 +93,7 @@ browserTest("an employee", async ({ lab, open, step }) => {
     await audit(page);
     // The emulated switch records no sound, so the player gets a file that it cannot play.
     const fetched = page.waitForResponse(/raw$/);
-    await page.locator("audio").evaluate((audio) => audio.play().catch(() => {}));
+    await press(page, "Abspielen");
     const file = await fetched;
     assert.deepEqual([file.status(), file.headers()["content-type"]], [206, "audio/wav"]);
   });

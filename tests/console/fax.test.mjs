@@ -43,7 +43,7 @@ browserTest("an office with a fax number", async ({ lab, open, step }) => {
     await send(Buffer.from("Dear Sir"));
     await page.locator("#note-file.wrong").waitFor();
     await send(await page.pdf());
-    await page.getByRole("cell", { name: "+442079460199" }).waitFor();
+    await page.getByRole("cell", { name: "020 7946 0199" }).waitFor();
     await audit(page);
     const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
     assert.equal(readFileSync(await download.path(), "latin1").slice(0, 5), "%PDF-");

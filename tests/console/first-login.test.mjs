@@ -121,6 +121,7 @@ browserTest("a first login", async ({ lab, open, step }) => {
     const other = await open();
     await logIn(other, node.url, EMAIL, FIRST);
     await sees(other, "Nora Vogt");
+    await press(page, "My settings");
     await press(page, "Change password");
     await fill(page, { "Current password": THIRD, "New password": SECOND });
     await press(page.getByRole("dialog"), "Save");
@@ -128,7 +129,7 @@ browserTest("a first login", async ({ lab, open, step }) => {
     await fill(page, { "Current password": FIRST });
     await press(page.getByRole("dialog"), "Save");
     await sees(page, "Saved");
-    await press(page, "Close");
+    await press(page.getByRole("dialog"), "Close");
     await sees(other, "Forgot your password?");
   });
 
@@ -140,7 +141,7 @@ browserTest("a first login", async ({ lab, open, step }) => {
     const used = codeOf(secret);
     await enterCode(used, "Turn on");
     codes = (await page.locator(".codes code").innerText()).split("\n");
-    await press(page, "Close");
+    await press(page.getByRole("dialog"), "Close");
     await sees(page, "Recovery codes left: 10");
     assert.equal(await kazoo(node.url, SECOND), 401);
     assert.equal(await kazoo(node.url, SECOND, { multi_factor_response: codes[0] }), 201);
@@ -168,6 +169,7 @@ browserTest("a first login", async ({ lab, open, step }) => {
     await fill(page, { "New password": THIRD });
     await press(page, "Continue");
     await enterCode(codes[1], "Continue");
+    await press(page, "My settings");
     await sees(page, "Recovery codes left: 8");
     await press(page, "Log out");
     await sees(page, "Forgot your password?");

@@ -75,10 +75,15 @@ export async function runOffice({ step, page, open, node }) {
     await fill(his, { "Email or username": "joerg", Password: "his long password" });
     await press(his, "Log in");
     await sees(his, "102: Connected");
-    await tick(his, "Forward my calls");
-    await press(his, "Save");
+    await press(his, "Call rules");
+    await tick(his, "Forward all calls");
+    await press(his, "Save the rules");
     await sees(his, "Enter the number to forward to.");
-    await fill(his, { "Forward them to": "105", "New mailbox PIN": "8642" });
+    await fill(his, { "Forward all calls to": "105" });
+    await press(his, "Save the rules");
+    await his.waitForURL("**/me");
+    await press(his, "My settings");
+    await fill(his, { "New mailbox PIN": "8642" });
     await press(his, "Save");
     await sees(his, "Saved");
     const { call_forward } = await node.ask("GET", below(`users/${joerg.id}`));
@@ -102,7 +107,7 @@ export async function runOffice({ step, page, open, node }) {
     await press(his, "Log out");
     await fill(his, { "Email or username": "joerg", Password: "his second password" });
     await press(his, "Log in");
-    await sees(his, "Missed calls");
+    await sees(his, "Recent calls");
   });
 
   await step("the calls of the month open in a spreadsheet", async () => {

@@ -134,7 +134,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
     await fill(page, { Extension: "120" });
     await press(page, "Add");
     ben = await phoneOn(page);
-    await sees(page, "+442079460120");
+    await sees(page, "020 7946 0120");
     await audit(page);
     const file = await page.evaluate(async (link) => (await fetch(link)).text(), await scan(page));
     assert.ok(file.includes(`>${ben.password}<`) && file.includes("sip:120@h.example"), file);
@@ -223,7 +223,7 @@ browserTest("an operator", async ({ lab, open, step }) => {
     await visit(page, "People");
     await sees(page, "Cleo Marsh");
     await Promise.all(lab.nodes.map((node) => kill(node.process)));
-    await sees(page, "The node has not answered since");
+    await sees(page, "The phone system has not answered since");
     await sees(page, "Cleo Marsh");
     await audit(page);
   });

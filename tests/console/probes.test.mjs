@@ -55,7 +55,7 @@ browserTest("an office that probes its carrier", async ({ lab, open, step }) => 
     await sees(page, "720 short calls a month, which cost 7.20");
     await audit(page);
     await press(page, "Save");
-    await sees(page, "+442079460142 through telco");
+    await sees(page, "020 7946 0142 through telco");
     const [{ through, every_minutes }] = await ask("GET", "probes");
     assert.deepEqual([through, every_minutes], [telco.id, 60]);
   });
@@ -70,7 +70,7 @@ browserTest("an office that probes its carrier", async ({ lab, open, step }) => 
     await page.reload();
     await sees(page, "Over all paths, 99.375");
     assert.equal(await page.locator(".days .good").count(), 79);
-    await page.getByText("+442079460142 through telco").click();
+    await page.getByText("020 7946 0142 through telco").click();
     await page.locator(".panel .days .bad").click();
     await page.getByRole("cell", { name: /107.ms/ }).waitFor();
     await page.getByRole("combobox", { name: "Day (UTC)" }).selectOption({ index: 1 });

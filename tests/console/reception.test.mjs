@@ -72,7 +72,7 @@ browserTest("a receptionist's morning", async ({ lab, open, step, context }) => 
 
   await step("a call shows in the title and on the desktop; she holds and resumes it", async () => {
     const call = await peers("call", "carrier", MAIN);
-    await sees(phone, `Olga Stern (${CUSTOMER}) is calling`);
+    await sees(phone, "Olga Stern (0170 1111111) is calling");
     await eventually("the tab says so", async () => (await page.title()).startsWith("📞 Olga"));
     assert.match(await page.evaluate("notified"), /^Olga Stern/);
     await press(phone, "Answer");
@@ -206,17 +206,17 @@ browserTest("a receptionist's morning", async ({ lab, open, step, context }) => 
       .getByRole("link", { name: /^Cleo Fox →/ })
       .first()
       .waitFor();
-    await page.locator(".past a", { hasText: "+491709999999" }).click();
+    await page.locator(".past a", { hasText: "0170 9999999" }).click();
     await press(page, "Block this caller");
-    await sees(page, "Unblock +491709999999");
+    await sees(page, "Unblock 0170 9999999");
     await audit(page);
     assert.ok((await peers("status", await peers("call", "carrier", MAIN, "01709999999"))) >= 400);
     await fill(page, { "Last day": "2020-01-01" });
     await sees(page, "No matching calls.");
     await visit(page, "Blocked callers");
     await audit(page);
-    await press(page, "Unblock +491709999999");
-    await page.getByText("+491709999999").waitFor({ state: "detached" });
+    await press(page, "Unblock 0170 9999999");
+    await page.getByText("0170 9999999").waitFor({ state: "detached" });
     await takeCall("+491709999999");
     await finish();
   });

@@ -88,7 +88,7 @@ browserTest("an office with SMS and credit", async ({ lab, open, step }) => {
 
   await step("a message from the console is delivered, by a receipt as a text", async () => {
     await visit(page, "Text messages");
-    await choose(page, { From: OWN });
+    await choose(page, { From: "020 7946 0100" });
     await fill(page, { To: "07400 123456", Text: "Your parcel costs 5 € @ the door" });
     await press(page, "Send");
     await page.getByRole("cell", { name: "Sent", exact: true }).waitFor();
