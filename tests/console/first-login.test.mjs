@@ -183,6 +183,7 @@ browserTest("a first login", async ({ lab, open, step }) => {
     // The step before has used the next code.
     await page.waitForTimeout(30_000 - (Date.now() % 30_000));
     await enterCode(codeOf(secret, 1));
+    await press(page, "My settings");
     await sees(page, "Recovery codes left: 7");
   });
 });
