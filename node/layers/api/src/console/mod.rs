@@ -18,6 +18,7 @@ mod hours;
 mod legs;
 pub(super) mod listener;
 mod logins;
+mod number_formats;
 mod operators;
 mod people;
 pub(super) mod period;
@@ -56,6 +57,7 @@ pub(super) fn routes() -> Vec<Route> {
         phone_setup::routes(),
         browsers::routes(),
         calls::routes(),
+        number_formats::routes(),
         phones::routes(),
         hours::routes(),
         queues::routes(),

@@ -3,6 +3,7 @@
 use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
 use fipple_callflow::language::{Language, fill};
+use fipple_callflow::number::account_country;
 use fipple_model::{Account, Audio, Folder, Mailbox as VoicemailBox, Message as Voicemail, User};
 use fipple_pbx::media::{SoundId, Sounds, seconds};
 use fipple_store::documents::ACCOUNT_DATABASE;
@@ -88,7 +89,7 @@ impl Words<'_> {
     /// Replaces the words in braces.
     fn fill(&self, template: &str, length_s: usize) -> String {
         let (name, number) = (self.message.caller_name(), self.message.caller_number());
-        let caller = caller_in(self.language, name, number);
+        let caller = caller_in(self.language, &account_country(self.account.fields), name, number);
         let zone = self.mailbox.timezone(self.account.timezone());
         fill(template, |word| match word {
             "caller" => Some(caller.clone()),
