@@ -6,6 +6,7 @@
 pub mod application;
 pub mod application_vars;
 mod attempts;
+mod call_rules;
 mod caller;
 mod carriers;
 mod closures;
@@ -41,6 +42,7 @@ mod vacant;
 #[path = "../../../tests/fixtures/rules/mod.rs"]
 mod vectors;
 
+pub use call_rules::{EXCEPTIONS_MAX, RulePreview, preview_rules};
 pub use carriers::{
     ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,
     RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name,

@@ -80,7 +80,7 @@ pub use queue::{AgentLogin, AgentStatus, Queue, QueueStrategy};
 pub use rate::{RateDeck, RateDeckPart, RateOverride};
 pub use recording::{MediaStore, Recording};
 pub use registration::Registration;
-pub use settings::{CallDirection, CallForward, CallerId, RecordingRule, Settings};
+pub use settings::{CallDirection, CallForward, CallRule, CallerId, RecordingRule, Settings};
 pub use signaling::{IdentityHeader, Transport};
 pub use speech::{Engine, SpeechService, Spoken, Voices};
 pub use spelling::{NUMBER_CLASSES, name_meant, new_typo};

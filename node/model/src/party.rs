@@ -2,8 +2,8 @@
 
 use crate::spelling::{privacy, privacy_meant};
 use crate::{
-    Account, CallDirection, CallForward, CallerId, Device, Fields, List, RecordingRule, Settings,
-    User,
+    Account, CallDirection, CallForward, CallRule, CallerId, Device, Fields, List, RecordingRule,
+    Settings, User,
 };
 
 /// One side of a call.
@@ -69,6 +69,15 @@ impl<'a> Party<'a> {
                 && !forward.number().is_empty()
                 && (is_direct || !forward.is_for_direct_calls_only())
         })
+    }
+
+    /// The nearest such rule that is on. A party that is unreachable does not answer either.
+    pub fn call_rule(self, rule: CallRule) -> Option<CallForward<'a>> {
+        let mut all = self.levels().filter_map(|level| level.call_rule(rule));
+        match all.find(|forward| !forward.number().is_empty()) {
+            None if rule == CallRule::Unreachable => self.call_rule(CallRule::NoAnswer),
+            found => found,
+        }
     }
 
     /// Its time zone.

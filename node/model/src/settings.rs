@@ -33,6 +33,8 @@ view! {
         is_on_dnd: bool = "do_not_disturb.enabled";
         /// Its call forwarding, on or off.
         forwarding: Option<CallForward<'a>> = "call_forward";
+        /// Its forwarding while no phone is reachable, on or off.
+        failover: Option<CallForward<'a>> = "call_failover";
         /// The networks from which phones may register.
         networks: List<'a, &'a str> = "access_lists.cidrs";
         /// What each digit does after `*` during a call.
@@ -53,6 +55,17 @@ impl<'a> Settings<'a> {
             "device" => crate::Document(self.fields).owner_id(),
             _ => None,
         }
+    }
+
+    /// One of its call rules, if that is on.
+    pub fn call_rule(self, rule: CallRule) -> Option<CallForward<'a>> {
+        let forward = match rule {
+            CallRule::Always => self.forwarding(),
+            CallRule::Busy => self.forwarding()?.when_busy(),
+            CallRule::NoAnswer => self.forwarding()?.when_unanswered(),
+            CallRule::Unreachable => self.failover(),
+        };
+        forward.filter(|it| it.is_enabled())
     }
 
     /// Its own time zone.
@@ -120,6 +133,59 @@ view! {
         is_failover: bool = "failover";
         /// Whether ring groups ignore it.
         is_for_direct_calls_only: bool = "direct_calls_only";
+        /// Whether all colleagues get through.
+        is_for_outside_calls_only: bool = "outside_calls_only";
+        /// The extensions and outside numbers that get through.
+        exceptions: List<'a, &'a str> = "exceptions";
+        /// The rule for a busy party, on or off.
+        when_busy: Option<CallForward<'a>> = "busy";
+        /// The rule for unanswered calls, on or off.
+        when_unanswered: Option<CallForward<'a>> = "no_answer";
+        /// In that rule, how long the party's own phones ring.
+        after_seconds: Option<u64> = "after_seconds";
+    }
+}
+
+impl CallForward<'_> {
+    /// Whether the party's phones never ring. Only such forwards make a loop: colleagues may cover
+    /// for each other.
+    pub fn is_unconditional(self) -> bool {
+        self.replaces_phone() && !self.is_failover()
+    }
+
+    /// Whether some callers get through, as a secretary does.
+    pub fn has_exceptions(self) -> bool {
+        self.is_for_outside_calls_only() || !self.exceptions().is_blank()
+    }
+}
+
+words! {
+    /// When a party's calls are forwarded.
+    pub enum CallRule {
+        Always = "always",
+        Busy = "busy",
+        NoAnswer = "no_answer",
+        Unreachable = "unreachable",
+    }
+}
+
+impl CallRule {
+    /// Every rule.
+    pub const ALL: [Self; 4] = [Self::Always, Self::Busy, Self::NoAnswer, Self::Unreachable];
+
+    /// Where a document has it.
+    pub const fn path(self) -> &'static str {
+        match self {
+            Self::Always => "call_forward",
+            Self::Busy => "call_forward.busy",
+            Self::NoAnswer => "call_forward.no_answer",
+            Self::Unreachable => "call_failover",
+        }
+    }
+
+    /// The rule that the field with this path belongs to.
+    pub fn at(path: &str) -> Option<Self> {
+        Self::ALL.into_iter().rfind(|rule| path.starts_with(rule.path()))
     }
 }
 

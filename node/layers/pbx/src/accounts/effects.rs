@@ -78,6 +78,7 @@ impl Accounts {
         let refuse = |field, rule, why: Message| {
             Err(Rejection::Invalid(Problems::coded(field, rule, why)).into())
         };
+        self.check_rule_format(place, before, after)?;
         if let Some(number) = forward_of(after).filter(|it| Some(*it) != forward_of(before))
             && !number
                 .chars()

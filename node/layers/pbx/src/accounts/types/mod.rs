@@ -3,6 +3,7 @@
 //! To add a kind, declare it in one of the files here and name it in [`TYPES`]. The routes, the
 //! schema, the defaults, the columns of lists and the OpenAPI description follow from that.
 
+mod call_rules;
 mod callflows;
 mod carriers;
 mod emergency;

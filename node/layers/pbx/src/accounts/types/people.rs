@@ -6,6 +6,7 @@ use fipple_callflow::schema::{
 };
 use fipple_model::KeyKind;
 
+use super::call_rules::{CALL_FAILOVER, CALL_FORWARD};
 use super::emergency::DEVICE_LOCATION;
 use super::shared::{
     ACCESS_LISTS, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
@@ -13,7 +14,7 @@ use super::shared::{
 };
 use super::{CONTACT, MEDIA, Type, USER, kind};
 
-static USER_FIELDS: [Field; 24] = [
+static USER_FIELDS: [Field; 25] = [
     text_of("first_name", "First name", "The first name", 1, 128).self_service().required(),
     text_of("last_name", "Last name", "The last name; empty if there is none", 0, 128)
         .self_service()
@@ -52,6 +53,7 @@ static USER_FIELDS: [Field; 24] = [
     CALLER_ID,
     CALLER_ID_OPTIONS,
     CALL_FORWARD,
+    CALL_FAILOVER,
     CALL_RESTRICTION,
     MUSIC_ON_HOLD.self_service(),
     DO_NOT_DISTURB.self_service(),
@@ -125,45 +127,6 @@ pub(super) const CALLER_ID_OPTIONS: Field = object(
     .labeled(&["Name and number", "Name", "Number", "None"])],
 )
 .self_service();
-pub(super) const CALL_FORWARD: Field = object(
-    "call_forward",
-    "Call forwarding",
-    "Call forwarding",
-    &[
-        flag("enabled", "Enabled", "Whether forwarding is on"),
-        text_of("number", "Forward them to", "The number to forward to", 0, 35)
-            .points_at(Target::Number),
-        flag(
-            "substitute",
-            "Ring only the forwarding number",
-            "Whether the phone itself does not ring",
-        )
-        .assumes(Preset::Flag(true)),
-        flag(
-            "require_keypress",
-            "Press 1 to accept",
-            "Whether the person who answers must press a key to accept the call",
-        )
-        .assumes(Preset::Flag(true)),
-        flag(
-            "keep_caller_id",
-            "Keep the original caller ID",
-            "Whether to show the original caller's number",
-        )
-        .assumes(Preset::Flag(true)),
-        flag(
-            "failover",
-            "Only while the phone is offline",
-            "Whether to forward only while no phone is registered",
-        ),
-        flag(
-            "direct_calls_only",
-            "Direct calls only",
-            "Whether to forward only calls to this user or device, not to its groups",
-        ),
-    ],
-)
-.self_service();
 pub(super) static PHONE_LINE: Kind = Kind::Text { min: 0, max: 1_024, form: Form::Free };
 pub(super) const BRANDS: &[&str] = &["grandstream", "polycom", "snom", "yealink"];
 const DIGITS: Kind = Kind::Integer { min: 0, max: INTEGER_MAX };
@@ -182,7 +145,7 @@ static COMBO_KEY: Kind = Kind::Object(&[
     either("value", "Number", KEY_TARGET, &[ANY_TEXT, DIGITS, LABELED_TARGET])
         .points_at(Target::PhoneKey),
 ]);
-static DEVICE_FIELDS: [Field; 24] = [
+static DEVICE_FIELDS: [Field; 25] = [
     name("The name").self_service(),
     object(
         "sip",
@@ -303,6 +266,7 @@ static DEVICE_FIELDS: [Field; 24] = [
     CALLER_ID_OPTIONS,
     DEVICE_LOCATION,
     CALL_FORWARD,
+    CALL_FAILOVER,
     CALL_RESTRICTION,
     MUSIC_ON_HOLD.self_service(),
     DO_NOT_DISTURB.self_service(),

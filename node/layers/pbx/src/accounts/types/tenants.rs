@@ -5,8 +5,9 @@ use fipple_callflow::schema::{
     map, object, text, text_of, word,
 };
 
+use super::call_rules::{CALL_FAILOVER, CALL_FORWARD};
 use super::emergency::{ALERTED, MAIN_ADDRESS, OTHER_SITES};
-use super::people::{BRANDS, CALL_FORWARD, CALLER_ID_OPTIONS, PHONE_LINE};
+use super::people::{BRANDS, CALLER_ID_OPTIONS, PHONE_LINE};
 use super::shared::{
     ACCESS_LISTS, CALL_RECORDING, CALL_RESTRICTION, CALLER_ID, DO_NOT_DISTURB, ENABLED,
     INTEGER_MAX, LANGUAGE, METAFLOWS, MUSIC_ON_HOLD, TIMEZONE, name,
@@ -29,7 +30,7 @@ static APP_USER: Kind =
 static PHONE_LINES: Kind = Kind::List(&PHONE_LINE);
 const EMAIL_WORDS: &[Field] =
     &[text("subject", "Subject", "The subject"), text("text", "Text", "The text")];
-static ACCOUNT_FIELDS: [Field; 30] = [
+static ACCOUNT_FIELDS: [Field; 31] = [
     name("The name, unique in the cluster"),
     formed(
         "realm",
@@ -167,6 +168,7 @@ static ACCOUNT_FIELDS: [Field; 30] = [
     .stored_only(),
     CALLER_ID_OPTIONS.written_by(Writer::Admin).lenient(),
     CALL_FORWARD.written_by(Writer::Admin).lenient(),
+    CALL_FAILOVER.written_by(Writer::Admin),
 ];
 pub(super) const ACCOUNTS: Type = kind(
     (ACCOUNT, "accounts"),

@@ -14,7 +14,7 @@ const VIEWS: &[(&[Accessor], &str)] = &[
     (model::Address::ACCESSORS, "devices.emergency_location"),
     (model::Blacklist::ACCESSORS, "blacklists"),
     (model::CallButton::ACCESSORS, "call_buttons"),
-    (model::CallForward::ACCESSORS, "users.call_forward"),
+    (model::CallForward::ACCESSORS, "users.call_forward users.call_forward.no_answer"),
     (model::Callflow::ACCESSORS, "callflows"),
     (model::ClickToCall::ACCESSORS, "clicktocall"),
     (model::Closure::ACCESSORS, "temporal_rules.closures"),
