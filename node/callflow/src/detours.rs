@@ -2,13 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use fipple_model::{CallForward, Callflow, Step, Trunk};
+use fipple_model::{CallForward, Callflow, Step};
 
-use crate::carriers::meant;
-use crate::dialplan::outside_number;
+use crate::call_rules::{can_match, refusal};
 use crate::engine::{Account, Facts, MOVES_MAX};
 use crate::number::emergency_meant;
-use crate::policy::{Actor, Call, Purpose, Reason, ask};
+use crate::policy::Reason;
 use crate::vacant::Numbering;
 
 /// The modules after which every call continues at once.
@@ -60,21 +59,12 @@ impl Numbering {
         (member, forward): (&str, CallForward<'_>),
         facts: Facts,
     ) -> Option<Reason> {
-        let denial = self.settle(account, facts, |turn| {
-            let outside = outside_number(turn, &meant(turn, forward.number()))?;
-            ask(turn, Call::new(Actor::Member(member), Purpose::Forwarded(forward), &outside)).err()
-        })?;
-        let mut trunks = self.trunks.iter().map(|(id, fields)| Trunk::new(id, fields));
-        let is_certain = match denial.reason {
-            Reason::AutomaticEmergency | Reason::NotAllowed(..) | Reason::Restricted(..) => true,
-            // A trunk may take the calls of some callers only.
-            Reason::NoTrunk | Reason::UnknownNumber => {
-                trunks.all(|trunk| trunk.caller_id_rules().next().is_none())
-            }
-            // A suspension or a fraud alarm is no fault of the forward.
-            _ => false,
-        };
-        is_certain.then_some(denial.reason)
+        self.settle(account, facts, |turn| refusal(turn, (member, forward), forward.number()))
+    }
+
+    /// Whether a caller can match this exception to a forward.
+    pub fn is_caller(&self, written: &str) -> bool {
+        self.settle(&self.account, Facts::default(), |turn| can_match(turn, written))
     }
 
     fn callflow_after(&self, step: Step<'_>) -> Option<String> {

@@ -1,14 +1,15 @@
 //! Phones that forward their calls. Their documents say so, or they do it by themselves, when
 //! somebody presses "forward" on them.
 
-use fipple_model::{CallForward, Callflow};
+use fipple_model::{CallForward, Callflow, Party};
 
+use crate::call_rules::{always, is_exception};
 use crate::carriers::meant;
 use crate::dial::Leg;
 use crate::dialplan::outside_number;
 use crate::engine::{FORWARDINGS_MAX, Turn};
 use crate::language::Sentence;
-use crate::phones::{Member, Ringing, add, callable, devices_called_by, phone};
+use crate::phones::{Member, Ringing, add, available, devices_called_by, ring_phone};
 use crate::policy::{Actor, Call, Permit, Purpose, ask};
 use crate::prompts::Prompter;
 use crate::recording::Recording;
@@ -23,9 +24,15 @@ pub(crate) struct Forwarding<'a> {
     pub(crate) number: &'a str,
     /// The place, from 0, of the gateway that takes the call if the number is outside.
     pub(crate) gateway: usize,
+    /// Whether another forward has brought the call to this party.
+    pub(crate) is_second: bool,
 }
 
-impl Forwarding<'_> {
+impl<'a> Forwarding<'a> {
+    pub(crate) fn new(member: &'a Member, settings: CallForward<'a>, gateway: usize) -> Self {
+        Self { member, settings, number: settings.number(), gateway, is_second: false }
+    }
+
     /// Calls the number. Returns whether that is possible: if not, the phone itself rings, if it
     /// has not done so yet.
     pub(crate) fn follow(&self, turn: &Turn<'_>, ringing: &mut Ringing) -> bool {
@@ -37,13 +44,34 @@ impl Forwarding<'_> {
         let Some(devices) = devices_called_by(turn, step) else {
             return self.enter_callflow(turn, ringing, number);
         };
-        // The forwardings in their documents do not apply, so that two phones cannot forward to
-        // each other.
-        let parties = devices.iter().filter_map(|device| callable(turn, device));
-        for party in parties.filter(|party| !party.is_on_dnd()) {
-            add(&mut ringing.legs, phone(turn, &party, self.member));
+        for device in devices {
+            let member = Member { device, ..self.member.clone() };
+            if let Some(party) = available(turn, &member.device)
+                && !self.pass_on(turn, party, &member, ringing)
+            {
+                ring_phone(turn, &party, &member, ringing);
+            }
         }
         true
+    }
+
+    /// A colleague's own forward does not apply, so that two phones cannot forward to each other.
+    /// It does, once, if they have no phone, or if the call would bypass their secretary. Returns
+    /// whether their phone stays silent.
+    fn pass_on(
+        &self,
+        turn: &Turn<'_>,
+        party: Party<'_>,
+        member: &Member,
+        ringing: &mut Ringing,
+    ) -> bool {
+        let Some(settings) = always(turn, party, member.is_direct) else { return false };
+        let is_screened = settings.has_exceptions()
+            && settings.is_unconditional()
+            && !is_exception(turn, settings, &self.member.device);
+        let second =
+            Forwarding { is_second: true, ..Forwarding::new(member, settings, self.gateway) };
+        !self.is_second && (party.device.is_none() || is_screened) && second.follow(turn, ringing)
     }
 
     fn enter_callflow(&self, turn: &Turn<'_>, ringing: &mut Ringing, number: String) -> bool {

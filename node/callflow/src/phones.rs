@@ -1,8 +1,9 @@
 //! Which phones ring when somebody calls a device or a user: not those that are disabled, do not
 //! want to be disturbed, or make the call. Others forward their calls.
 
-use fipple_model::{CallDirection, Device, Party, Step};
+use fipple_model::{CallDirection, CallRule, Device, Party, Step};
 
+use crate::call_rules::always;
 use crate::dial::{Leg, Target};
 use crate::engine::{Turn, Wanted};
 use crate::forwarding::Forwarding;
@@ -12,6 +13,7 @@ use crate::recording::Recording;
 /// A device that somebody calls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Member {
+    /// Its ID, or that of a user without a phone.
     pub(crate) device: String,
     /// How long it waits before it rings, in seconds.
     pub(crate) delay: u64,
@@ -48,19 +50,43 @@ pub(crate) fn ringing(
             ringing.is_busy = true;
             continue;
         }
-        let is_replaced = match party.active_forwarding(member.is_direct) {
-            Some(settings) if settings.is_failover() == is_failover => {
-                let forwarding =
-                    Forwarding { member, settings, number: settings.number(), gateway };
-                forwarding.follow(turn, &mut ringing) && settings.replaces_phone()
-            }
-            _ => false,
-        };
-        if !is_replaced && !is_failover {
-            add(&mut ringing.legs, phone(turn, &party, member));
+        if !divert(turn, party, member, (is_failover, gateway), &mut ringing) && !is_failover {
+            ring_phone(turn, &party, member, &mut ringing);
         }
     }
     ringing
+}
+
+/// Follows a party's forward of all calls. Returns whether its own phone stays silent.
+pub(crate) fn divert(
+    turn: &Turn<'_>,
+    party: Party<'_>,
+    member: &Member,
+    (is_failover, gateway): (bool, usize),
+    ringing: &mut Ringing,
+) -> bool {
+    always(turn, party, member.is_direct).is_some_and(|settings| {
+        settings.is_failover() == is_failover
+            && Forwarding::new(member, settings, gateway).follow(turn, ringing)
+            && settings.replaces_phone()
+    })
+}
+
+/// Rings a party's phone, if it has one.
+pub(crate) fn ring_phone(
+    turn: &Turn<'_>,
+    party: &Party<'_>,
+    member: &Member,
+    ringing: &mut Ringing,
+) {
+    if party.device.is_some() {
+        add(&mut ringing.legs, phone(turn, party, member));
+    }
+}
+
+/// A [`callable`] party that is not on DND.
+pub(crate) fn available<'a>(turn: &Turn<'a>, device: &'a str) -> Option<Party<'a>> {
+    callable(turn, device).filter(|party| !party.is_on_dnd())
 }
 
 /// The party of a device that exists, is enabled and is not the one that calls.
@@ -93,7 +119,7 @@ pub(crate) fn add(legs: &mut Vec<Leg>, leg: Leg) {
 pub(crate) fn devices_called_by(turn: &Turn<'_>, step: Step<'_>) -> Option<Vec<String>> {
     match step.module() {
         "device" => Some(vec![step.data().id().to_owned()]),
-        "user" => Some(devices_of(turn, step.data().id())),
+        "user" => Some(endpoints_of(turn, step.data().id())),
         _ => None,
     }
 }
@@ -104,6 +130,19 @@ pub const AUTO_ANSWER_ALERT: &str = "alert-autoanswer";
 /// The variables of a leg whose phone answers by itself.
 pub(crate) fn auto_answer() -> String {
     format!("sip_auto_answer=true,alert_info={AUTO_ANSWER_ALERT}")
+}
+
+/// Whom a call to a user is for: their devices, or else the user, whose call rules need no phone.
+pub(crate) fn endpoints_of(turn: &Turn<'_>, user: &str) -> Vec<String> {
+    let devices = devices_of(turn, user);
+    let has_rule = |party: Party<'_>| {
+        party.device.is_none() && CallRule::ALL.iter().any(|it| party.call_rule(*it).is_some())
+    };
+    if devices.is_empty() && has_rule(turn.party(Some(user))) {
+        vec![user.to_owned()]
+    } else {
+        devices
+    }
 }
 
 /// The devices of a user, by ID.

@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use crate::attempts::Stage;
 use crate::dial::Leg;
 use crate::engine::{FORWARDINGS_MAX, Turn, Wanted};
 use crate::forwarding::Forwarding;
@@ -57,16 +58,11 @@ impl Trail {
     }
 
     /// Who is called now. `members` are those who were called at first.
-    pub(crate) fn ringing(
-        &self,
-        turn: &Turn<'_>,
-        members: &[Member],
-        is_failover: bool,
-    ) -> Ringing {
+    pub(crate) fn ringing(&self, turn: &Turn<'_>, members: &[Member], stage: Stage) -> Ringing {
         let gateway = self.gateway;
         let mut ringing = match &self.forwarded {
             Some((device, number)) => forwarded_by(turn, members, device, number, gateway),
-            None => crate::phones::ringing(turn, members, is_failover, gateway),
+            None => stage.ringing(turn, members, gateway),
         };
         // Everybody else has been called before.
         if gateway > 0 {
@@ -91,7 +87,7 @@ fn forwarded_by(
     let (Some(called), Some(_)) = (called, turn.document(device)) else { return ringing };
     let member = Member { device: device.to_owned(), delay: 0, ..called.clone() };
     let settings = turn.party(Some(device)).forwarding();
-    let forwarding = Forwarding { member: &member, settings, number, gateway };
+    let forwarding = Forwarding { number, ..Forwarding::new(&member, settings, gateway) };
     forwarding.follow(turn, &mut ringing);
     ringing
 }

@@ -82,6 +82,11 @@ pub(crate) fn is_vacant(turn: &Turn<'_>, number: &str) -> bool {
     would_leave(turn, number, is_former)
 }
 
+/// Whether it has to, or looks like a mistyped extension.
+pub(crate) fn seems_vacant(turn: &Turn<'_>, number: &str) -> bool {
+    would_leave(turn, number, may_be_former)
+}
+
 fn may_be_former(turn: &Turn<'_>, number: &str) -> bool {
     is_former(turn, number) || number.len() <= PRESUMED_DIGITS_MAX && is_unexplained(turn, number)
 }

@@ -47,6 +47,7 @@ const DIALOGS: &[(&str, &str, &str, &[&str])] = &[
     ("Queue: an agent logs out", "ann-desk", r#"acdc_agent {"action": "logout"}"#, &[]),
     ("Queue: not an agent", "bob-desk", r#"acdc_agent {"action": "login"}"#, &[]),
     ("Star code: forward", "bob-desk", r#"call_forward {"action": "activate"}"#, &["101"]),
+    ("Star code: forward to 911", "bob-desk", r#"call_forward {"action": "activate"}"#, &["911"]),
     ("Star code: stop forwarding", "bob-desk", r#"call_forward {"action": "deactivate"}"#, &[]),
     ("Star code: DND on", "bob-desk", r#"do_not_disturb {"action": "activate"}"#, &[]),
     ("Star code: DND off", "bob-desk", r#"do_not_disturb {"action": "deactivate"}"#, &[]),

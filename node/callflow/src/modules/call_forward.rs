@@ -7,12 +7,13 @@ use super::Module;
 use super::collect_dtmf::Question;
 use super::do_not_disturb::{caller, remember, say};
 use super::transfer::capture;
+use crate::call_rules::is_usable;
 use crate::engine::{Move, Turn, states};
 use crate::prompts::prompt;
 use crate::schema::{Category, StepType, THEN, word};
 use crate::sound::question;
 
-/// The fewest and the most digits of a number to forward to, as in Kazoo.
+/// The fewest and the most digits of a new number, as in Kazoo. An extension may be shorter.
 const DIGITS: std::ops::RangeInclusive<usize> = 3..=20;
 
 /// How long to wait for the first digit, in milliseconds, as in Kazoo.
@@ -97,7 +98,13 @@ impl Module for CallForward {
             None => capture(turn).unwrap_or_default(),
         };
         let tried = tried.unwrap_or(0);
-        if DIGITS.contains(&number.len()) {
+        let is_extension = || turn.callflow(&number).is_some_and(|it| it.has_number(&number));
+        if DIGITS.contains(&number.len())
+            || !number.is_empty() && (number == known || is_extension())
+        {
+            if !is_usable(turn, party, &number) {
+                return say(turn, "cf-invalid_number", State::Said);
+            }
             let change = if action == Some(Action::Update) {
                 json!({ "call_forward": { "number": number } })
             } else {

@@ -100,6 +100,7 @@ impl Module for Device {
         let group = vec![member(turn.node.id(), turn.data)];
         Attempts {
             groups: vec![group],
+            follows_rules: true,
             hides_caller: Settings(turn.data).hides_caller(),
             ..Attempts::default()
         }

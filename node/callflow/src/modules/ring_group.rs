@@ -7,7 +7,7 @@ use super::device::{DELAY, FAIL_ON_REJECT, RING_TIME, RINGBACK, Settings, Strate
 use super::{Module, Problem};
 use crate::attempts::Attempts;
 use crate::engine::{Fields, Move, Node, Turn};
-use crate::phones::{Member, devices_of};
+use crate::phones::{Member, endpoints_of};
 use crate::schema::{
     BranchKeys, Category, Field, Kind, Preset, StepType, Target, UNANSWERED, Unit, ignored,
     integer, list, text, word,
@@ -135,7 +135,7 @@ fn add(
     depth: usize,
 ) {
     let found = match kind {
-        EndpointKind::User => devices_of(turn, id),
+        EndpointKind::User => endpoints_of(turn, id),
         EndpointKind::Group if depth < DEPTH_MAX => {
             let group = turn.document(id).map(Group).unwrap_or_default();
             let mut members: Vec<_> = group.members().collect();

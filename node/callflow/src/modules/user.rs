@@ -4,7 +4,7 @@ use super::Module;
 use super::device::{DELAY, FAIL_ON_REJECT, HIDE_CALLER, RING_TIME, Settings, Strategy, member};
 use crate::attempts::Attempts;
 use crate::engine::{Move, Turn};
-use crate::phones::devices_of;
+use crate::phones::endpoints_of;
 use crate::schema::{BranchKeys, Category, Preset, StepType, UNANSWERED, id_of, ignored, word};
 
 static USER_STEP: StepType = StepType {
@@ -39,7 +39,7 @@ impl Module for User {
     }
 
     fn next(&self, turn: &Turn<'_>) -> Move {
-        let devices = devices_of(turn, turn.node.id());
+        let devices = endpoints_of(turn, turn.node.id());
         let members = devices.iter().map(|device| member(device, turn.data));
         let groups = if Settings(turn.data).strategy() == Strategy::Single {
             members.map(|member| vec![member]).collect()
@@ -48,6 +48,7 @@ impl Module for User {
         };
         Attempts {
             groups,
+            follows_rules: true,
             fails_on_reject: Settings(turn.data).fails_on_reject(),
             hides_caller: Settings(turn.data).hides_caller(),
             ..Attempts::default()

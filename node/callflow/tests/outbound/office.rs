@@ -31,6 +31,8 @@ pub(crate) struct Arrival<'a> {
     pub(crate) digits: &'a str,
     /// Where the desk phone redirects calls with a 302.
     pub(crate) redirect: Option<&'a str>,
+    /// How calls to phones fail, if these are registered.
+    pub(crate) cause: Option<&'a str>,
 }
 
 /// What has become of a call whose gateways all fail, so that each one is tried.
@@ -192,7 +194,8 @@ impl Arrival<'_> {
             Outcome::read("c=NORMAL_TEMPORARY_FAILURE,p=503")
         } else if argument.contains("user/") {
             let forwarded = self.redirect.map(|number| ("desk".to_owned(), number.to_owned()));
-            Outcome { forwarded, ..Outcome::read("c=USER_NOT_REGISTERED") }
+            let disposition = self.cause.unwrap_or("USER_NOT_REGISTERED").to_owned();
+            Outcome { forwarded, disposition, ..Outcome::default() }
         } else {
             Outcome { digits: self.digits.to_owned(), ..Outcome::read("c=SUCCESS") }
         }

@@ -22,6 +22,12 @@ pub(crate) enum Way {
     ForwardedWhenUnreachable,
     Redirected,
     RingGroup,
+    RuleWhenBusy,
+    RuleWhenUnanswered,
+    RuleWhenUnreachable,
+    RuleWithExceptions,
+    RuleWithoutPhone,
+    RuleAfterColleague,
     ToDid,
     TransferStep,
     Disa,
@@ -44,11 +50,17 @@ const BY_PHONE: [Way; 7] = [
     ColleagueTransferred,
     ColleagueTransferredWithheld,
 ];
-const FORWARDINGS: [Way; 6] = [
+const FORWARDINGS: [Way; 12] = [
     Forwarded,
     ForwardedWithheld,
     ForwardedThroughJump,
     ForwardedWhenUnreachable,
+    RuleWhenBusy,
+    RuleWhenUnanswered,
+    RuleWhenUnreachable,
+    RuleWithExceptions,
+    RuleWithoutPhone,
+    RuleAfterColleague,
     Redirected,
     RingGroup,
 ];
@@ -64,6 +76,7 @@ impl Way {
     /// Whether the settings of the document with this ID govern such a call.
     pub(crate) fn answers_to(self, id: &str) -> bool {
         match id {
+            "desk" if self == RuleWithoutPhone => false,
             "desk" => BY_PHONE.contains(&self) || FORWARDINGS.contains(&self),
             "ann" => !BY_ACCOUNT.contains(&self),
             _ => true,
@@ -110,6 +123,15 @@ impl Way {
                 let members = json!([{ "id": "lobby" }, { "endpoint_type": "user", "id": "ann" }]);
                 step("ring_group", json!({ "endpoints": members }))
             }
+            RuleWhenBusy | RuleWhenUnanswered | RuleWithoutPhone => {
+                step("user", json!({ "id": "ann" }))
+            }
+            RuleAfterColleague => {
+                office.callflow("2001", step("device", json!({ "id": "desk" })));
+                let forward = json!({ "enabled": true, "number": "2001" });
+                office.set("lobby", json!({ "call_forward": forward }));
+                step("device", json!({ "id": "lobby" }))
+            }
             _ => step("device", json!({ "id": "desk" })),
         };
         office.callflow(EXTENSION, flow);
@@ -119,8 +141,22 @@ impl Way {
         if FORWARDINGS.contains(&self) && self != Redirected {
             let code = if self == ForwardedWithheld { "*67" } else { "" };
             let (number, failover) = (format!("{code}{number}"), self == ForwardedWhenUnreachable);
-            let forward = json!({ "enabled": true, "number": number, "failover": failover });
-            office.set("desk", json!({ "call_forward": forward }));
+            let mut forward = json!({ "enabled": true, "number": number, "failover": failover });
+            match self {
+                RuleWhenBusy => office.set("desk", json!({ "call_forward": { "busy": forward } })),
+                RuleWhenUnanswered => {
+                    office.set("desk", json!({ "call_forward": { "no_answer": forward } }))
+                }
+                RuleWhenUnreachable => office.set("ann", json!({ "call_failover": forward })),
+                RuleWithExceptions | RuleAfterColleague => {
+                    forward["exceptions"] = json!(["+12125550199"]);
+                    office.set("ann", json!({ "call_forward": forward }))
+                }
+                RuleWithoutPhone => {
+                    office.delete("desk").set("ann", json!({ "call_forward": forward }))
+                }
+                _ => office.set("desk", json!({ "call_forward": forward })),
+            };
         }
     }
 
@@ -138,6 +174,8 @@ impl Way {
             ColleagueTransferred => office.call(colleague),
             ColleagueTransferredWithheld => office.call(Arrival { number: withheld, ..colleague }),
             TransferredByUser => office.call(Arrival { transferor: Some("ann"), ..transfer }),
+            RuleWhenBusy => office.call(Arrival { cause: Some("USER_BUSY"), ..inbound }),
+            RuleWhenUnanswered => office.call(Arrival { cause: Some("NO_ANSWER"), ..inbound }),
             Redirected => office.call(Arrival { redirect: Some(number), ..inbound }),
             Disa => office.call(Arrival { digits: number, ..inbound }),
             Fax => office.originate(&fax),

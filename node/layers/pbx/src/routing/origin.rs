@@ -101,7 +101,10 @@ impl Numbers for Router {
 
     async fn user_of(&self, account: &str, device: &str) -> Option<String> {
         let entry = self.documents.get(&database_of(account), device).await.ok()??;
-        fipple_model::Device::new(device, &entry.fields()).user_id().map(str::to_owned)
+        let fields = entry.fields();
+        // A user without a phone forwards calls under their own ID.
+        let own = (fipple_model::Document(&fields).kind() == "user").then_some(device);
+        own.or(fipple_model::Device::new(device, &fields).user_id()).map(str::to_owned)
     }
 
     async fn ended(&self, legs: Vec<Ended>) -> Result<(), Error> {
