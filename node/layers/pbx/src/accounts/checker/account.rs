@@ -12,7 +12,7 @@ use fipple_store::documents::{
     ACCOUNT_DATABASE, CLUSTER_DATABASE, SPEECH_SERVICE, database_of, redacted,
 };
 
-use super::calls::{FORWARD_PATH, forward_of};
+use super::call_rules::is_side_effect;
 use super::speech::service_findings;
 use super::{Scrutiny, findings, validate};
 use crate::accounts::reviews::Named;
@@ -46,11 +46,12 @@ impl Accounts {
     /// If the disk cannot be read.
     pub async fn findings(&self, place: Place<'_>, fields: &Fields) -> Result<Vec<Finding>, Error> {
         let mut found = self.own_findings(place, fields).await?;
-        if self.documents().keeps_whole(&database_of(place.account))
-            && let Some(new) = Box::pin(self.call_finding(place, fields)).await?
-            && !found.iter().any(|it| it.path == new.path || it.rule == "loop")
-        {
-            found.push(new);
+        if self.documents().keeps_whole(&database_of(place.account)) {
+            let of_calls = Box::pin(self.call_finding(place, fields)).await?;
+            let mut new = Box::pin(self.rule_findings(place, fields)).await?;
+            new.extend(of_calls);
+            new.retain(|new| !found.iter().any(|it| it.path == new.path || it.rule == "loop"));
+            found.extend(new);
         }
         Ok(found)
     }
@@ -132,10 +133,8 @@ impl Accounts {
             Some(before) => Box::pin(self.findings(place, before)).await?,
             None => Vec::new(),
         };
-        // Barring somebody's calls must not fail because it also stops their forward.
-        if before.and_then(forward_of).map(|it| it.0) == forward_of(after).map(|it| it.0) {
-            had.extend(found.iter().filter(|it| it.path == FORWARD_PATH).cloned());
-        }
+        let before = before.unwrap_or(no_fields());
+        had.extend(found.iter().filter(|it| is_side_effect(it, before, after)).cloned());
         Ok(scrutiny.judge(found, &had)?)
     }
 

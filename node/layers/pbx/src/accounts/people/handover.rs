@@ -53,6 +53,10 @@ impl Handover {
             all.iter().filter_map(|it| Some((list_of(it)?.to_vec(), it.value.clone()))).collect();
         rewrite(kind.fields, fields, |reference| {
             let new = self.replacement(reference)?.filter(|_| !self.of_successor.contains(id));
+            // Whoever gets the extension next must not get past the secretary.
+            if new.is_none() && reference.path().starts_with("call_forward.exceptions.") {
+                return Some(Rewrite::Remove);
+            }
             let Some(list) = list_of(reference) else {
                 needs_attention |= new.is_none() && reference.has_effect;
                 return new.map(Rewrite::To);

@@ -6,7 +6,7 @@ use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::Numbering;
 use fipple_callflow::schema::{Reference, Target};
-use fipple_model::{CallForward, Device, Document, Fields, Group};
+use fipple_model::{CallRule, Device, Document, Fields, Group};
 use fipple_rest::account::Usage;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
@@ -28,9 +28,8 @@ struct Known {
 /// Whether a call, a key or an alert can miss its target.
 fn matters(document: &Fields, reference: &Reference) -> bool {
     match reference.segments.first().map_or("", String::as_str) {
-        "call_forward" => {
-            Device::new("", document).settings().forwarding().is_some_and(CallForward::is_enabled)
-        }
+        "call_failover" | "call_forward" => CallRule::at(&reference.path())
+            .is_some_and(|rule| Device::new("", document).settings().call_rule(rule).is_some()),
         // Memberships end with the member, or with what it belonged to.
         "agent_order" | "apps" | "hotdesk" | "queues" | "users" => false,
         "directories" => !reference.is_key,
