@@ -1,7 +1,7 @@
 //! `fipple route`
 
 use clap::Args;
-use fipple_rest::account::{CallRoute, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
+use fipple_rest::account::{RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk};
 use fipple_rest::read;
 
 use super::client::{Client, segment};
@@ -36,7 +36,7 @@ pub(super) async fn show(client: &Client, wanted: Options, json: bool) -> Result
     if json { print_json(&route) } else { print(&render(&read(&route)?)) }
 }
 
-fn render(route: &CallRoute) -> String {
+fn render(RouteReport { route, call_rules }: &RouteReport) -> String {
     let result = route.refusal.as_ref().map_or_else(|| format!("{} call", route.outcome), refusal);
     let mut table = Table::new(["result", &result]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
@@ -47,6 +47,11 @@ fn render(route: &CallRoute) -> String {
     if let Some(address) = &route.rule.address {
         let missing = "none: add one with `fipple emergency address`";
         row("address", if address.is_empty() { missing } else { address }.to_owned());
+    }
+    for one in call_rules {
+        let after = one.after_seconds.map(|it| format!(" after {it} s")).unwrap_or_default();
+        let fault = if one.is_callable { "" } else { ", which cannot be called" };
+        row(&one.when.replace('_', " "), format!("to {}{after}{fault}", cell(&one.number)));
     }
     for leg in &route.legs {
         if leg.number != route.number {

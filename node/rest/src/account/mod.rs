@@ -32,7 +32,9 @@ pub use rates::{
 };
 pub use records::{AudioQuality, Moment, RecordNews, StoredTotal, Story};
 pub use retention::{Erasure, ErasurePreview, ErasureProgress, KeptSetting, RetentionPeriod};
-pub use route::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
+pub use route::{
+    CallRoute, RouteForward, RouteLeg, RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk,
+};
 pub use settings::{AllowedAddresses, StarCode};
 pub use usage::Usage;
 
@@ -41,7 +43,7 @@ pub use usage::Usage;
 pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<AccountSwitches>();
     schemas.subschema_for::<AllowedAddresses>();
-    schemas.subschema_for::<CallRoute>();
+    schemas.subschema_for::<RouteReport>();
     schemas.subschema_for::<Credit>();
     schemas.subschema_for::<DeviceStatus>();
     schemas.subschema_for::<EmergencyCall>();

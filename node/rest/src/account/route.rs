@@ -28,6 +28,34 @@ pub struct CallRoute {
     pub legs: Vec<RouteLeg>,
 }
 
+/// How a call would be routed.
+// A new field in `CallRoute` would break the code that builds one.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "CallRoute"))]
+pub struct RouteReport {
+    /// Up to the first step that waits for somebody.
+    #[serde(flatten)]
+    pub route: CallRoute,
+    /// The called person's rules that apply to this caller.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub call_rules: Vec<RouteForward>,
+}
+
+/// A call rule.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct RouteForward {
+    /// When it forwards the call.
+    #[cfg_attr(test, schemars(extend("enum" = ["always", "busy", "no_answer", "unreachable"])))]
+    pub when: String,
+    /// Its target.
+    pub number: String,
+    /// How long the person's own phones ring, if the rule decides that.
+    pub after_seconds: Option<u64>,
+    /// Whether the target would be called.
+    pub is_callable: bool,
+}
+
 /// What matches a dialed number.
 #[derive(Default, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -4,9 +4,9 @@
 //! server.
 
 use fipple_base::Error;
-use fipple_callflow::PREFIX;
 use fipple_callflow::engine::{Account, Cursor, Facts, Outcome, Route, Then, Wanted};
 use fipple_callflow::policy::{Quote, Verdict};
+use fipple_callflow::{PREFIX, RulePreview, preview_rules};
 use fipple_model::Step;
 
 use super::selection::{Rule, Selection};
@@ -79,6 +79,21 @@ impl Router {
             return Ok(DryRun { number, end: End::Blacklisted, ..DryRun::default() });
         };
         self.run_from(&account, first, call).await
+    }
+
+    /// The call rules of the person or phone at which a dry run has stopped.
+    ///
+    /// # Errors
+    /// If the documents cannot be read at the moment.
+    pub async fn rules_at(&self, call: Trial<'_>, run: &DryRun) -> Result<Vec<RulePreview>, Error> {
+        let account = self.account(call.account).await?;
+        let mut facts = Facts {
+            caller_number: call.caller_number.to_owned(),
+            device: call.device.map(str::to_owned),
+            ..Facts::default()
+        };
+        let step = (run.module.as_str(), run.document.as_str());
+        self.settle(&account, &mut facts, |facts| preview_rules(&account, step, facts)).await
     }
 
     /// Whether a call from the PSTN gets through, even without a recent emergency call.

@@ -8,7 +8,9 @@ use fipple_pbx::accounts::{self, Rights};
 use fipple_pbx::carriers::emergency::Site;
 use fipple_pbx::emergency_numbers::country;
 use fipple_pbx::routing::{DryRun, Rule, Trial};
-use fipple_rest::account::{CallRoute, RouteLeg, RoutePrice, RouteRefusal, RouteRule, RouteTrunk};
+use fipple_rest::account::{
+    CallRoute, RouteForward, RouteLeg, RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk,
+};
 use fipple_services::emergency_alerts::Office;
 
 use super::caller::{Caller, document, name_of};
@@ -22,7 +24,7 @@ pub(super) async fn report(
     request: &AccountRequest,
     caller: &Caller,
     number: &str,
-) -> Result<Coded<CallRoute>, Failure> {
+) -> Result<Coded<RouteReport>, Failure> {
     let (state, account, device) = (&request.state, request.account(), caller.device_id.as_deref());
     let call = Trial { account, device, caller_number: &caller.number, number };
     let run = state.router.dry_run(call).await?;
@@ -37,7 +39,8 @@ pub(super) async fn report(
         let number = permit.map_or(&dialed, |permit| &permit.number);
         let message = "No switch answers, so the emergency route is unknown.".to_owned();
         let site = site.ok_or_else(|| try_again("switch_unavailable", message))?;
-        return emergency_report(request, caller, number, site, permit).await.map(Coded::from);
+        let route = emergency_report(request, caller, number, site, permit).await?;
+        return Ok(Coded::from(RouteReport { route, call_rules: Vec::new() }));
     }
     let mut legs = Vec::new();
     for verdict in &run.verdicts {
@@ -79,7 +82,13 @@ pub(super) async fn report(
         refusal,
         legs,
     };
-    Ok(coded(route, &run))
+    let rules = state.router.rules_at(call, &run).await?.into_iter().map(|it| RouteForward {
+        when: it.rule.word().to_owned(),
+        number: it.number,
+        after_seconds: it.after_seconds,
+        is_callable: it.is_callable,
+    });
+    Ok(coded(RouteReport { route, call_rules: rules.collect() }, &run))
 }
 
 /// The name of a device, user or account. Only its own admins see that of a parent account.
