@@ -1,5 +1,6 @@
 // The kinds of steps that have a hand-made form. modules.js makes the others from the schema.
 import { aboutTimes } from "../hours.js";
+import { missedRulesOf, withExceptions } from "../parts/call-rules.js";
 import { SYNONYMS } from "../search/synonyms.js";
 import { account } from "../session.js";
 import { list, t, translated } from "../words.js";
@@ -49,14 +50,17 @@ function ringing(step, things) {
   const applies = (/** @type {Doc} */ it) =>
     it?.enabled && it.number && !(it.direct_calls_only && step.module === "ring_group");
   const target = (/** @type {Doc} */ { id }) => {
-    const forwards = levelsOf(id, things).map((it) => it.call_forward);
-    const [name, { number, failover, substitute }] = [
-      things.name(id),
-      forwards.find(applies) ?? {},
-    ];
-    if (!number || failover || things.isVacant(number)) return name;
-    if (substitute === false) return t`${name} (also forwarded to ${number})`;
-    return t`${number} (forwarded from ${name})`;
+    const [name, levels] = [things.name(id), levelsOf(id, things)];
+    const forward = levels.map((it) => it.call_forward).find(applies) ?? {};
+    const { number, failover, substitute } = forward;
+    const later = step.module === "ring_group" ? "" : missedRulesOf(levels).join("; ");
+    const own = later ? t`${name} (calls go ${later})` : name;
+    if (!number || failover || things.isVacant(number)) return own;
+    const both = t`${own} (also forwarded to ${number})`;
+    return withExceptions(
+      substitute === false ? both : t`${number} (forwarded from ${name})`,
+      forward,
+    );
   };
   const reasons = membersOf(step).map((one) => silenceOf(one, things));
   const names = membersOf(step).flatMap((one, place) => (reasons[place] ? [] : target(one)));

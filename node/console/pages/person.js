@@ -4,6 +4,7 @@ import { ask } from "../api.js";
 import { entriesIn, forceDeletion, pathOf } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePhoneStates } from "../lists.js";
+import { CallRules, summaryOf } from "../parts/call-rules.js";
 import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Confirm, Panel, Waiting } from "../parts/layers.js";
@@ -64,6 +65,7 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       ${!phone && pin && html`<p role="status">${t`Mailbox PIN`} <${Copy} text=${pin} /></p>`}
       <${UsedBy} collection="users" id=${id} />
       <${Phones} person=${person} path=${path} shown=${phone?.id} show=${setPhone} />
+      <${Rules} id=${id} />
       <${PersonLogin} person=${person} path=${path} />
       <h3>${t`Settings`}</h3>
       <${WithAdvanced} collection="users" path=${pathOf("users", id)} document=${person}>
@@ -71,6 +73,25 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
           beside=${html`<${Removal} person=${person} path=${path} done=${onRemoved} />`} />
       </${WithAdvanced}>
     </${Panel}>`;
+}
+
+/** @param {{ id: string }} properties */
+function Rules({ id }) {
+  const [{ data: user }, [isOpen, setOpen]] = [useAnswer(pathOf("users", id), 5), useState(false)];
+  const button = useRef();
+  const close = () => {
+    setOpen(false);
+    button.current.focus();
+  };
+  return html`
+    <h3>${t`Call rules`}</h3>
+    <p aria-live="polite">${user ? summaryOf(user) : "…"}</p>
+    <div class="buttons">
+      <button ref=${button} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
+        ${t`Edit the rules`}
+      </button>
+    </div>
+    ${isOpen && user && html`<${CallRules} user=${user} done=${close} />`}`;
 }
 
 /**

@@ -2,6 +2,7 @@
 import { ask } from "../api.js";
 import { useDocuments } from "../documents.js";
 import { rateText } from "../money.js";
+import { phraseOf } from "../parts/call-rules.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
@@ -81,6 +82,14 @@ export function RouteTest() {
     </div>`;
 }
 
+/** @param {Doc} rule */
+function callRule(rule) {
+  const phrase = phraseOf(rule.when, rule);
+  if (rule.is_callable) return html`<p>${t`Calls go ${phrase}.`}</p>`;
+  return html`
+    <p class="refused">${t`Calls should go ${phrase}, but that number cannot be called.`}</p>`;
+}
+
 /** @param {{ route: Doc }} properties */
 function Result({ route }) {
   const { refusal, outcome, legs } = route;
@@ -95,6 +104,7 @@ function Result({ route }) {
         ${fact(t`Class`, classText(route.class))} ${fact(t`Rule`, ruleText(route.rule))}
         ${route.rule.kind === "emergency" && fact(t`Address`, route.rule.address || "–")}
       </dl>
+      ${route.call_rules?.map(callRule)}
       ${legs.map((/** @type {Doc} */ leg) => html`<${Leg} leg=${leg} route=${route} />`)}
     </section>`;
 }

@@ -6,6 +6,7 @@ export const SYNONYMS = {
   "Ask a web server (Pivot)": t`HTTP routing, CRM lookup`,
   "BLF keys": t`Busy lamp field, Function keys, DSS, Line keys`,
   "Call barring": t`Block outbound calls, Call restrictions, Class of service, Permissions`,
+  "Who still gets through": t`Boss and secretary, Call screening`,
   "Call forwarding": t`Follow me, Find me, Divert, Redirect, Twinning, Cell phone, Mobile, CFU`,
   "Call parking": t`Orbit, Valet`,
   "Call recording": t`Recording policy, Monitor, Compliance`,
