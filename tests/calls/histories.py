@@ -7,6 +7,9 @@ PHONES = [
     "phone", "group", "redirect", "queue", "pickup", "menu", "pivot", "stream", "park", "recall",
 ]  # fmt: skip
 OUTSIDE = ["mobile", "forward", "group-mobile", "redirect-mobile", "pivot-mobile", "stream-mobile"]
+# Targets whose call rules send the call on. `follow-me` has no phone.
+RULES = ["when-busy", "when-unanswered", "when-offline", "secretary", "follow-me"]
+PHONES, OUTSIDE = PHONES + RULES[:-1], OUTSIDE + RULES[-1:]
 # Targets that return the call to whoever transferred it.
 FAILING = ["busy", "unanswered", "wrong"]
 TARGETS = [*PHONES, *OUTSIDE, "conference", *FAILING]

@@ -7,6 +7,7 @@ from calls.histories import (
     ACCOUNT_SETTINGS,
     FAILING,
     OUTSIDE,
+    RULES,
     STARTS,
     TARGETS,
     hang_up_s,
@@ -19,14 +20,18 @@ from rig.hearing import talk
 from rig.office import HungUpError, display, transfer
 from rig.peer import Answer
 from rig.rest import Failed
-from rig.tenant import step
+from rig.tenant import SPREADS_S, step
 from rig.waiting import wait_for
 
 # Who is reached by the first move, the second, and so on. 101 starts outbound calls.
 PEOPLE = ["102", "103", "104", "105"]
 
 # Whoever answers a forwarded call has to press 1.
-CONFIRMED = ("forward", "group-mobile", "redirect-mobile")
+CONFIRMED = ("forward", "group-mobile", "redirect-mobile", "follow-me")
+
+
+def extension_of(target, person):
+    return f"{40 + TARGETS.index(target)}{person[1:]}"
 
 
 class Player:
@@ -159,15 +164,41 @@ class Player:
             "unanswered": lambda: office.ring("108", 4),
             "recall": lambda: step("park", slot=f"1{person[-1]}", default_ringback_timeout=4000),
         }
+        flows |= dict.fromkeys(RULES, lambda: self.with_rule(target, person))
         if move == "in":
             flows["mobile"] = lambda: mobile
         if target in flows:
-            return office.number(f"{40 + TARGETS.index(target)}{person[1:]}", flows[target])
+            return office.number(extension_of(target, person), flows[target])
         if target == "queue":
             return office.queue_of(person)
         numbers = {"phone": person, "forward": "109", "pickup": "108", "busy": "108"}
         numbers |= dict.fromkeys(["mobile", "wrong"], office.mobile + person[-1])
         return (numbers | {"park": f"*3{person[-1]}"}).get(target, "107")
+
+    def with_rule(self, target, person):
+        """The step that rings a new user, whose rule leads to the person or their mobile."""
+        office = self.office
+        to = {"enabled": True, "number": person}
+        rules = {
+            "when-busy": {"call_forward": {"busy": to}},
+            "when-unanswered": {"call_forward": {"no_answer": to | {"after_seconds": 3}}},
+            "when-offline": {"call_failover": to},
+            "secretary": {"call_forward": to | {"exceptions": [person]}},
+            "follow-me": {
+                "call_forward": {"no_answer": to | {"number": office.mobile + person[-1]}}
+            },
+        }
+        name = extension_of(target, person)
+        own = {"caller_id": {"internal": {"number": name}}} | rules[target]
+        user = office.users[name] = office.add("users", first_name="User", last_name=name, **own)
+        if target != "follow-me":
+            login = {"username": office.username(name), "password": office.password}
+            office.devices[name] = office.add("devices", owner_id=user, sip=login)
+        if target not in ("follow-me", "when-offline"):
+            time.sleep(SPREADS_S)
+            office.phones[name] = office.register(name, office.cluster.switches[0])
+            office.phones[name].script = []
+        return office.ring(name)
 
     def make_move(self, pair, move, target, person, number):
         """Returns the leg that stays in the call, and the new one."""
@@ -245,6 +276,10 @@ class Player:
         party = office.mobile + digit if target in OUTSIDE else person
         if target.startswith("redirect"):
             office.rung("107").answer(Answer(0, 302, (f"Contact: <sip:{party}@{office.realm}>",)))
+        if target == "when-busy":
+            office.rung(number).answer(Answer(0, 486))
+        if target == "when-unanswered":
+            office.rung(number)
         if target.startswith("group"):
             office.rung("108")
         if target == "group":
