@@ -7,6 +7,7 @@ pub mod application;
 pub mod application_vars;
 mod attempts;
 mod breakout;
+mod call_rules;
 mod caller;
 mod carriers;
 mod closures;
@@ -43,6 +44,7 @@ mod vacant;
 mod vectors;
 
 pub use breakout::{CALLBACK_DIGITS, callback_line};
+pub use call_rules::{EXCEPTIONS_MAX, RulePreview, preview_rules};
 pub use carriers::{
     ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,
     RATED_NUMBER, RESALE, allowed_headers, carrier_problems, gateway_name,
