@@ -5,7 +5,7 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 66] = [
+pub const SCRIPTS: [(&str, Packed); 67] = [
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),

@@ -14,7 +14,7 @@ use super::shared::{
 };
 use super::{CONTACT, MEDIA, Type, USER, kind};
 
-static USER_FIELDS: [Field; 25] = [
+static USER_FIELDS: [Field; 26] = [
     text_of("first_name", "First name", "The first name", 1, 128).self_service().required(),
     text_of("last_name", "Last name", "The last name; empty if there is none", 0, 128)
         .self_service()

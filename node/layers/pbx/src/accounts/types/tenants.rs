@@ -30,7 +30,7 @@ static APP_USER: Kind =
 static PHONE_LINES: Kind = Kind::List(&PHONE_LINE);
 const EMAIL_WORDS: &[Field] =
     &[text("subject", "Subject", "The subject"), text("text", "Text", "The text")];
-static ACCOUNT_FIELDS: [Field; 31] = [
+static ACCOUNT_FIELDS: [Field; 32] = [
     name("The name, unique in the cluster"),
     formed(
         "realm",
