@@ -225,8 +225,9 @@ class Installer {
   async addKey(extension, place, choice) {
     const mac = `805ec0${extension.padStart(6, "0")}`;
     await visit(this.page, "Phones", this.office.people[extension]);
-    await choose(this.page, { [`Key ${place}`]: choice });
     await this.save({ "MAC address": mac });
+    await choose(this.page, { [`Key ${place}`]: choice });
+    await this.save();
     const file = await this.provisioned(`${this.provisioning}${mac}.cfg`);
     const [, value] = new RegExp(`linekey\\.${place}\\.value = (\\S+)`).exec(file);
     const lamp = await this.peers("watch", extension, value);
@@ -270,7 +271,7 @@ class Installer {
   }
 
   hears(call, phrase) {
-    return this.peers("hears", call, this.tones[phrase]);
+    return this.peers("hears_mixed", call, this.tones[phrase]);
   }
 
   /** A phone or the carrier gets the call, and both sides hear each other. Returns that leg. */

@@ -223,14 +223,18 @@ officeTest(FIRM, async (it) => {
     await sees(page, "Dana Roth was removed.");
     await it.reaches(await it.callIn(didOf(ATTORNEY)), PARALEGAL);
     await it.hangUp();
+    await visit(page, "Numbers", "Pat Kim");
+    const numbers = page.getByLabel("Extension and outside numbers");
+    const before = await numbers.inputValue();
+    await numbers.fill(`${before}, ${ATTORNEY}`);
+    await it.saveNumber();
     await it.reaches(await it.dial(PARTNER, ATTORNEY), PARALEGAL);
     assert.equal(await peers("status", await it.dial(ATTORNEY, PARTNER)), 403);
     await own.reload();
     await sees(own, "Forgot your password?");
     await it.hangUp();
 
-    await visit(page, "Numbers", "Pat Kim");
-    await fill(page, { "Extension and outside numbers": `${PARALEGAL}, ${didOf(PARALEGAL)}` });
+    await numbers.fill(before);
     await it.saveNumber();
     await visit(page, "People");
     await press(page, "Add a person");

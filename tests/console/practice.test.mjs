@@ -100,7 +100,7 @@ officeTest(PRACTICE, async (it) => {
       await press(dialog, "Add days of your own");
       await fill(dialog, { "First day": "2041-08-05", "Last day": "2041-08-18" });
     });
-    await addRule("Night service", { Name: "Nacht", "Dial this to toggle it": "*80" });
+    await addRule("Night service", { Name: "Nacht" });
     for (const [branch, Greeting] of Object.entries({
       Nacht: "Feierabend",
       Ferien: "Urlaub",
@@ -131,7 +131,7 @@ officeTest(PRACTICE, async (it) => {
       await it.submit({ "Base number": "089 123456", "Main number ends in": "0" }, "Map the block");
       await press(dialog, "Close");
       const leg = await it.reaches(await it.dial("11", "01702222222"), "carrier");
-      assert.match(await peers("caller_of", leg), new RegExp(`${number.slice(1)}@`));
+      assert.ok((await peers("header", leg, "P-Asserted-Identity")).includes(`${number}@`));
       await it.hangUp();
     }
     await it.reaches(await it.callIn(`${BASE}12`), "12");
@@ -209,7 +209,9 @@ officeTest(PRACTICE, async (it) => {
 
   await it.meets("G9 people dial as Germans do, but no premium number", async () => {
     await visit(page, "Settings");
-    await choose(await it.unfold("Advanced", "Call barring", "Premium rate"), { Action: "Block" });
+    const barring = await it.unfold("Advanced", "Call barring");
+    await press(barring, "Add to Call barring");
+    await choose(barring, { "Call barring 1": "Premium rate", Action: "Block" });
     await it.save();
     for (const [dialed, sent] of [
       ["55501234", "55501234"],
@@ -238,12 +240,10 @@ officeTest(PRACTICE, async (it) => {
     await it.addStep("receive a fax");
     await fill(page, { "Email addresses that get it": "fax@office.example" });
     await it.saveNumber();
-    const paper = await it.open();
-    await paper.setContent("Befund");
-    await visit(page, "Faxes");
-    const file = { name: "a.pdf", mimeType: "application/pdf", buffer: await paper.pdf() };
-    await page.getByLabel("PDF file").setInputFiles(file);
-    await it.submit({ To: `${BASE}29` }, "Send");
+    await visit(page, "SIP trunks", "Telco");
+    await it.save({ "Source IP addresses": it.real.host });
+    await it.settle();
+    await peers("fax", `${BASE}29`);
     await it.email("fax@office.example", "Subject: Fax von", "application/pdf");
   });
 

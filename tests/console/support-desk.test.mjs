@@ -97,12 +97,14 @@ officeTest(DESK, async (it) => {
   });
 
   await it.meets("S7 the report has those three calls, and the agent's one", async () => {
+    await it.settle();
     await visit(sue, "Queue reports");
     const download = async (name) => {
       const [file] = await Promise.all([sue.waitForEvent("download"), press(sue, `CSV: ${name}`)]);
       return readFile(await file.path(), "utf8");
     };
-    await sees(sue, /^3offered/);
+    await eventually("the CDRs are in", async () => /\nSupport.3./.test(await download("Queue")));
+    await sue.reload();
     await sees(sue, /^33\s?%service level/);
     assert.match(await download("Queue"), /\nSupport.3.1.1.1./);
     assert.match(await download("Agent"), /\nAna Silva.1./);
@@ -199,6 +201,9 @@ officeTest(DESK, async (it) => {
   });
 
   await it.meets("S9 calls are recorded with a notice, except for a card number", async () => {
+    await it.typeGreeting("Notice", "This call is recorded.");
+    await it.unfold("Advanced");
+    await it.save({ "Replaces the prompt": "call-recorded" });
     await visit(page, "Settings");
     const policy = await it.unfold("Advanced", "Call recording", "Inbound calls", "Outside calls");
     await choose(policy, { Enabled: "Yes", "Announce the recording": "Yes" });

@@ -2,6 +2,9 @@
 
 import time
 
+from rig.codecs import SAMPLES
+from rig.media import PACKET_S, SOUNDS
+from rig.tones import has_tone
 from rig.waiting import wait_for
 
 
@@ -31,6 +34,12 @@ def hears(call, sound, seconds=1, within=10, since=0.0, gives_up=lambda: False):
         raise AssertionError(
             f"{call.sound.plays} does not hear {sound} for {seconds} s, but {heard}"
         )
+
+
+def mixed_seconds(sound, name):
+    """For how long the recorded `frames` have a tone, even among others."""
+    frames = ([SAMPLES[byte] for byte in frame] for _, frame in list(sound.frames))
+    return PACKET_S * sum(has_tone(frame, SOUNDS[name][0], 0.25) for frame in frames)
 
 
 def hang_up(one, other):

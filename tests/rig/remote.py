@@ -6,20 +6,29 @@ output has its `result` or its `error`.
 
 import json
 import os
+import struct
 import sys
+import tempfile
 import time
 
-from rig.codecs import SAMPLES
-from rig.hearing import hears, talk
+from rig.hearing import hears, mixed_seconds, talk
 from rig.media import SOUNDS
 from rig.peer import RINGS, Peer
 from rig.ports import address
 from rig.switch import Switch
 from rig.tone_speech import ToneSpeech
-from rig.tones import has_tone
 from rig.waiting import wait_for
 
 HOST = "127.0.63.1"
+
+
+def striped_page(rows=200):
+    """An uncompressed TIFF with the width and the resolution of a fax."""
+    pixels = (bytes(200) + b"\xff" * 16) * rows
+    tags = {256: 1728, 257: rows, 258: 1, 262: 0, 273: 24, 279: len(pixels), 282: 8, 283: 16}
+    head = b"II*\0" + struct.pack("<5I", 24 + len(pixels), 204, 1, 98, 1)
+    entries = [struct.pack("<HHII", tag, 5 if tag > 280 else 4, 1, it) for tag, it in tags.items()]
+    return head + pixels + struct.pack("<H", len(tags)) + b"".join(entries) + bytes(4)
 
 
 class Remote:
@@ -36,6 +45,7 @@ class Remote:
             "address": self.switch.address,
             "password": self.switch.password,
             "api": self.switch.asked()[0],
+            "host": address(self.switch.external)[0],
             "carrier": self.peers["carrier"].address,
         }
 
@@ -84,6 +94,14 @@ class Remote:
         uri = next(iter(peer.contacts.values()))
         return self.keep(peer.call(number, uri, caller=caller, plays="customer"))
 
+    def fax(self, number):
+        """The switch sends a page to its own trunk port, as a carrier at its address would."""
+        with tempfile.NamedTemporaryFile(suffix=".tif", delete=False) as file:
+            file.write(striped_page())
+        leg = f"sofia/external/{number}@{self.switch.external}"
+        settings = "origination_caller_id_number=+493023125199,absolute_codec_string=PCMA"
+        self.switch.ask(f"bgapi originate {{{settings}}}{leg} &txfax({file.name})")
+
     def gets_call(self, name, within=20):
         """The next call that comes to a phone or to the carrier."""
         return self.keep(self.peers[name].gets_call(within))
@@ -94,6 +112,7 @@ class Remote:
 
     def keep(self, call):
         """Gives a call its number."""
+        call.sound.frames = []
         self.calls.append(call)
         return len(self.calls) - 1
 
@@ -110,12 +129,12 @@ class Remote:
         sound = self.calls[call].sound
         sound.frames = []
         time.sleep(seconds)
-        frames = [[SAMPLES[byte] for byte in frame] for _, frame in list(sound.frames)]
+        return [name for name in SOUNDS if mixed_seconds(sound, name) > seconds / 4]
 
-        def is_heard(name):
-            return sum(has_tone(it, SOUNDS[name][0], 0.25) for it in frames) > len(frames) / 4
-
-        return list(filter(is_heard, SOUNDS))
+    def hears_mixed(self, call, name):
+        """Waits until a party has heard a sound, perhaps over music or a voice."""
+        sound = self.calls[call].sound
+        wait_for(f"{sound.plays} hears {name}", lambda: mixed_seconds(sound, name) > 1, 30, 0.5)
 
     def number_of(self, call):
         """The number that the switch has dialed."""
