@@ -85,11 +85,13 @@ function Rules({ id }) {
   };
   return html`
     <h3>${t`Call rules`}</h3>
-    <p aria-live="polite">${user ? summaryOf(user) : "…"}</p>
-    <div class="buttons">
-      <button ref=${button} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
-        ${t`Edit the rules`}
-      </button>
+    <div class="card fields">
+      <p aria-live="polite">${user ? summaryOf(user) : "…"}</p>
+      <div class="buttons">
+        <button ref=${button} aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
+          ${t`Edit the rules`}
+        </button>
+      </div>
     </div>
     ${isOpen && user && html`<${CallRules} user=${user} done=${close} />`}`;
 }
