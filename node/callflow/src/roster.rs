@@ -107,7 +107,9 @@ fn queue_lines(turn: &Turn<'_>, id: &str) -> Option<Vec<String>> {
         lines.push(format!("announce {name} {seconds} {}", message.unwrap_or_default()));
     }
     if let Some(digit) = digit {
-        let (attempts, pause) = (queue.callback_attempts().max(1), queue.callback_retry_seconds());
+        // The schema only warns about these, and nobody may be called again and again.
+        let attempts = queue.callback_attempts().clamp(1, 10);
+        let pause = queue.callback_retry_seconds().clamp(5, 3_600);
         let tone = ringing_tone(&turn.program.account.country);
         lines.push(format!("breakout {name} {digit} {attempts} {pause} {tone}"));
     }

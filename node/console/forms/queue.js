@@ -52,7 +52,7 @@ export function QueueForm({ document: queue, saved, beside }) {
     const ids = people.map((person) => person.id);
     const second = ids.filter((one) => values[inTier(one)]);
     if (hasTier && !second.length) throw new Error(t`Choose who is in the second tier.`);
-    const { attempts, retry_delay } = values;
+    const [attempts, retry_delay] = [values.attempts, values.retry_delay].map(Number);
     const written = await save("queues", id.current, {
       name: values.name,
       strategy: values.strategy,
