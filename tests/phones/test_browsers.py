@@ -38,6 +38,6 @@ def test_the_web_phone_and_a_call_button(capfd):
 
 
 @pytest.mark.group("browsers")
-@pytest.mark.parametrize("name", ["reception", "first-login", "reseller"])
+@pytest.mark.parametrize("name", ["reception", "agent", "first-login", "reseller"])
 def test_people_do_their_jobs_in_the_console(capfd, name):
     run_in_browser(capfd, name, "--tls")

@@ -53,7 +53,7 @@ export function AgentPanel({ user }) {
       : button(t`Join ${queue.name}`, { status: "login" }, [queue]);
   const line = (/** @type {OwnQueue} */ queue) => html`
     <div key=${queue.id} class="buttons">
-      <a href="/wallboard/${queue.id}">${t`Wallboard of ${queue.name}`}</a>
+      <a class="button" href="/wallboard/${queue.id}">${t`Wallboard of ${queue.name}`}</a>
       ${queues.length > 1 && toggle(queue)}
     </div>`;
   return html`
