@@ -71,6 +71,7 @@ const PHRASES = {
   collect_dtmf: ({ max_digits: most = 1 }) =>
     does(most > 1 ? t`enters up to ${most} digits` : t`enters a digit`),
   conference: () => does(t`enters the number of a conference and joins it`, LAST),
+  dial: ({ to }) => says(t`it rings ${list([to].flat().filter(Boolean).map(String)) || "…"}`),
   directory: ({ id }) => does((things) => t`dials by name in ${things.name(id)}`),
   disa: () => does(t`enters the PIN and dials a number`),
   do_not_disturb: ({ action, id }) =>
@@ -120,6 +121,7 @@ const PHRASES = {
       ? says(t`the caller ID is withheld`)
       : does(t`calls the dialed number anonymously`, LAST),
   record_call: () => says(t`the recording stops`),
+  record_caller: () => does(t`records a message`),
   record_greeting: () => does(t`records a greeting`),
   response: ({ message, code = 486 }) => says(t`the call is rejected with ${message || code}`),
   say: ({ text, variable }) =>

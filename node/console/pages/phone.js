@@ -82,7 +82,8 @@ export function PhoneDetails({ document: phone }) {
       <div class="pair">
         <${Field} name="name" label=${t`Name`} initial=${phone.name} required />
         <${Field} name="mac_address" label=${t`MAC address`} initial=${macText(phone.mac_address)}
-          hint=${t`For a desk phone that sets itself up.`} autocomplete="off" />
+          hint=${t`For a desk phone that sets itself up. Save it, then choose its keys.`}
+          autocomplete="off" />
       </div>
       <${Field} name="enabled" type="checkbox" label=${t`It may make and get calls`}
         initial=${phone.enabled !== false} />

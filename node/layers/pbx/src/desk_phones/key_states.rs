@@ -140,7 +140,10 @@ impl KeyStates {
             if is_dropped || account.view().agent_misses_max() > 0 {
                 state.lasts = Some(LOGOUT_INTERVAL);
             }
-            state.lamp = state.lamp.max(match stored_status(user, &phones, (id, Queue(&queue))) {
+            let last =
+                phones.iter().max_by_key(|it| it.queue_logins().get(id).map(|it| it.at_ms()));
+            let status = AgentStatus::of_agent(Some(user), last.copied(), (id, Queue(&queue)));
+            state.lamp = state.lamp.max(match status {
                 AgentStatus::Ready if !is_dropped => Lamp::On,
                 AgentStatus::Paused => Lamp::Flashing,
                 _ => Lamp::Off,
@@ -170,18 +173,5 @@ impl KeyStates {
         let logouts = timeout(LOGOUT_TIMEOUT, reply).await.ok().and_then(Result::ok).map(Arc::from);
         self.logouts.locked().insert(switch.to_owned(), (Instant::now(), logouts.clone()));
         logouts
-    }
-}
-
-/// A user's status in a queue, by the phone that has changed it last.
-fn stored_status(
-    _user: User<'_>,
-    phones: &[Device<'_>],
-    (id, queue): (&str, Queue<'_>),
-) -> AgentStatus {
-    let last = phones.iter().filter_map(|it| it.queue_logins().get(id)).max_by_key(|it| it.at_ms());
-    match last.map_or(AgentStatus::LoggedOut, |login| login.status()) {
-        AgentStatus::LoggedOut if queue.has_permanent_agents() => AgentStatus::Ready,
-        status => status,
     }
 }
