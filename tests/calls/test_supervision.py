@@ -132,6 +132,24 @@ def test_who_hears_whom_in_each_mode(desk, name, boss, wideband):
     assert office.report(1)["total"]["offered"] == 1
 
 
+def test_it_outlasts_a_hold_and_all_nodes(desk):
+    office = desk(["101"])
+    office.change(f"devices/{office.devices['107']}", owner_id=office.users["103"])
+    ask = office.log_in("103", queues=[office.queue])
+    caller, agent = office.connect("customer", "300", "101")
+    office.eavesdrop(ask, mode="whisper")
+    second_phone, supervisor = office.rung("107"), office.answer(office.rung("103"))
+    [entry] = office.rest("GET", "audit?filter_action=eavesdrop")
+    assert entry["by"]["id"] == office.users["103"] and entry["at_ms"] > office.since_ms
+    office.cluster.kill(*office.cluster.nodes)
+    for holds in (True, False):
+        agent.hold(holds)
+        time.sleep(1)
+    check_mode("whisper", caller, agent, supervisor)
+    agent.hang_up()
+    wait_for("it ends", lambda: supervisor.has_ended and second_phone.has_ended)
+
+
 def test_a_tone_tells_the_agent_or_both(desk):
     office = desk(["101"], eavesdrop_tone="agent")
     ask = office.log_in("103", queues=[office.queue])
@@ -285,7 +303,8 @@ def test_figures_agree_and_outlast_the_configuration(desk, provider):
     assert office.report(3) == report and figures.items() <= office.board()["figures"].items()
     office.rest("DELETE", f"queues/{office.queue}?force=true")
     office.rest("DELETE", f"users/{office.users['102']}?force=true")
-    assert office.report(3) == office.rest("GET", f"queues/report?queue_id={office.queue}") == report
+    assert office.report(3) == report
+    assert office.rest("GET", f"queues/report?queue_id={office.queue}") == report
     text = provider.ask("GET", f"accounts/{office.id}/queues/report?accept=csv").decode()
     assert text.splitlines()[1].startswith('"=""007.50""";3;1;1;1;')
 

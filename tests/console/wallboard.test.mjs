@@ -6,7 +6,7 @@ import { audit, browserTest, logIn, press, sees, tick, visit } from "./browser.m
 
 const PASSWORD = "a long password";
 const NAMES = `Ada Lindqvist, Ben Okafor, Carla Mendes, Dev Patel, Elif Yılmaz, Finn O'Brien,
-  Grace Kim, Hugo Martin, Ines Duarte, Jan Weber, Katharina Müller-Lüdenscheidt, Leo Rossi, Mia Chen,
+  Gia Kim, Hugo Martin, Ines Duarte, Jan Weber, Katharina Müller-Lüdenscheidt, Leo Rossi, Mia Chen,
   Noah Fischer, Olga Petrova, Pia Jensen, Ravi Shankar, Sara Haddad, Tom Baker, Uma Novak`;
 const STATES = ["talking", "ready", "talking", "paused", "wrap_up", "ringing", "logged_out"];
 
@@ -96,7 +96,7 @@ browserTest("a supervisor's wallboard", async ({ lab, open, step }) => {
   await step("she asks to whisper, and learns that the call is over", async () => {
     await press(page, "Join the call of Ada Lindqvist");
     const [request] = await Promise.all([
-      page.waitForRequest("**/eavesdrop"),
+      page.waitForRequest("**/eavesdrop*"),
       press(page, "Whisper"),
     ]);
     assert.deepEqual(request.postDataJSON().data, { call_id: "call-0", mode: "whisper" });
@@ -104,6 +104,13 @@ browserTest("a supervisor's wallboard", async ({ lab, open, step }) => {
     await audit(page);
     await picture(page, "modes");
     await page.unrouteAll({ behavior: "wait" });
+  });
+
+  await step("the admin reads who has joined", async () => {
+    const eavesdrop = { mode: "full", supervisor_id: "s", supervisor_name: "Sue", call_id: "c" };
+    const data = [{ at_ms: Date.now(), by: { name: "CRM" }, eavesdrop }];
+    await admin.route("**/audit?*", (route) => route.fulfill({ json: { data } }));
+    await admin.getByRole("row", { name: /Today.*Sue \(CRM\) Barge in/ }).waitFor();
   });
 
   await step("the admin lifts the limit", async () => {

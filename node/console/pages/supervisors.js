@@ -45,8 +45,11 @@ function Details({ document: { id, own, is_admin: isAdmin }, queues }) {
   const unlimited = html`
     <button type="button" onClick=${lift}>${t`Show all queues, without listening`}</button>`;
   return html`
-    <${Form} key=${result} submit=${submit} button=${t`Save`} beside=${own && !isAdmin && unlimited}>
-      <fieldset class="choices"><legend>${t`Supervised queues`}</legend>${queues.map(box)}</fieldset>
+    <${Form} key=${result} submit=${submit} button=${t`Save`}
+      beside=${own && !isAdmin && unlimited}>
+      <fieldset class="choices">
+        <legend>${t`Supervised queues`}</legend>${queues.map(box)}
+      </fieldset>
       <p class="hint">
         ${!isAdmin && t`They then see only the wallboards, reports and calls of these queues.`}
         ${" "}${t`To play a tone when they join a call, open the queue’s Advanced settings.`}

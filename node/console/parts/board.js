@@ -121,7 +121,8 @@ function Figures({ board }) {
 function Callers({ board }) {
   const others = board.waiting.length - CALLERS_MAX;
   const row = (/** @type {Doc} */ caller) => html`
-    <li key=${caller.call_id} class="tone-${caller.is_callback ? "" : toneOf(caller.seconds, board)}">
+    <li key=${caller.call_id}
+      class="tone-${caller.is_callback ? "" : toneOf(caller.seconds, board)}">
       <span>
         <strong>${formatNumber(caller.name || caller.number)}</strong>
         ${caller.priority > 0 && html`<mark>${t`Priority ${caller.priority}`}</mark>`}

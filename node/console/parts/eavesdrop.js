@@ -34,7 +34,8 @@ export function Eavesdrop({ queue, agent: { name, call } }) {
       html`
       <${Dialog} label=${title} close=${close} kind="confirm modes">
         <h2>${title}</h2>
-        <p>${t`Your phone rings, unless you have joined already. Admins can see who has joined.`}</p>
+        <p>${t`Your phone rings, unless you have joined already.
+          Admins can see who has joined.`}</p>
         ${Object.entries(modes()).map(
           ([mode, [label, effect]]) => html`
           <p><button onClick=${() => run(() => join(mode))}>${label}</button>${effect}</p>`,
