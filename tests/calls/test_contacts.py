@@ -48,13 +48,15 @@ def test_phones_ring_groups_and_queues(office):
         for way in WITHHELD:
             shown(office, number, **way)
     assert not office.phones["101"].lines_with("Roth")
-    for number, caller in zip(numbers, ["491601237777", "00491601237777", "01601237777"], strict=True):
+    for number, caller in zip(
+        numbers, ["491601237777", "00491601237777", "01601237777"], strict=True
+    ):
         assert shown(office, number, caller=caller).endswith(NAME)
         assert "Roth" in displayed(office.phones["101"])
 
 
 def test_the_next_call_follows_each_change(office):
-    assert shown(office, "101", caller=MOBILE) == "customer"
+    assert shown(office, "101", caller=MOBILE) == MOBILE
     ann = office.add("contacts", name="Ann", company="Mill", number="030 5550111")
     office.change(f"contacts/{ann}", other_numbers=[MOBILE])
     assert shown(office, "101", caller=MOBILE) == "Ann"
@@ -63,7 +65,7 @@ def test_the_next_call_follows_each_change(office):
     assert shown(office, "101", caller=MOBILE) == "Mill"
     office.rest("DELETE", f"contacts/{ben}")
     office.change(f"contacts/{ann}", other_numbers=[])
-    assert shown(office, "101", caller=MOBILE) == "customer"
+    assert shown(office, "101", caller=MOBILE) == MOBILE
 
 
 def test_the_name_follows_the_call_but_not_to_a_trunk(office, provider):
@@ -79,7 +81,8 @@ def test_the_name_follows_the_call_but_not_to_a_trunk(office, provider):
     assert "Roth" in called.request.header("From")
     called.transfer(MOBILE)
     talk(customer, provider.trunk.gets_call())
-    office.connect("customer", "109")
+    office.call("customer", "109")
+    provider.trunk.gets_call()
     assert not provider.trunk.lines_with("Roth")
 
 

@@ -81,7 +81,10 @@ def test_a_newer_export_adds_and_keeps_what_people_have_edited(office):
     (namesake,) = [it for it in office.ask("GET", "contacts") if it["name"] == "Eva Roth"]
     office.ask("PATCH", f"contacts/{namesake['id']}", {"name": "Dr. Roth"})
     send(office, file)
-    assert stored(office) == [("Dr. Roth", None, "144", "", ""), ("Roth, Eva", None, "111", "123", "")]
+    assert stored(office) == [
+        ("Dr. Roth", None, "144", "", ""),
+        ("Roth, Eva", None, "111", "123", ""),
+    ]
 
 
 def test_whatever_is_left_out_is_reported(office):

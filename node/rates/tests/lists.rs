@@ -307,10 +307,10 @@ fn the_decks_of_kazoo_need_only_their_currency() {
                   49,0.3,retail,7,DE,Germany,0.05,6,30,outbound,0.4,0.09,0,10,2";
     for (text, expected) in [
         (export, "Germany 0.30 +0.05 30/6"),
-        ("rate_cost,description,name,prefix|0.1,GOLD,GOLD,49", "GOLD 0.10 +0.00 60/60"),
+        ("rate_cost,description,name,prefix|0.1,GOLD,GOLD,49|```", "GOLD 0.10 +0.00 60/60"),
         (
             "carrier,caller_id_numbers,direction,options,prefix,pvt_internal_rate_cost,rate_cost,\
-             rate_increment,routes|7,[],\"[\"\"outbound\"\"]\",[],49,1,5.0e-4,6,^\\+?49.+$|\
+             rate_increment,routes|7,[],\"[\"\"outbound\"\"]\",[],49,1,5.0e-4,6.0,^\\+?49.+$|\
              7,,\"[\"\"inbound\"\"]\",[],49,1,2,6,",
             "0.0005 +0.00 60/6",
         ),

@@ -49,6 +49,14 @@ impl Row {
         self.cells.get(column).map_or("", String::as_str)
     }
 
+    /// Why it is no entry of its list, if it is a total or a rule such as `---`.
+    pub fn reason_to_skip(&self) -> Option<&'static str> {
+        match self.cells.iter().any(|cell| cell.contains(char::is_alphanumeric)) {
+            true => self.is_total().then_some("Rows with a total are left out"),
+            false => Some("Rows with only punctuation are left out"),
+        }
+    }
+
     /// Whether its first value is a word such as `Total`.
     pub fn is_total(&self) -> bool {
         let first = self.cells.iter().find(|cell| !cell.is_empty()).map_or("", String::as_str);
@@ -58,10 +66,8 @@ impl Row {
 
 /// A cell without the decimals that an export has added to digits, as in `201.0`.
 pub fn whole_number(cell: &str) -> &str {
-    match cell.split_once(['.', ',']) {
-        Some((digits, "0" | "00")) if digits.parse::<u64>().is_ok() => digits,
-        _ => cell,
-    }
+    let digits = [".0", ",0", ".00", ",00"].into_iter().find_map(|it| cell.strip_suffix(it));
+    digits.filter(|digits| digits.parse::<u64>().is_ok()).unwrap_or(cell)
 }
 
 /// Reads yes or no, also as programs and spreadsheets in other languages write it.

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use fipple_message::{Message, message};
-use fipple_sheet::quoted;
+use fipple_sheet::{quoted, whole_number};
 
 use crate::Money;
 
@@ -109,7 +109,8 @@ impl Steps {
     pub fn read(text: &str) -> Result<Self, Message> {
         let (minimum, increment) = text.split_once(['/', '+', '-']).unwrap_or((text, text));
         let seconds = |part: &str| {
-            let number = part.trim().trim_end_matches('s').trim_end().parse::<u16>().ok();
+            let number =
+                whole_number(part.trim().trim_end_matches('s').trim_end()).parse::<u16>().ok();
             number.filter(|seconds| *seconds <= STEP_MAX_S)
         };
         let steps = seconds(minimum).zip(seconds(increment).filter(|seconds| *seconds > 0));

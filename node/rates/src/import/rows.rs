@@ -129,8 +129,8 @@ impl Importer<Message> for Reader<'_> {
             self.left_out.remarks += 1;
             return Ok(());
         }
-        if row.is_total() {
-            self.omissions.add("Rows with a total are left out", &row.number.to_string());
+        if let Some(why) = row.reason_to_skip() {
+            self.omissions.add(why, &row.number.to_string());
             return Ok(());
         }
         self.check_unread(row)?;

@@ -118,8 +118,8 @@ impl Importer<Message> for Reader<'_> {
         let name = Contact(&contact).name();
         let place = format!("{}{} {name}", self.sheet.as_deref().unwrap_or_default(), row.number);
         // Total is also a company.
-        if row.is_total() && !has_public_number {
-            reasons = vec!["Rows with a total are left out"];
+        if let Some(why) = row.reason_to_skip().filter(|_| !has_public_number) {
+            reasons = vec![why];
         } else if Contact(&contact).number().is_empty() {
             reasons.push("Contacts without a phone number are left out");
         } else if name.is_empty() {

@@ -165,10 +165,8 @@ impl Importer<Message> for Reader {
 
     fn take(&mut self, row: &Row) -> Result<(), Message> {
         let place = format!("{}{}", self.sheet.as_deref().unwrap_or_default(), row.number);
-        if row.is_total() {
-            return self.leave_out("Rows with a total are left out", &place);
-        } else if !row.cells.iter().any(|cell| cell.contains(char::is_alphanumeric)) {
-            return self.leave_out("Rows with only punctuation are left out", &place);
+        if let Some(why) = row.reason_to_skip() {
+            return self.leave_out(why, &place);
         }
         if row.cells.iter().skip(self.columns.len()).any(|cell| !cell.is_empty()) {
             self.questions.raise("width", || "it has a value in a column without a heading".into());
