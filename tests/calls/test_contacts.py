@@ -34,7 +34,7 @@ def shown(office, number, **how):
     talk(caller, called)
     caller.hang_up()
     wait_for("the call ends", lambda: called.has_ended)
-    return called.request.header("From").split('"')[1].replace("’", "'")
+    return called.request.header("From").split('"')[1].replace("\u2019", "'")
 
 
 def displayed(phone):
@@ -48,9 +48,8 @@ def test_phones_ring_groups_and_queues(office):
         for way in WITHHELD:
             shown(office, number, **way)
     assert not office.phones["101"].lines_with("Roth")
-    for number, caller in zip(
-        numbers, ["491601237777", "00491601237777", "01601237777"], strict=True
-    ):
+    spellings = ["491601237777", "00491601237777", "01601237777"]
+    for number, caller in zip(numbers, spellings, strict=True):
         assert shown(office, number, caller=caller).endswith(NAME)
         assert "Roth" in displayed(office.phones["101"])
 

@@ -8,7 +8,7 @@ use fipple_base::message;
 use fipple_base::message::{Coded, Message};
 use fipple_model::{Document, full_name};
 use fipple_pbx::accounts::people::Roster;
-use fipple_pbx::accounts::people::list::{Entry, List, wanted};
+use fipple_pbx::accounts::people::list::{Entry, List, extension_in, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
 use fipple_rest::account::{ImportedExtension, PeopleImport};
 use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
@@ -98,10 +98,11 @@ async fn extensions(
     let country = accounts.country(account).await?;
     let mut free = roster.free_extensions(&country);
     let person = |entry: &Entry| {
-        let text = |meaning: &str| entry.get(meaning).map_or("", String::as_str);
-        let own = entry.get("extension alias").or(entry.get("extension"));
+        let [first, last] =
+            ["first name", "last name"].map(|it| entry.get(it).map_or("", String::as_str));
+        let own = extension_in(entry);
         ImportedExtension {
-            name: full_name(text("first name"), text("last name")),
+            name: full_name(first, last),
             extension: own.cloned().or_else(|| free.next()).unwrap_or_default(),
             is_assigned: own.is_none(),
         }

@@ -159,7 +159,7 @@ impl Reader<'_> {
             let mut cells = self.meanings.iter().zip(&row.cells);
             cells.find(|(it, cell)| **it == wanted && !cell.is_empty()).map_or("", |it| it.1)
         };
-        let text = |meanings: &[&str]| {
+        let joined = |meanings: &[&str]| {
             let words = meanings.iter().flat_map(|it| cell(it).split_whitespace()).take(NAME_MAX);
             Vec::from_iter(words).join(" ").replace(char::is_control, "")
         };
@@ -167,10 +167,10 @@ impl Reader<'_> {
         let last = if self.meanings.contains(&"last name") { "last name" } else { "name" };
         let is_whole = cell("name").contains(cell("first name")) && !cell("name").is_empty();
         let name = match is_whole && (last != "name" || cell("name").contains(' ')) {
-            true => text(&["name"]),
-            false => text(&["first name", "middle name", last]),
+            true => joined(&["name"]),
+            false => joined(&["first name", "middle name", last]),
         };
-        let company = text(&["company"]);
+        let company = joined(&["company"]);
         if name.is_empty() || name == company { [company, String::new()] } else { [name, company] }
     }
 

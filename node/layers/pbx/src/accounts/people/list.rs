@@ -27,6 +27,11 @@ const SAMPLED_VALUES: usize = 50;
 /// What a row says, by the meanings of its columns. No value is empty.
 pub type Entry = BTreeMap<&'static str, String>;
 
+/// What colleagues will dial, if the file says it.
+pub fn extension_in(entry: &Entry) -> Option<&String> {
+    ["extension alias", "extension"].into_iter().find_map(|meaning| entry.get(meaning))
+}
+
 #[derive(Debug, Default)]
 pub struct List {
     pub entries: Vec<Entry>,
@@ -184,7 +189,7 @@ impl Importer<Message> for Reader {
             return Err(message!("a list can have {0} people: split the file", ROWS_MAX));
         }
         entry.retain(|meaning, _| !["enabled", "disabled"].contains(meaning));
-        if entry.contains_key("extension") {
+        if extension_in(&entry).is_some() {
             self.candidates.clear();
         }
         let unused = self.candidates.iter_mut().filter(|it| self.columns[it.at].meaning == UNUSED);
