@@ -15,26 +15,31 @@ fn main() -> io::Result<()> {
 #[expect(clippy::disallowed_methods, reason = "it runs in the build, not in a node")]
 fn embed_console() -> io::Result<()> {
     use std::fs;
-    use std::io::Write;
+    use std::hash::{DefaultHasher, Hasher};
 
-    use flate2::write::GzEncoder;
-    use flate2::{Compression, Crc};
-
+    // The highest quality takes twice as long, and saves 3 %.
+    let settings =
+        brotli::enc::BrotliEncoderParams { quality: 10, lgwin: 18, ..Default::default() };
     checkout::watch("node/console");
     let out = checkout::out_dir()?;
     let mut table = String::from("&[\n");
-    for (number, (path, _)) in checkout::console::files()?.iter().enumerate() {
+    for (path, _) in &checkout::console::files()? {
         let (content_type, text) = checkout::console::read(path)?;
-        let (mut encoder, mut sum) = (GzEncoder::new(Vec::new(), Compression::best()), Crc::new());
-        encoder.write_all(text.as_bytes())?;
-        sum.update(text.as_bytes());
-        fs::write(out.join(format!("{number}")), &text)?;
-        fs::write(out.join(format!("{number}.gz")), encoder.finish()?)?;
-        let tag = format!("W/\"{:08x}-{}\"", sum.sum(), text.len());
+        let mut hasher = DefaultHasher::new();
+        hasher.write(text.as_bytes());
+        let name = format!("{:016x}", hasher.finish());
+        // This runs after each edit of the crate, and compressing everything takes seconds.
+        if !fs::read(out.join(&name)).is_ok_and(|earlier| earlier == text.as_bytes()) {
+            let mut compressed = Vec::new();
+            brotli::BrotliCompress(&mut text.as_bytes(), &mut compressed, &settings)?;
+            fs::write(out.join(format!("{name}.br")), compressed)?;
+            fs::write(out.join(&name), &text)?;
+        }
+        let tag = format!("W/\"{name}\"");
         table += &format!(
             "File {{ path: \"{path}\", content_type: {content_type:?}, tag: {tag:?}, \
-             plain: include_bytes!(\"{number}\"), \
-             compressed: include_bytes!(\"{number}.gz\") }},\n"
+             plain: include_bytes!(\"{name}\"), \
+             compressed: include_bytes!(\"{name}.br\") }},\n"
         );
     }
     fs::write(out.join("console.rs"), table + "]\n")

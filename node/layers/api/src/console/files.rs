@@ -62,8 +62,8 @@ fn respond(method: &Method, path: &str, headers: &HeaderMap, is_live: bool) -> O
     let always = (always, [(CONTENT_TYPE, file.content_type), (ETAG, file.tag)]);
     Some(if has(IF_NONE_MATCH, file.tag) {
         (StatusCode::NOT_MODIFIED, always, ()).into_response()
-    } else if has(ACCEPT_ENCODING, "gzip") {
-        (always, [(CONTENT_ENCODING, "gzip")], file.compressed).into_response()
+    } else if has(ACCEPT_ENCODING, "br") {
+        (always, [(CONTENT_ENCODING, "br")], file.compressed).into_response()
     } else {
         (always, file.plain).into_response()
     })
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn a_file_is_sent_compressed_and_only_if_it_has_changed() {
         let first = get("/console/app.js", &[(ACCEPT_ENCODING, "gzip, br")]).unwrap();
-        assert_eq!(first.headers()[CONTENT_ENCODING], "gzip");
+        assert_eq!(first.headers()[CONTENT_ENCODING], "br");
         let tag = first.headers()[ETAG].to_str().unwrap();
         assert_eq!(get("/console/app.js", &[(IF_NONE_MATCH, tag)]).unwrap().status(), 304);
         let other = get("/console/ui.js", &[(IF_NONE_MATCH, tag)]).unwrap();
