@@ -84,8 +84,11 @@ def test_only_admins_see_the_url_and_reason_of_a_failed_pivot(office, server):
     login = {"credentials": hashlib.md5(b"ann:Wheel-7").hexdigest(), "account_realm": office.realm}
     node = Rest(office.cluster.nodes["a"].api)
     token = json.loads(node.fetch("PUT", "/v2/user_auth", envelope(login)))["auth_token"]
-    path = f"/v2/accounts/{office.id}/calls/{story['call']}/story?auth_token={token}"
-    assert url not in str(node.ask("GET", path)["moments"])
+    working = timeline(office, server.pivot(step("sleep", duration=1)))
+    assert texts(working, "pivot")
+    for call in story["call"], working["call"]:
+        path = f"/v2/accounts/{office.id}/calls/{call}/story?auth_token={token}"
+        assert "http://" not in str(node.ask("GET", path)["moments"])
 
 
 def test_a_pivots_response_is_checked(office, server):

@@ -123,7 +123,7 @@ async fn tell(
     let mut story = Stories { log, documents, cluster }.tell(&call).await?;
     if *rights != Rights::All {
         // A URL's path can be its only secret.
-        let private = ["download_failed", "pivot_failed", "speech_failed", "warning"];
+        let private = ["download_failed", "pivot", "pivot_failed", "speech_failed", "warning"];
         story.value.moments.retain(|it| !private.contains(&it.kind.as_str()));
     }
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
