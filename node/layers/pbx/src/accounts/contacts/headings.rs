@@ -21,7 +21,11 @@ pub const MEANINGS: [&str; 10] = [
 /// Without capitals, spaces, signs and digits. Outlook's columns for an assistant's phone, a pager
 /// and telex are not among them.
 const HEADINGS: [(&str, &str); 9] = [
-    ("name", "fullname displayname contact contactname anzeigename kontakt ansprechpartner"),
+    (
+        "name",
+        "fullname displayname contact contactname anzeigename kontakt ansprechpartner \
+         customer customername client clientname patient patientname kunde kundenname",
+    ),
     ("first name", "givenname vorname"),
     ("middle name", "additionalname weiterevornamen"),
     ("last name", "surname familyname nachname"),
