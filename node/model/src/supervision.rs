@@ -7,6 +7,8 @@ view! {
     pub struct Supervisor {
         /// Their queues. If it is unset, a supervisor sees all of them.
         queue_ids: Option<List<'a, &'a str>> = "supervised_queues";
+        /// Whether an admin has chosen those. Under 0.2.0, users could write that field themselves.
+        is_appointed: bool = "pvt_supervises";
     }
 
     /// A queue's settings for supervisors.
@@ -31,6 +33,6 @@ impl Supervisor<'_> {
         let has_role = Principal(self.0).role() == Some(Role::Supervisor)
             || User::new("", self.0).privilege() == Privilege::Admin;
         let is_assigned = self.queue_ids().is_some_and(|mut own| own.any(|it| it == queue));
-        has_role && is_assigned && Principal(self.0).allows_logins()
+        has_role && is_assigned && self.is_appointed() && Principal(self.0).allows_logins()
     }
 }

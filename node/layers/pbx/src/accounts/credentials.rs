@@ -13,7 +13,7 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_callflow::schema::INHERIT;
 use fipple_cluster::net::Locked;
-use fipple_model::{Account, Mailbox, Principal, User, Whitelabel, is_enabled};
+use fipple_model::{Account, Mailbox, Principal, Supervisor, User, Whitelabel, is_enabled};
 use fipple_store::documents::{CLUSTER_DATABASE, HIDDEN, database_of};
 use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::hmac;
@@ -167,6 +167,10 @@ impl Accounts {
                 set_unless_empty(after, PLAIN_REALM, realm);
             }
             USER => {
+                let queues = |user| Supervisor(user).queue_ids().map(Vec::from_iter);
+                if queues(after) != before.and_then(queues) {
+                    after.insert("pvt_supervises".into(), true.into());
+                }
                 let password = after.remove("password");
                 let password = password
                     .as_ref()
