@@ -7,14 +7,12 @@ import time
 import pytest
 
 from calls.test_queues import SETTLES_S, Center
-from rig.codecs import SAMPLES
-from rig.media import SOUNDS
+from rig.hearing import frames_with
 from rig.office import transfer
 from rig.peer import Answer
 from rig.quirks import Quirks
 from rig.rest import Rest, envelope
 from rig.tenant import step
-from rig.tones import has_tone
 from rig.waiting import wait_for
 
 SWITCHES = 2
@@ -69,12 +67,6 @@ def desk(provider):
 def record(*legs):
     for leg in legs:
         leg.sound.frames = []
-
-
-def frames_with(leg, sound):
-    """In how many 20 ms a party has heard a sound since `record`, even among others."""
-    frames = ([SAMPLES[byte] for byte in frame] for _, frame in list(leg.sound.frames))
-    return sum(has_tone(frame, SOUNDS[sound][0], 0.25) for frame in frames)
 
 
 def check_audio(heard):

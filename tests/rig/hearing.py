@@ -3,7 +3,7 @@
 import time
 
 from rig.codecs import SAMPLES
-from rig.media import PACKET_S, SOUNDS
+from rig.media import SOUNDS
 from rig.tones import has_tone
 from rig.waiting import wait_for
 
@@ -36,10 +36,10 @@ def hears(call, sound, seconds=1, within=10, since=0.0, gives_up=lambda: False):
         )
 
 
-def mixed_seconds(sound, name):
-    """For how long the recorded `frames` have a tone, even among others."""
-    frames = ([SAMPLES[byte] for byte in frame] for _, frame in list(sound.frames))
-    return PACKET_S * sum(has_tone(frame, SOUNDS[name][0], 0.25) for frame in frames)
+def frames_with(call, name):
+    """How many of the 20 ms `frames` that a party has recorded have a tone, even among others."""
+    frames = ([SAMPLES[byte] for byte in frame] for _, frame in list(call.sound.frames))
+    return sum(has_tone(frame, SOUNDS[name][0], 0.25) for frame in frames)
 
 
 def hang_up(one, other):

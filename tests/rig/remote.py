@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 
-from rig.hearing import hears, mixed_seconds, talk
+from rig.hearing import frames_with, hears, talk
 from rig.media import SOUNDS
 from rig.peer import RINGS, Peer
 from rig.ports import address
@@ -99,7 +99,7 @@ class Remote:
         with tempfile.NamedTemporaryFile(suffix=".tif", delete=False) as file:
             file.write(striped_page())
         leg = f"sofia/external/{number}@{self.switch.external}"
-        settings = "origination_caller_id_number=+493023125199,absolute_codec_string=PCMA"
+        settings = "origination_caller_id_number=+493023125199,fax_enable_t38=true"
         self.switch.ask(f"bgapi originate {{{settings}}}{leg} &txfax({file.name})")
 
     def gets_call(self, name, within=20):
@@ -124,17 +124,15 @@ class Remote:
         """The same, from this moment on."""
         hears(self.calls[call], sound, seconds, within=30, since=time.monotonic())
 
-    def tones_heard(self, call, seconds=2):
-        """Listens for this long, and returns the tones in it, even if they are mixed."""
-        sound = self.calls[call].sound
-        sound.frames = []
-        time.sleep(seconds)
-        return [name for name in SOUNDS if mixed_seconds(sound, name) > seconds / 4]
+    def tones_heard(self, call):
+        """Listens for two seconds, and returns the tones in it, even if they are mixed."""
+        self.calls[call].sound.frames = []
+        time.sleep(2)
+        return [name for name in SOUNDS if frames_with(self.calls[call], name) > 25]
 
     def hears_mixed(self, call, name):
         """Waits until a party has heard a sound, perhaps over music or a voice."""
-        sound = self.calls[call].sound
-        wait_for(f"{sound.plays} hears {name}", lambda: mixed_seconds(sound, name) > 1, 30, 0.5)
+        wait_for(f"{name} is heard", lambda: frames_with(self.calls[call], name) > 50, 30, 0.5)
 
     def number_of(self, call):
         """The number that the switch has dialed."""
