@@ -252,6 +252,12 @@ elseif argv[1] == "reached" and argv[4] then
     Common.set(argv[6], "fipple_serves",
       ("%s %s %s %.0f"):format(argv[3], argv[5], session:get_uuid(), Common.now_ms()))
   end
-  update(argv[2], argv[3], argv[4], function() end)
+  update(argv[2], argv[3], argv[4], function(old)
+    -- Phones keep the name with which the callback has rung.
+    if argv[6] and old and old.name:find("[^%d+]") then
+      session:setVariable("fipple_party_contact", old.number .. " " .. old.name)
+      Common.follow_party(session:get_uuid())
+    end
+  end)
   Common.hash("delete", unreached(argv[2], argv[4]))
 end
