@@ -5,6 +5,7 @@ STARTS, MOVES = ["in", "dial", "quick", "click"], ["blind", "attended", "early",
 # Targets at which a phone takes the call, and those at which a mobile does.
 PHONES = [
     "phone", "group", "redirect", "queue", "pickup", "menu", "pivot", "stream", "park", "recall",
+    "second-tier", "callback", "voicemail-0",
 ]  # fmt: skip
 OUTSIDE = ["mobile", "forward", "group-mobile", "redirect-mobile", "pivot-mobile", "stream-mobile"]
 # Targets whose call rules send the call on. `follow-me` has no phone.
@@ -19,6 +20,7 @@ ONLY_BY = {
     "park": ["blind", "early"],
     "recall": ["blind", "early"],
     "conference": [*STARTS, "blind", "early", "rest"],
+    "callback": ["in", "blind", "early", "rest"],
     "busy": ["blind", "rest"],
     "wrong": ["blind", "rest"],
     "unanswered": ["blind", "early", "rest"],
@@ -27,8 +29,9 @@ ONLY_BY = {
 # The phones that are at the second switch. `remote-1-7` stands for 101 and 107.
 REMOTE = {"even-remote": ("102", "104"), "odd-remote": ("101", "103", "105")}
 
-# Without them, an account is prepaid, records all calls, and has no key that pauses a recording.
-ACCOUNT_SETTINGS = ["postpaid", "unrecorded", "record-key"]
+# Without them, an account is prepaid, records all calls, has no key that pauses a recording, and
+# does not have the customer among its contacts.
+ACCOUNT_SETTINGS = ["postpaid", "unrecorded", "record-key", "contact"]
 
 # Starts after which the caller is not simply a customer who has called a phone.
 PRELUDES = [
@@ -36,6 +39,9 @@ PRELUDES = [
     "quick:mobile",
     "click:mobile",
     "in:queue",
+    "in:callback",
+    "contact in:phone",
+    "contact even-remote in:phone",
     "in:pickup",
     "in:phone blind:park",
     "in:phone blind:recall",
@@ -70,7 +76,8 @@ def quirk_seed(history):
 
 
 def is_possible(history):
-    """Only a phone can transfer, and nothing follows a conference."""
+    """Only a phone can transfer, only a customer is called back, and nothing follows a
+    conference."""
     phones, moves = 0, moves_of(history)
     for index, (move, target) in enumerate(moves):
         if (move in STARTS) != (index == 0) or (index and not phones):
@@ -78,6 +85,8 @@ def is_possible(history):
         if move not in ONLY_BY.get(target, [move]):
             return False
         if target == "conference" and index + 1 < len(moves):
+            return False
+        if target == "callback" and moves[0][0] != "in":
             return False
         phones += (move != "in" if index == 0 else -1) + (target in PHONES + FAILING)
     return bool(moves)
@@ -94,6 +103,8 @@ def pairs():
     # The first switch is in the middle of the call: it has dialed one leg, or both.
     found.append("even-remote dial:phone attended:redirect early:phone")
     found.append("odd-remote quick:phone early:group attended:mobile blind:pivot")
+    # A contact's name stays with a callback, and does not follow a redirect at another switch.
+    found += ["contact in:callback attended:phone", "contact remote-7 in:redirect-mobile"]
     return list(filter(is_possible, found))
 
 

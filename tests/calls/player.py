@@ -17,9 +17,10 @@ from calls.histories import (
 )
 from rig.audit import CHECKS, audit, money, recorded
 from rig.hearing import talk
-from rig.office import HungUpError, display, transfer
+from rig.media import STUDIO
+from rig.office import CONTACT, HungUpError, display, transfer
 from rig.peer import Answer
-from rig.rest import Failed
+from rig.rest import Failed, envelope
 from rig.tenant import SPREADS_S, step
 from rig.waiting import wait_for
 
@@ -54,8 +55,13 @@ class Player:
         self.quit_s = self.quitter = None
         try:
             for index, (move, target, person, number) in enumerate(moves):
-                self.quit_s = hang_up_s(history) if index + 1 == len(moves) else None
+                quit_s = hang_up_s(history) if index + 1 == len(moves) else None
+                # A callback would outlast its history, so that customer quits only once reached.
+                self.quit_s = None if target == "callback" else quit_s
                 pair = self.make_move(pair, move, target, person, number)
+                if target == "callback":
+                    pair, self.quit_s = self.call_back(*pair), quit_s
+                    self.quit_later(pair[0])
                 office.talk(*pair)
                 if target == "conference":
                     # It is not recorded, and each member has a call of their own.
@@ -128,6 +134,7 @@ class Player:
         office, (name, number) = self.office, display(leg)
         if leg.party in office.phones:
             known = f"User {other.party}" if other.party in office.phones else other.party
+            known = CONTACT if office.contact and other.party == office.customer else known
             is_right = number == other.party and known in (name or number)
         else:
             asserted = leg.request and leg.request.header("P-Asserted-Identity")
@@ -152,7 +159,17 @@ class Player:
         def conference():
             return step("conference", id=office.add("conferences", member={"join_muted": False}))
 
+        def voicemail():
+            greeting, audio = office.add("media"), STUDIO.file("announcement", 20)
+            office.rest("POST", f"media/{greeting}/raw", audio, "audio/wav")
+            box = {"mailbox": person, "operator_number": person, "media": {"unavailable": greeting}}
+            return step("voicemail", id=office.add("vmboxes", **box))
+
+        tier = {"agents": [office.users[person]], "delay": 3}
         flows = {
+            "second-tier": lambda: self.queue("108", person, second_tier=tier),
+            "callback": lambda: self.queue(person, breakout={"dtmf": "1", "attempts": 1}),
+            "voicemail-0": voicemail,
             "group": lambda: group(person, "108", "109"),
             "group-mobile": lambda: group("108", "109"),
             "menu": menu,
@@ -174,6 +191,15 @@ class Player:
         numbers = {"phone": person, "forward": "109", "pickup": "108", "busy": "108"}
         numbers |= dict.fromkeys(["mobile", "wrong"], office.mobile + person[-1])
         return (numbers | {"park": f"*3{person[-1]}"}).get(target, "107")
+
+    def queue(self, *agents, **settings):
+        """The step that enters a new queue with these permanent agents."""
+        office = self.office
+        queue = office.add("queues", agent_ring_timeout=30, permanent_agents=True, **settings)
+        roster = envelope([office.users[name] for name in agents])
+        office.rest("POST", f"queues/{queue}/roster", roster)
+        time.sleep(SPREADS_S)
+        return step("acdc_member", id=queue)
 
     def with_rule(self, target, person):
         """The step that rings a new user, whose rule leads to the person or their mobile."""
@@ -240,6 +266,17 @@ class Player:
             transfer(actor, asks)
         return stays, new
 
+    def call_back(self, caller, ringing):
+        """The caller leaves the queue while its agent rings. Returns their new legs."""
+        office = self.office
+        time.sleep(1)
+        caller.sound.press("1")
+        office.wait_for("the queue hangs up", lambda: caller.has_ended, 20)
+        # After a short confirmation, the phone rings on for the callback.
+        time.sleep(1.5)
+        agent = office.answer(office.rung(ringing.party, 30) if ringing.has_ended else ringing)
+        return office.answer(office.rung(caller.party)), agent
+
     def transfer_by_rest(self, actor, number):
         path = f"devices/{self.office.devices[actor.party]}/channels"
 
@@ -280,7 +317,7 @@ class Player:
             office.rung(number).answer(Answer(0, 486))
         if target == "when-unanswered":
             office.rung(number)
-        if target.startswith("group"):
+        if target in ("group", "group-mobile", "second-tier"):
             office.rung("108")
         if target == "group":
             office.rung(f"{office.mobile}9")
@@ -288,14 +325,20 @@ class Player:
             office.wait_for("the menu answers", caller.is_up)
             time.sleep(1.5 + self.patience_s)
             caller.sound.press("1")
+        if target == "voicemail-0":
+            now = time.monotonic()
+            office.wait_for("a greeting", lambda: caller.sound.seconds("announcement", now) > 1, 20)
+            caller.sound.press("0")
         leg = office.rung("108" if target == "pickup" else party)
         time.sleep(0.6)
         meanwhile()
         if target == "pickup":
             return office.dial(person, "**108")
         # A transferred caller enters the queue anew.
-        if target == "queue" and leg.has_ended:
+        if target in ("queue", "second-tier", "callback") and leg.has_ended:
             leg = office.rung(party)
+        if target == "callback":
+            return leg
         office.answer(leg)
         if target in CONFIRMED:
             time.sleep(1)

@@ -12,6 +12,7 @@ from decimal import Decimal
 from urllib.parse import quote
 
 from rig.media import SOUNDS
+from rig.office import CONTACT
 from rig.rest import Failed
 from rig.tones import RATE, has_tone
 
@@ -124,7 +125,16 @@ def listed(office, _records):
         yield f"timeline: no node has died in {text}"
 
 
-CHECKS = (money, recorded, labeled, listed)
+def discreet(office, _records):
+    """No trunk gets a contact's name, not even in the hex that switches send each other."""
+    ids, names = {leg.id for leg in office.legs}, (CONTACT, CONTACT.encode().hex())
+    for message in list(office.provider.trunk.messages) if office.contact else []:
+        lines = [*message.lines, message.body] if message.header("Call-ID") in ids else []
+        if found := [line for line in lines if any(name in line for name in names)]:
+            yield f"privacy: the trunk gets {found} in {message.start}"
+
+
+CHECKS = (money, recorded, labeled, listed, discreet)
 
 
 def audit(office, checks=CHECKS):

@@ -18,6 +18,9 @@ TONES = list(SOUNDS)[4:]
 
 RECORD_ALL = {"any": {"any": {"enabled": True}}}
 
+# The customer's name, if they are a contact.
+CONTACT = "Rothschild"
+
 
 class HungUpError(Exception):
     """A party has hung up while the test waited for something."""
@@ -37,7 +40,7 @@ class Office(Tenant):
         self.change(f"users/{self.users['109']}", call_forward={"number": f"{self.mobile}9"})
         for peer in [*self.phones.values(), provider.trunk]:
             peer.script = []
-        self.numbers, self.settings = set(), set()
+        self.numbers, self.settings, self.contact = set(), set(), None
         # The phones that are set up as PBXs, because they resume as one does.
         self.pbxs = set()
         self.begin()
@@ -49,6 +52,11 @@ class Office(Tenant):
     def configure(self, settings):
         """Applies the account settings of a history."""
         if settings != self.settings:
+            if self.contact:
+                self.rest("DELETE", f"contacts/{self.contact}")
+                self.contact = None
+            if "contact" in settings:
+                self.contact = self.add("contacts", name=CONTACT, number=self.customer)
             key = {"numbers": {"2": {"module": "record_call"}}}
             self.rest("PATCH", "limits", {"prepaid": "postpaid" not in settings})
             self.change(
@@ -175,7 +183,7 @@ class Office(Tenant):
         """Adds the legs that the switch has rung, and that the test has not waited for."""
         for name, peer in [*self.phones.items(), (None, self.provider.trunk)]:
             for leg in list(peer.received):
-                if name or leg.number.startswith(self.mobile):
+                if name or leg.number.startswith((self.mobile, self.customer)):
                     peer.received.remove(leg)
                     leg.party = name or leg.number
                     self.legs.append(leg)
