@@ -75,6 +75,7 @@ def test_a_callback_keeps_its_place_and_is_billed(desk):
     ahead.hang_up()
     agent, customer = office.attempt()
     assert f"{office.did}101" in customer.request.header("From")
+    assert "Anonymous" not in customer.request.header("From")
     office.talk(agent, office.answer(customer))
     assert not office.callbacks()
     customer.hang_up()

@@ -112,7 +112,11 @@ impl Module for Member {
     fn next(&self, turn: &Turn<'_>) -> Move {
         let queue = turn.document(turn.node.id());
         let name = queue_name(&turn.program.account.id, turn.node.id());
-        let Some((queue, name)) = queue.zip(name).filter(|_| !turn.is_in(Last::Waited)) else {
+        let has_left = turn.is_in(Last::Waited) || turn.is_in(Last::Said);
+        if turn.is_in(Last::Waited) && turn.node.child("_").is_none() {
+            return say(turn, "queue-unavailable", Last::Said);
+        }
+        let Some((queue, name)) = queue.zip(name).filter(|_| !has_left) else {
             return Move::next();
         };
         answer(turn, Last::Answered).unwrap_or_else(|| wait(turn, Queue(queue), &name))

@@ -7,7 +7,7 @@ use crate::caller::Caller;
 use crate::engine::Turn;
 use crate::number::normalized;
 use crate::privacy::Privacy;
-use crate::text::number;
+use crate::text::{name, number};
 
 /// Who a call is from. Each trunk chooses the kind of caller ID.
 #[derive(Clone, Debug)]
@@ -35,7 +35,11 @@ impl<'a> Identity<'a> {
             Purpose::Forwarded(_) => Caller::of(actor, "external").or(presented(turn, "external")),
             Purpose::Unattended(from) => {
                 let chosen = Caller { number: number(from), ..Caller::default() };
-                chosen.or(Caller::of(actor, kind)).or(Caller::of(actor, "external"))
+                // Without a name, the switch would send that of the leg that dials.
+                let name = name(turn.program.account.view().name());
+                let account =
+                    Caller::of(actor, "external").or(Caller { name, ..Caller::default() });
+                chosen.or(Caller::of(actor, kind)).or(account)
             }
         };
         let (privacy, diverted_by) = match call.purpose {
