@@ -37,9 +37,12 @@ pub(crate) fn name_in<'a>(variables: CdrVariables<'a>, number: &str) -> Option<&
 /// The form in which numbers are compared and dialed: E.164, unless the area code is missing.
 pub(crate) fn canonical(number: &str, country: &str) -> String {
     let (number, code) = (normalized(number, country), calling_code(country));
-    // Spreadsheets and some carriers drop the plus sign. No local number is this long.
+    // Spreadsheets and some carriers drop the plus or the zero. No local number is this long.
     let lacks_plus = number.len() > 10 && number.starts_with(code);
-    lacks_plus.then(|| format!("+{number}")).filter(|it| is_possible(it)).unwrap_or(number)
+    let lacks_zero = number.len() >= 10 && !number.starts_with(['+', '0']);
+    let with_plus = lacks_plus.then(|| format!("+{number}"));
+    let with_zero = lacks_zero.then(|| normalized(&format!("0{number}"), country));
+    [with_plus, with_zero].into_iter().flatten().find(|it| is_possible(it)).unwrap_or(number)
 }
 
 /// Whether a canonical number has only what a keypad has.
@@ -76,4 +79,19 @@ pub(crate) async fn directory(
     entries.sort_unstable();
     entries.dedup();
     Ok(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn what_a_spreadsheet_has_dropped_is_restored_unless_the_number_may_be_local() {
+        for (written, country, meant) in [
+            ("7400123456", "GB", "+447400123456"),
+            ("447400123456", "GB", "+447400123456"),
+            ("1715550123", "DE", "+491715550123"),
+            ("55501234", "DE", "55501234"),
+        ] {
+            assert_eq!(super::canonical(written, country), meant);
+        }
+    }
 }
