@@ -22,6 +22,7 @@ pub mod emergency_numbers;
 pub mod events;
 mod features;
 pub mod history;
+mod key_lamps;
 mod live_legs;
 pub mod location;
 pub mod media;

@@ -10,8 +10,11 @@ use fipple_model::{CdrVariables, Contact};
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX};
 pub(crate) use names::CallerNames;
 
-use crate::accounts::collections::LIST_BATCH_ROWS;
-use crate::accounts::types::CONTACT;
+/// The kind of document.
+pub(crate) const CONTACT: &str = "contact";
+
+/// How many are read at a time. Calls wait for the store meanwhile, for under a millisecond.
+const BATCH_ROWS: usize = 100;
 
 /// The most numbers that are read from an account's contacts: 15 MB in memory, or 1.5 on a router.
 const NUMBERS_MAX: usize = if cfg!(target_pointer_width = "64") { 100_000 } else { 10_000 };
@@ -61,7 +64,7 @@ pub(crate) async fn directory(
     let country = &account_country(&account.map(|entry| entry.fields()).unwrap_or_default());
     let (mut entries, mut after) = (Vec::new(), None);
     while entries.len() < NUMBERS_MAX {
-        let page = documents.find_entries(database, TYPE_INDEX, CONTACT, after, LIST_BATCH_ROWS);
+        let page = documents.find_entries(database, TYPE_INDEX, CONTACT, after, BATCH_ROWS);
         let page = page.await?;
         let Some(last) = page.last() else { break };
         after = Some(last.document.clone());

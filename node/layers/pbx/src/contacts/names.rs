@@ -16,7 +16,7 @@ use fipple_model::{Contact, Document, Fields};
 use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
 use tokio::time::timeout;
 
-use super::{CONTACT, LIST_BATCH_ROWS, NUMBERS_MAX, canonical};
+use super::{BATCH_ROWS, CONTACT, NUMBERS_MAX, canonical};
 
 /// How long a step waits for a name. The next one continues reading where this one has stopped.
 const WAIT: Duration = Duration::from_millis(500);
@@ -126,8 +126,7 @@ impl Index {
     async fn update(&mut self, documents: &Documents, database: &str) -> Result<(), Error> {
         while !self.is_complete {
             let after = self.last_read.clone();
-            let page =
-                documents.find_entries(database, TYPE_INDEX, CONTACT, after, LIST_BATCH_ROWS);
+            let page = documents.find_entries(database, TYPE_INDEX, CONTACT, after, BATCH_ROWS);
             let page = page.await?;
             page.iter().for_each(|entry| self.add(entry));
             self.last_read = page.last().map(|entry| entry.document.clone());

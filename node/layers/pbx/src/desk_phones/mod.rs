@@ -2,14 +2,10 @@
 
 mod blf;
 mod brand;
-mod key_lamps;
-mod key_states;
 mod line;
 
 pub(crate) use blf::{Extensions, Facility, extension_of};
 pub(crate) use brand::Brand;
-pub(crate) use key_lamps::KeyLamps;
-pub(crate) use key_states::{KeyStates, Lamp};
 pub(crate) use line::Line;
 
 /// Members with an older document format provision neither custom lines nor admin passwords, and

@@ -9,9 +9,10 @@ use fipple_protocol::call::Origin;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
+use super::Lamp;
 use super::Router;
 use super::selection::{Rule, Selection};
-use crate::desk_phones::{Extensions, Facility, Lamp};
+use crate::desk_phones::{Extensions, Facility};
 
 impl Router {
     /// What a key for a parking slot, a conference or a queue reaches.

@@ -12,6 +12,7 @@ mod did;
 mod dry_run;
 mod expiry;
 mod inbound;
+mod key_states;
 mod keys;
 mod lookups;
 mod origin;
@@ -61,11 +62,11 @@ use serde_json::Value;
 use tokio::time::Instant;
 use voices::Voices;
 
+pub(crate) use self::key_states::{KeyStates, Lamp};
 use crate::accounts::Rejection;
 use crate::ancestors::Chains;
 use crate::carriers::{Carriers, caller_forms};
 use crate::contacts::{self, CallerNames};
-use crate::desk_phones::KeyStates;
 use crate::emergency_callback::EmergencyCaller;
 use crate::events::Events;
 use crate::media::Sounds;
@@ -380,6 +381,12 @@ impl Router {
             }
             _ => None,
         };
+        // Another switch sends the name that phones show. A contact's must not reach a trunk.
+        let received = raw_caller_number.as_ref().unwrap_or(&caller_number);
+        let is_contacts = contact_name.is_some()
+            && ![received.as_str(), "Anonymous"].contains(&caller_name.as_str())
+            && Box::pin(call.switch.variable("fipple_remote_phone")).await?.is_some();
+        let caller_name = if is_contacts { received.clone() } else { caller_name };
         let interruption = Interruption::of_channel(&all);
         all.retain(|_, _| uses_variables);
         let variables = all

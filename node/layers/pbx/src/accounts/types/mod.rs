@@ -74,7 +74,7 @@ pub const CALLFLOW: &str = "callflow";
 /// The kind for greetings, prompts and music.
 pub const MEDIA: &str = "media";
 /// The kind for entries of the shared phone book.
-pub const CONTACT: &str = "contact";
+pub const CONTACT: &str = crate::contacts::CONTACT;
 /// The kind for API keys.
 pub const API_KEY: &str = "api_key";
 /// The kind for phone numbers.

@@ -39,7 +39,7 @@ pub(crate) enum Lamp {
 pub(crate) struct KeyState {
     pub(crate) lamp: Lamp,
     /// When it can change although no document does.
-    pub(super) lasts: Option<Duration>,
+    pub(crate) lasts: Option<Duration>,
 }
 
 /// A switch's dump of `fipple_logged_out`; none if it did not reply.

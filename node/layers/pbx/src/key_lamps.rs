@@ -18,9 +18,8 @@ use fipple_store::documents::{Documents, database_of};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::Lamp;
 use crate::directory::Directory;
-use crate::routing::Router;
+use crate::routing::{Lamp, Router};
 
 /// Changes within this time share a pass, so that an import causes few.
 const GATHER: Duration = Duration::from_millis(250);
