@@ -9,9 +9,8 @@ use fipple_protocol::call::Origin;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
-use super::Lamp;
-use super::Router;
 use super::selection::{Rule, Selection};
+use super::{Lamp, Router};
 use crate::desk_phones::{Extensions, Facility};
 
 impl Router {
