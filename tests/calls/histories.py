@@ -105,6 +105,8 @@ def pairs():
     found.append("odd-remote quick:phone early:group attended:mobile blind:pivot")
     # A contact's name stays with a callback, and does not follow a redirect at another switch.
     found += ["contact in:callback attended:phone", "contact remote-7 in:redirect-mobile"]
+    # The carrier holds a callback with `inactive`.
+    found.append("quirks-699 in:callback")
     return list(filter(is_possible, found))
 
 

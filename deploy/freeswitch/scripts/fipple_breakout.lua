@@ -223,6 +223,8 @@ function Breakout.dial(account, features, callback, agent)
     ("execute_on_answer_breakout=lua fipple_breakout.lua reached %s %s %s %s %s")
       :format(account, callback.queue, callback.number, agent, session:get_uuid()),
   }, ",") .. "}"
+  -- No step has prepared these legs for re-INVITEs.
+  api:execute("lua", "fipple_hold.lua follow " .. session:get_uuid())
   session:execute("answer")
   session:execute("playback", Common.script("fipple_prompts.lua").of(features, "breakout-calling"))
   for _, leg in ipairs(legs_of(features, callback.number) or {}) do
