@@ -106,4 +106,4 @@ def test_voicemail_emails(office, provider):
         call.hang_up()
     wait_for("the emails arrive", lambda: len(mail.emails) == 3, 60)
     named = [one["Subject"] for one in mail.emails if "Roth" in one.get_body().get_content()]
-    assert named == [f"New message from {NAME} ({CUSTOMER})"]
+    assert named == [f"New message from {NAME} (0160 1237777)"]

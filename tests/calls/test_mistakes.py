@@ -35,6 +35,15 @@ def timeline(office, flow, reaches=None):
     return office.timeline()
 
 
+def as_the_caller_sees(office, story):
+    office.change(f"users/{office.users['101']}", username="ann", password="Wheel-7")
+    login = {"credentials": hashlib.md5(b"ann:Wheel-7").hexdigest(), "account_realm": office.realm}
+    node = Rest(office.cluster.nodes["a"].api)
+    token = json.loads(node.fetch("PUT", "/v2/user_auth", envelope(login)))["auth_token"]
+    path = f"/v2/accounts/{office.id}/calls/{story['call']}/story?auth_token={token}"
+    return str(node.ask("GET", path)["moments"])
+
+
 def test_skipped_steps_are_named_once_and_the_call_continues(office):
     flow = step("user", id=office.users["102"])
     for module, data in reversed(
@@ -79,16 +88,7 @@ def test_only_admins_see_the_url_and_reason_of_a_failed_pivot(office, server):
     assert failure.startswith(f"The pivot request to {url} fails after ")
     assert " ms: the answer is not a callflow" in failure
     assert "secret" not in str(story)
-
-    office.change(f"users/{office.users['101']}", username="ann", password="Wheel-7")
-    login = {"credentials": hashlib.md5(b"ann:Wheel-7").hexdigest(), "account_realm": office.realm}
-    node = Rest(office.cluster.nodes["a"].api)
-    token = json.loads(node.fetch("PUT", "/v2/user_auth", envelope(login)))["auth_token"]
-    working = timeline(office, server.pivot(step("sleep", duration=1)))
-    assert texts(working, "pivot")
-    for call in story["call"], working["call"]:
-        path = f"/v2/accounts/{office.id}/calls/{call}/story?auth_token={token}"
-        assert "http://" not in str(node.ask("GET", path)["moments"])
+    assert url not in as_the_caller_sees(office, story)
 
 
 def test_a_pivots_response_is_checked(office, server):
@@ -98,3 +98,4 @@ def test_a_pivots_response_is_checked(office, server):
     assert "at data.max_digit:" in setting and "Did you mean `max_digits`?" in setting
     assert "at children._.module:" in module and "Did you mean `play`?" in module
     assert "paly is skipped" in skipped and "runs paly" not in str(story)
+    assert "http://" in str(story) and "http://" not in as_the_caller_sees(office, story)
