@@ -2,8 +2,15 @@
 import { formatNumber } from "./phone-numbers.js";
 import { list, t } from "./words.js";
 
+/** What a supervisor's call has in place of a number: see fipple_eavesdrop.lua. */
+const MONITORING = "eavesdrop";
+
+/** A party's name or number, as people read it. @param {string} party */
+export const formatParty = (party) =>
+  party === MONITORING ? t`Call monitoring` : formatNumber(party);
+
 /** @param {Leg} leg */
-export const partyOf = (leg) => formatNumber(leg.name || leg.number) || t`Unknown caller`;
+export const partyOf = (leg) => formatParty(leg.name || leg.number) || t`Unknown caller`;
 
 /** @param {Leg[]} legs */
 const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
@@ -11,9 +18,18 @@ const namesOf = (legs) => list([...new Set(legs.map(partyOf))]);
 /** @param {Call} call */
 export const answeredLegs = (call) => call.legs.slice(1).filter((leg) => leg.has_talked);
 
+/** Who has answered. A queue's callback also rings the caller. @param {Call} call */
+const answeredBy = (call) =>
+  namesOf(
+    answeredLegs(call).filter(
+      (leg, place) =>
+        !place || leg.device_id || lastDigits(leg.number) !== lastDigits(call.legs[0].number),
+    ),
+  );
+
 /** Who has answered, or else what the caller has dialled. @param {Call} call */
 export const calledOf = (call) =>
-  namesOf(answeredLegs(call)) || formatNumber(call.dialled_name || call.dialled);
+  answeredBy(call) || formatParty(call.dialled_name || call.dialled);
 
 /** What the switch does with a caller who talks to nobody. */
 const activities = () => ({

@@ -125,6 +125,7 @@ const table = () => [
         t`Feature codes, Service codes, Short codes`,
       ],
       ["/dial-codes", "book", t`Star code sheet`, CodeSheet, t`Print, Quick reference`, true],
+      ["/supervisors", "sound", t`Supervisors`, Supervisors, t`Eavesdrop, Whisper, Barge`],
     ],
   ],
   [
@@ -163,7 +164,6 @@ const table = () => [
         t`Statistics, Service level (SLA)`,
         hasRole("supervisor"),
       ],
-      ["/supervisors", "sound", t`Supervisors`, Supervisors, t`Eavesdrop, Whisper, Barge`],
       ["/conferences", "room", t`Conferences`, Conferences, t`Meeting rooms, Conference bridge`],
       ["/call-buttons", "outside", t`Call buttons`, CallButtons, t`Click to call, WebRTC`],
       [

@@ -105,15 +105,16 @@ function make({ nodes }, space) {
     for (const [name, part] of node.fields.filter(([name]) => name !== "key")) {
       // The security policy forbids styles in attributes, but allows them as properties.
       if (typeof part === "object" || typeof part === "number" || name === "style")
-        holes.push({ path, name, part });
+        holes.push({ path, name, part, tag: node.tag });
       else element.setAttribute(name, part === true ? "" : part);
     }
     node.children.forEach((child, index) => add(child, element, [...path, index]));
     return parent.append(element);
   };
   nodes.forEach((node, index) => add(node, sheet, [index]));
-  // A select needs its options before its value.
-  return { sheet, holes: holes.sort((a, b) => (a.name === "value") - (b.name === "value")) };
+  // A select needs its options, and their values, before its own.
+  const turn = ({ name, tag }) => (name !== "value" ? 0 : tag === "select" ? 2 : 1);
+  return { sheet, holes: holes.sort((a, b) => turn(a) - turn(b)) };
 }
 
 // ---- Attributes, events and references ----------------------------------------------------------

@@ -1,7 +1,8 @@
 // An agent with only a browser, in a queue that is set up in its form.
 import assert from "node:assert/strict";
 import { speakingBrowsers, talks } from "./audio.mjs";
-import { audit, browserTest, fill, logIn, press, sees } from "./browser.mjs";
+import { audit, browserTest, fill, logIn, press, sees, visit } from "./browser.mjs";
+import { eventually } from "./lab.mjs";
 
 const [MAIN, CUSTOMER] = ["+4930555100", "+491701111111"];
 
@@ -55,17 +56,56 @@ browserTest("an agent's shift", async ({ lab, open, step, context }) => {
     await press(panel, "Pause: Training");
     await sees(panel, "Paused: Training");
     await press(panel, "Resume");
-    await sees(panel, "Taking queue calls");
+    await sees(panel, "Logged in, but no phone is connected");
   });
 
   await step("a browser phone that is turned on afterward rings, with the CRM link", async () => {
     await press(page, "Use this browser as my phone");
     await sees(phone, "Ready for calls");
+    await sees(panel, /^Taking queue calls/);
     const call = await real.peers("call", "carrier", MAIN, CUSTOMER);
     await press(phone, "Answer");
     await talks(real.peers, page, call, "customer");
     const link = await panel.getByRole("link", { name: "Open in the CRM" }).getAttribute("href");
     assert.equal(link, `https://crm.example/?q=${encodeURIComponent(CUSTOMER)}`);
     await audit(page);
+  });
+
+  await step("a callback lists its customer once", async () => {
+    const call = await real.peers("call", "carrier", MAIN, "+491702222222");
+    await eventually(
+      "the caller waits",
+      async () => (await ask("GET", `queues/${queue.id}/board`)).waiting.length,
+    );
+    await real.peers("press", call, "2");
+    await real.peers("ends", call);
+    await real.peers("forget");
+    await press(phone, "Answer");
+    await talks(real.peers, page, await real.peers("gets_call", "carrier"), "mobile");
+    await real.peers("forget");
+    await press(panel, "Log out of queues");
+    await visit(page, "Calls");
+    await sees(page, /^0170 2222222 → Rita Lenz$/);
+  });
+
+  await step("monitoring a call has a plain name, on her phone and in the list", async () => {
+    await ask("PATCH", `users/${rita.id}`, { supervised_queues: [queue.id] });
+    await ask("PATCH", `queues/${queue.id}`, { second_tier: null });
+    await lab.connectPhones([bob.phone]);
+    await ask("POST", `agents/${bob.id}/status`, { status: "login" });
+    await visit(page, "Queues", "Support");
+    await press(page, "Wallboard");
+    const call = await real.peers("call", "carrier", MAIN, CUSTOMER);
+    await real.peers("talk", call, await real.peers("gets_call", bob.extension, 40));
+    await press(page, "Join the call of Bob Ray");
+    await press(page, "Listen in");
+    await sees(phone, "(Call monitoring)");
+    await press(phone, "Answer");
+    await eventually("she listens", () => real.peers("has_channel", ",eavesdrop,"));
+    await real.peers("forget");
+    await page.goto(`${node.url}/calls`);
+    await page.getByText("Rita Lenz → Call monitoring").click();
+    await page.getByRole("list", { name: "Call timeline" }).waitFor();
+    assert.doesNotMatch(await page.locator("main").innerText(), /eavesdrop/);
   });
 });

@@ -55,8 +55,10 @@ browserTest("front-desk", async ({ lab, open, step }) => {
   });
 
   await step("a DID block is mapped", async () => {
-    await go("/numbers");
-    await press(page, "Add a DID block");
+    await page.getByRole("button", { name: "Search" }).first().click();
+    await page.getByRole("dialog").locator("input").fill("DDI");
+    await page.getByRole("dialog").locator("li").first().getByText("Add a DID block").click();
+    await page.locator("button:focus", { hasText: "Add a DID block" }).click();
     await fill(page, { "Base number": "089 123456", "First DID ends in": "10" });
     await fill(page, { "Last DID ends in": "29", "Main number ends in": "0" });
     await fill(page, { "Extension of the first DID": "101" });

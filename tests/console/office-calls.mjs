@@ -40,7 +40,7 @@ export async function callEveryPart({ step: part, page, real: { peers }, node })
     await sees(page, "on the phone");
     const second = await customerPresses("2");
     await peers("hears", second, "music");
-    await page.getByRole("list", { name: "Waiting callers" }).getByText("491701111111").waitFor();
+    await page.getByRole("list", { name: "Waiting callers" }).getByText("0170 1111111").waitFor();
     await audit(page);
     await peers("forget");
     await sees(page, /^1answered today/);

@@ -22,6 +22,9 @@ function tone(hertz) {
   return { name: "tone.wav", mimeType: "audio/wav", buffer };
 }
 
+const waits = (queue) =>
+  `waits in the queue ${queue} (if no agent is logged in, the call goes to the next step)`;
+
 const stepCalled = (page, text) => page.locator("button.step", { hasText: text }).first();
 
 /** Adds a step at the end of a new callflow. */
@@ -68,7 +71,7 @@ export async function buildNumbers({ step, page, node, open }) {
       await answer(sentence);
     }
     await choose(page, { Key: "and presses 2", Answer: "and nobody answers" });
-    await answer("presses 2 → waits in the queue Support → leaves a message for Main number.");
+    await answer(`presses 2 → ${waits("Support")} → leaves a message for Main number.`);
   });
 
   await step("the menu gets a key for a recorded call, and a wrong click is undone", async () => {
@@ -210,12 +213,13 @@ export async function buildNumbers({ step, page, node, open }) {
     await create("Add a ring group", { Name: "Technicians" }, "Lea Koch", "Max Berg");
     await addStep(page, "wait in a queue");
     await create("Add a queue", { Name: "Results" }, "Ida Lang");
+    await choose(page, { Answer: "and nobody answers" });
+    await answer("waits in the queue Results (if no agent is logged in, the call ends)");
     await addStep(page, "send to voicemail");
     await create("Add a mailbox", { Name: "Lab", "Mailbox number": "300" });
     await press(page, "Close");
     await stepCalled(page, "Wait in the queue").dragTo(page.locator("[data-joint='']"));
-    await choose(page, { Answer: "and nobody answers" });
-    await answer("waits in the queue Results → it rings Technicians → the caller leaves");
+    await answer(`${waits("Results")} → it rings Technicians → the caller leaves`);
     await stepCalled(page, "Wait in the queue").press("a");
     await page.keyboard.type("time condition\n");
     await create("Opening hours", { Name: "Break", Monday: "10-10:15" });

@@ -5,7 +5,7 @@ import { speakingBrowsers, talks } from "./audio.mjs";
 import { audit, browserTest, coversNothing, logIn, press, sees } from "./browser.mjs";
 import { eventually } from "./lab.mjs";
 
-const DID = "+4930555100";
+const [DID, SALES] = ["+4930555100", "+4930555300"];
 
 /** What a browser leaves of 1366 by 768. */
 const LAPTOP = { width: 1366, height: 660 };
@@ -45,6 +45,12 @@ browserTest("an employee's day", async ({ lab, open, step, context }) => {
       (await import("/console/address.js")).go(to);
       await new Promise(requestAnimationFrame);
     }, path);
+  async function leaveMessage(...numbers) {
+    await peers("call", "carrier", ...numbers);
+    await eventually("it records", () => peers("has_channel", ",record,"));
+    await sleep(3000);
+    await peers("forget");
+  }
   async function checkLayout() {
     for (const size of SCREENS) {
       await page.setViewportSize(size);
@@ -73,10 +79,7 @@ browserTest("an employee's day", async ({ lab, open, step, context }) => {
   });
 
   await step("a caller leaves a message, which she plays", async () => {
-    await peers("call", "carrier", DID);
-    await eventually("it records", () => peers("has_channel", ",record,"));
-    await sleep(3000);
-    await peers("forget");
+    await leaveMessage(DID);
     await sees(voicemail, "1 new");
     await sees(voicemail, "0170 1111111");
     await calls.getByRole("button", { name: /Missed\s*1/ }).waitFor();
@@ -118,6 +121,35 @@ browserTest("an employee's day", async ({ lab, open, step, context }) => {
     const story = await ask("GET", `calls/${page.url().split("/").at(-1)}/story`);
     assert.ok(story.moments.some(({ text }) => text.includes("set_variable")));
     assert.doesNotMatch(await page.locator(".panel").innerText(), /set_variable|administrator/);
+    await audit(page);
+  });
+
+  await step("she plays a message in a shared mailbox, as its member", async () => {
+    const box = await ask("PUT", "vmboxes", { name: "Sales", mailbox: "300", members: [ute.id] });
+    const shared = { module: "voicemail", data: { id: box.id } };
+    await ask("PUT", "callflows", { numbers: [SALES], flow: shared });
+    await go("/me");
+    await leaveMessage(SALES, "+491702222222");
+    await sees(voicemail, "1 new");
+    await press(voicemail.getByRole("listitem").filter({ hasText: "Sales" }), "Play");
+    await voicemail.getByText("1 new").waitFor({ state: "detached" });
+  });
+
+  await step("a call that she takes on her mobile reads as forwarded", async () => {
+    const rule = { enabled: true, number: "+491703333333", require_keypress: false };
+    await ask("PATCH", `users/${ute.id}`, {
+      call_forward: { no_answer: { ...rule, after_seconds: 5 } },
+    });
+    const call = await peers("call", "carrier", DID);
+    await peers("talk", call, await peers("gets_call", "carrier"));
+    await peers("forget");
+    await sees(calls, /^Forwarded to 0170 3333333$/);
+  });
+
+  await step("her page leads to the star code sheet", async () => {
+    await ask("PUT", "star_codes", {});
+    await press(page.locator(".me"), "Star codes");
+    await sees(page, "*98 + mailbox");
     await audit(page);
   });
 });

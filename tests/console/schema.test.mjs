@@ -210,6 +210,26 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     await sees(page, "It rings 103 (forwarded from Ute Berg).");
   });
 
+  await step("a checkbox under the Save bar is clear of Save, and the focus shows it", async () => {
+    await go(`/people/${jan.id}`);
+    await page.locator(".panel").getByRole("heading", { name: "Jan Weber" }).waitFor();
+    await unfold("users");
+    const size = page.viewportSize();
+    await page.setViewportSize({ ...size, height: 500 });
+    const found = await page.locator("[name=is_admin]").evaluate((box) => {
+      const bar = document.querySelector(".advanced[open] ~ .buttons");
+      const at = (element) => element.getBoundingClientRect();
+      box.scrollIntoView({ block: "end" });
+      box.closest(".panel").scrollBy(0, at(box).top - at(bar).top);
+      const wasHidden = at(box).bottom > at(bar).top;
+      box.focus();
+      const isClear = at(box).right < at(bar.querySelector("button")).left;
+      return { wasHidden, isClear, isShown: at(box).bottom <= at(bar).top };
+    });
+    assert.deepEqual(found, { wasHidden: true, isClear: true, isShown: true });
+    await page.setViewportSize(size);
+  });
+
   await step("the form and Advanced can change the same gateway", async () => {
     const [{ id }] = await ask("GET", "resources");
     await go(`/carriers/${id}`);
@@ -268,6 +288,7 @@ browserTest("the schema", async ({ lab, open, step, context }) => {
     const [login, own] = [{ username: "eva", password: "her long password" }, await open()];
     await ask("PATCH", `people/${people[1].id}`, login);
     await logIn(own, node.url, login.username, login.password);
+    await press(own, "My settings");
     await own.getByText("Advanced").click();
     const form = own.locator("[data-setting=users]");
     await fill(form, { Email: "eva@office.example", "Current password": login.password });

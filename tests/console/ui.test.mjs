@@ -256,6 +256,19 @@ test("a select gets its value after its options, which can be true and false", (
   );
 });
 
+test("a select gets its value after the values of its own options", () => {
+  let seen;
+  Object.defineProperty(Element.prototype, "value", {
+    configurable: true,
+    set() {
+      seen = find("option")[0].attributes.value;
+    },
+  });
+  draw(html`<select value=${"a"}><option value=${"a"}>A to Z</option></select>`);
+  delete Element.prototype.value;
+  assert.equal(seen, "a");
+});
+
 test("references have the element while it is there", () => {
   const ref = {};
   draw(html`<p>${html`<b ref=${ref} />`}</p>`);

@@ -80,6 +80,15 @@ export const greetingOf = (/** @type {Step} */ step, /** @type {Things} */ thing
 /** The name of what a step refers to. @param {Step} step @param {Things} things */
 const named = (step, things) => things.name(step.data.id);
 
+/** @param {Step} step @param {Things} things */
+function waiting(step, things) {
+  const waits = t`waits in the queue ${named(step, things)}`;
+  if (things.get(step.data.id)?.enter_when_empty !== false) return waits;
+  return step.children?._
+    ? t`${waits} (if no agent is logged in, the call goes to the next step)`
+    : t`${waits} (if no agent is logged in, the call ends)`;
+}
+
 /** @param {Step} step @param {Things} things @returns {Arm[]} */
 function armsOfHours(step, things) {
   const arm = (/** @type {string} */ id, branch = id) => ({
@@ -154,7 +163,7 @@ const KINDS = {
     about: t`Music until an agent is free`,
     title: (step, things) => t`Wait in the queue ${named(step, things)}`,
     after: t`Nobody is free`,
-    does: (step, things) => t`waits in the queue ${named(step, things)}`,
+    does: waiting,
   },
   outside: {
     modules: ["resources", "offnet"],

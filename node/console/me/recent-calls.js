@@ -1,10 +1,9 @@
 // The reader's latest calls, each from their own point of view.
-import { answeredLegs, calledOf, notCalledBack, partyOf } from "../calls.js";
+import { answeredLegs, calledOf, formatParty, notCalledBack, partyOf } from "../calls.js";
 import { usePastCalls } from "../lists.js";
 import { Icon } from "../parts/icon.js";
 import { Gaps, Waiting } from "../parts/layers.js";
 import { CallBack } from "../parts/messages.js";
-import { formatNumber } from "../phone-numbers.js";
 import { clock, day, isToday, span } from "../times.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -16,7 +15,10 @@ function outcomeOf(call, user) {
   const length = call.talk_ms ? ` ${span(call.talk_ms)}` : "";
   if (call.legs[0].user_id === user) return ["outgoing", t`Outgoing` + length];
   if (talked.some((leg) => leg.user_id === user)) return ["incoming", t`Incoming` + length];
-  return talked.length ? ["people", t`Answered by ${calledOf(call)}`] : ["missed", t`Missed`];
+  if (!talked.length) return ["missed", t`Missed`];
+  return talked.some((leg) => leg.device_id || leg.user_id)
+    ? ["people", t`Answered by ${calledOf(call)}`]
+    : ["route", t`Forwarded to ${calledOf(call)}`];
 }
 
 /** @param {{ call: Call, user: string }} properties */
@@ -24,7 +26,11 @@ function Row({ call, user }) {
   const [[caller], [icon, outcome]] = [call.legs, outcomeOf(call, user)];
   const [name, number] =
     icon === "outgoing" ? [calledOf(call), call.dialled] : [partyOf(caller), caller.number];
-  const details = [outcome, formatNumber(number)].filter((text) => text && text !== name);
+  // After the name of whoever answered, the caller's number would read as theirs.
+  const isElsewhere = ["people", "route"].includes(icon);
+  const details = [outcome, !isElsewhere && formatParty(number)].filter(
+    (text) => text && text !== name,
+  );
   const at = caller.started_at_ms;
   return html`
     <li class="item ${icon}">

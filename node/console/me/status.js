@@ -20,7 +20,7 @@ export function Status({ user, phones }) {
   const [{ reader }, states, { run, refusal }] = [useColleagues(), usePhoneStates(), useAction()];
   const [name, rules] = [`${user.first_name} ${user.last_name}`, summaryOf(user)];
   const isQuiet = Boolean(user.do_not_disturb?.enabled);
-  useEffect(() => void refresh(/colleagues$/), [isQuiet, rules, softphone.isReady]);
+  useEffect(() => void refresh(/colleagues$|devices/), [isQuiet, rules, softphone.isReady]);
   const [tone, presence] = reader ? presenceOf(reader) : [];
   const toggle = () => run(() => save("users", user.id, { do_not_disturb: { enabled: !isQuiet } }));
   const phone = (/** @type {Doc} */ { id, sip, name: label }) => html`

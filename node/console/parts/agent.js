@@ -6,6 +6,7 @@ import { refresh, useAnswer } from "../store.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 import { Refused, useAction } from "./form.js";
+import { useConnectedPhones } from "./phone-call.js";
 
 /** How often the status is read, in seconds. The CRM link should be there after the greeting. */
 const INTERVAL_S = 2;
@@ -22,6 +23,7 @@ const INTERVAL_S = 2;
 export function AgentPanel({ user }) {
   const path = `${pathOf("agents", user.id)}/status`;
   const [read, action] = [useAnswer(user.queues?.length > 0 && path, INTERVAL_S), useAction()];
+  const isConnected = useConnectedPhones().some(({ owner_id }) => owner_id === user.id);
   /** @type {Agent | undefined} */
   const agent = read.data;
   if (!agent) return html`<${Refused} refusal=${read.refusal} />`;
@@ -42,8 +44,12 @@ export function AgentPanel({ user }) {
     ? reasons.map((one) => button(t`Pause: ${one}`, { status: "pause", reason: one }))
     : button(t`Pause`, { status: "pause" });
   const mayLeave = joined.some((queue) => !queue.is_permanent);
+  const obstacle =
+    (!agent.has_phone && t`You have no phone yet`) ||
+    (!isConnected && t`Logged in, but no phone is connected`) ||
+    (user.do_not_disturb?.enabled && t`Logged in, but Do not disturb is on`);
   const [tone, text] = {
-    ready: agent.has_phone ? ["good", t`Taking queue calls`] : ["warn", t`You have no phone yet`],
+    ready: obstacle ? ["warn", obstacle] : ["good", t`Taking queue calls`],
     paused: ["warn", reason ? t`Paused: ${reason}` : t`Paused`],
     logged_out: ["", t`Not taking queue calls`],
   }[status];

@@ -1,9 +1,8 @@
 // The phone in the browser, below whichever page is open.
-import { lastDigits } from "../calls.js";
+import { formatParty, lastDigits } from "../calls.js";
 import { useChanges, useNow } from "../changes.js";
 import { useColleagues, useContacts } from "../directory.js";
 import { KEYS } from "../flow/steps.js";
-import { formatNumber } from "../phone-numbers.js";
 import {
   answer,
   currentCall,
@@ -60,7 +59,7 @@ function Phone() {
     const known = entries.find(({ extension }) => lastDigits(extension) === lastDigits(number));
     // A queue's name, or a prefix, stays.
     const shown = /\p{L}/u.test(name) ? name : known?.name;
-    return formatNumber(shown ? `${shown} (${number})` : number);
+    return formatParty(shown ? `${shown} (${formatParty(number)})` : number);
   };
   const ready = trouble || (calls.length ? t`Connected` : t`Ready for calls`);
   const status = html`
