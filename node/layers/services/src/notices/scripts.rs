@@ -113,7 +113,8 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
         return Ok(Some(Notice::new(
             key,
             message!("Switch {0} has older scripts, which cannot test themselves", switch),
-            "With BusyBox, no CDRs or voicemail arrive. With Lua 5.5, some calls fail.",
+            "With BusyBox, no CDRs or voicemail arrive. With Lua 5.5, some calls fail. Feature \
+             keys stay dark, and queues ignore callbacks, priorities, tiers and periodic messages.",
             "Upgrade fipple on its machine, and run `fipple up` or `fipple switch install` there.",
         )));
     }
