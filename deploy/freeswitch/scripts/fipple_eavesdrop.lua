@@ -18,6 +18,9 @@ local RING_SECONDS = 30
 local POLL_MS = 100
 local TONE = "tone_stream://%(400,0,1400)"
 
+-- How soon after the answer another switch says who the caller is. That must not seem a transfer.
+local INTRODUCTION_MS = 2000
+
 -- The supervisor's legs have the agent's leg in this variable.
 local TARGET = "fipple_eavesdrop"
 
@@ -135,6 +138,12 @@ local function watch(listener, caller)
 end
 
 local function ring()
+  for _ = 1, INTRODUCTION_MS / POLL_MS do
+    if Link.party_of(peer) ~= "" or not Link.is_link(peer) then
+      break
+    end
+    freeswitch.msleep(POLL_MS)
+  end
   local caller, listener = Link.party_of(peer), nil
   Common.try(function()
     listener = originate()
