@@ -82,6 +82,8 @@ def test_a_callback_keeps_its_place_and_is_billed(desk):
     office.talk(behind, office.answer(office.rung("101")))
     office.hang_up()
     office.check_money(customer)
+    billed = [it["destination_number"] for it in office.records() if it.get("rated_number")]
+    assert billed == [office.customer]
     outcomes = ["answered"] * 3
     wait_for("none is missed", lambda: [it["outcome"] for it in office.calls()] == outcomes, 30)
 

@@ -12,6 +12,9 @@ use crate::roster::alternatives;
 /// The digits that can ask for a callback. The offer has no words for star and pound.
 pub const CALLBACK_DIGITS: [&str; 10] = ["1", "2", "3", "4", "5", "6", "7", "8", "9", "0"];
 
+/// Stands for a device as the payer of a callback's PSTN leg.
+pub const CALLBACK_PAYER: &str = "callback";
+
 /// None if the queue offers no callbacks.
 pub(crate) fn digit(queue: Queue<'_>) -> Option<&str> {
     queue.callback_digit().filter(|digit| CALLBACK_DIGITS.contains(digit))
@@ -23,7 +26,7 @@ fn permitted(
     to: &str,
     facts: &Facts,
 ) -> Result<Option<Originated>, Vec<Wanted>> {
-    let call = Origination { device: "callback", from: "", to, through: "" };
+    let call = Origination { device: CALLBACK_PAYER, from: "", to, through: "" };
     Ok(originate(account, &call, facts)?.ok().filter(|call| call.permit.number.starts_with('+')))
 }
 

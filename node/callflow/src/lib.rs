@@ -43,7 +43,7 @@ mod vacant;
 #[path = "../../../tests/fixtures/rules/mod.rs"]
 mod vectors;
 
-pub use breakout::{CALLBACK_DIGITS, callback_line};
+pub use breakout::{CALLBACK_DIGITS, CALLBACK_PAYER, callback_line};
 pub use call_rules::{EXCEPTIONS_MAX, RulePreview, preview_rules};
 pub use carriers::{
     ALLOWED_HEADERS, COST, EmergencyInvite, FRAUD_ALARM, NO_CREDIT, NUMBER_FORMATS, PRICE,

@@ -41,6 +41,9 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
     let called = variables.dialed_user().filter(|_| is_outbound).unwrap_or(destination);
     let dialed = profile.originators().next().and_then(|caller| caller.destination());
     let dialed = first("dialed").or(dialed).filter(|_| !variables.is_for_another_switch());
+    // A queue's callback comes from an agent's leg, which has dialed nothing.
+    let dialed =
+        dialed.filter(|_| variables.named("fipple_payer") != fipple_callflow::CALLBACK_PAYER);
     // The leg of a called phone has the name with which that phone would call others.
     let is_called_phone = is_outbound && !variables.device_id().is_empty();
     let own_name = variables.own_name().filter(|_| is_called_phone);
