@@ -83,7 +83,7 @@ def test_there_and_back(cluster, account, far, mail, has_t38):
     cluster.settle()
     check_page(cluster.ask("a", "GET", f"{path}/inbox/{fax['id']}/attachment"))
     [message] = wait_for("the email arrives", lambda: mail.emails, 90)
-    assert message["Subject"] == f"Fax from City Lab ({MACHINE})"
+    assert message["Subject"] == "Fax from City Lab (312) 555-0188"
     [pdf] = [part for part in message.walk() if part.get_content_type() == "application/pdf"]
     check_page(pdf.get_payload(decode=True))
 
