@@ -133,11 +133,12 @@ def planted_bugs() -> Iterator[Unit]:
 
 
 def measurements() -> Iterator[Unit]:
-    """docs/operator/sizing.md and the benches/ folders have the recorded figures."""
+    """docs/figures.md and the benches/ folders have the recorded figures."""
     both, bench = '"$RELEASE" "$RELEASE-sim"', "cargo bench --locked --package"
     idle = "deploy/cross/measure --settle 30 --seconds 30 --recorded deploy/cross/figures"
     commands = {
         "build": f"bash .ci/check-programs {both}",
+        "release": f"{TASKS} release",
         "idle": f"{idle} {both}",
         "bench/protocol": f"{bench} fipple-protocol",
         "bench/documents": f"{bench} fipple-crdt -- writes catching-up",
