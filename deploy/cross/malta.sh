@@ -10,7 +10,7 @@ done
 
 # Start over in a new network namespace, which the router's network card is attached to.
 if [ -z "${BOOT_MALTA_NETWORK:-}" ]; then
-    deploy/cross/tools qemu-system-mips cpio e2fsprogs iproute2 jq squashfs-tools
+    deploy/cross/tools qemu-system-mips busybox cpio e2fsprogs iproute2 jq squashfs-tools
     mkdir -p "$work"
     cc -O2 -Wall -shared -fPIC -o "$work/instructions.so" deploy/cross/instructions.c -lpthread
     [ -e "$work/modules/order" ] || deploy/cross/fetch-malta "$work"

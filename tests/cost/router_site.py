@@ -34,6 +34,15 @@ def prepare(options):
     return switch
 
 
+def start_on_busybox(switch):
+    """As under OpenWrt, the scripts find no other shell or tools."""
+    script = """mkdir "$0"; busybox --install -s "$0"; mount --bind "$0/sh" /bin/sh
+        PATH=$0 exec "$@"
+    """
+    switch.start(["unshare", "--mount", "sh", "-ec", script, switch.folder / "busybox"])
+    assert "BusyBox" in switch.ask("lua ~stream:write(io.popen('find --help 2>&1'):read())")
+
+
 def make_calls(options):
     phones = Phones(HOST, "site.example", dict(it.split(":", 1) for it in options.logins))
     phones.register()
@@ -68,7 +77,7 @@ def main():
     options = parser.parse_args()
     switch = prepare(options)
     try:
-        switch.start()
+        start_on_busybox(switch)
         print("the scripts run on", switch.ask("lua ~stream:write(_VERSION)"), flush=True)
         wait_for("the router is ready", lambda: b"READY" in options.console.read_bytes(), 600, 1)
         make_calls(options)

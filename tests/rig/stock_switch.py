@@ -83,10 +83,11 @@ class StockSwitch(Switch):
         assert count, f"{name} is not the stock file: it lacks {pattern}"
         (self.conf / name).write_text(text)
 
-    def start(self):
+    def start(self, wrapper=()):
         """Starts it, and waits until it takes calls."""
+        command = [*wrapper, *freeswitch.command(self.folder)]
         with (self.folder / "log/console.log").open("ab") as log:
-            self.child = subprocess.Popen(freeswitch.command(self.folder), stdout=log, stderr=log)
+            self.child = subprocess.Popen(command, stdout=log, stderr=log)
         wait_for(f"the switch in {self.folder} runs", self.is_ready, START_SECONDS)
 
     def stop(self):
