@@ -1,11 +1,21 @@
-"""Writes the manual's reference from `GET /v2/schemas/all`."""
+"""Writes the manual's reference of modules and fields from `GET /v2/schemas/all`."""
 
 import json
 import textwrap
 
-HEAD = """# Callflow modules
+GENERATED = "<!-- Generated: UPDATE_DOCS=1 tests/run FIPPLE tests/openapi/test_published.py -->"
 
-<!-- Generated: UPDATE_DOCS=1 tests/run FIPPLE tests/openapi/test_published.py -->
+FIELDS_HEAD = f"""# Document fields
+
+{GENERATED}
+
+These are the fields that you can write in each of an account's
+[collections](../provider/accounts.md#read-and-write). Kazoo's other fields are
+[only stored](../office/modules.md#stored-only-fields)."""
+
+HEAD = f"""# Callflow modules
+
+{GENERATED}
 
 A step of a [callflow](callflows.md) names a `module`. Its settings go into `data`, and its branches
 into `children`. Every module also takes `skip_module`."""
@@ -105,7 +115,7 @@ def module(name, schema):
     yield paragraph(f"Branches: {', '.join(branches).replace(' (Then)', '') or 'none'}.{stored}")
 
 
-def page(schemas):
+def modules_page(schemas):
     modules = {name.split(".")[1]: it for name, it in sorted(schemas.items()) if "." in name}
     index = {}
     for name, schema in modules.items():
@@ -115,3 +125,30 @@ def page(schemas):
     stored = [[name, ignored(it)] for name, it in sorted(schemas.items()) if "." not in name]
     stored = table(["collection", "stored only"], [row for row in stored if row[1]])
     return "\n\n".join([HEAD, overview, "## Modules", *sections, STORED_ONLY, stored]) + "\n"
+
+
+def collection_rows(name, schema, seen):
+    """An object with the same fields as an earlier one refers to that, through `seen`."""
+    skipped = ()
+    for path, field, is_required in fields(schema):
+        if path.startswith(skipped) or not is_listed(path, field) or field.get("x-stored-only"):
+            continue
+        row = setting(path, field, is_required)
+        inner = [setting(*it) for it in fields(field)]
+        where, first = seen.setdefault(str(inner), (name, path))
+        if len(inner) > 2 and (where, first) != (name, path):
+            row[1] = f"like `{first}`" + f" in [{where}](#{where})" * (where != name)
+            skipped += (f"{path}.", f"{path}[]")
+        yield row
+
+
+def fields_page(schemas):
+    names, seen = [name for name in sorted(schemas) if "." not in name], {}
+    blocks = [FIELDS_HEAD, paragraph(", ".join(f"[{name}](#{name})" for name in names))]
+    for name in names:
+        blocks.append(f"## {name}")
+        if about := schemas[name].get("description"):
+            blocks.append(paragraph(f"{about}."))
+        rows = collection_rows(name, schemas[name], seen)
+        blocks.append(table(["field", "value", "default", "meaning"], rows))
+    return "\n\n".join(blocks) + "\n"
