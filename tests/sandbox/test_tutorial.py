@@ -1,4 +1,4 @@
-"""Runs the code and the commands of docs/developer/first-app.md, and compares what they print."""
+"""Runs the applications of the README and the tutorial, and compares what the commands print."""
 
 import os
 import re
@@ -11,8 +11,7 @@ from rig.installed import FIPPLE, REPOSITORY, environment
 
 pytestmark = pytest.mark.imports("flask", "twilio")
 
-PAGE = (REPOSITORY / "docs/developer/first-app.md").read_text()
-SESSIONS = re.findall(r"```console\n\$ (.*)\n([^`]*)```", PAGE)
+SESSIONS = {"docs/developer/first-app.md": ["call", "kill", "bug"], "README.md": ["kill"]}
 
 
 def words(output):
@@ -20,12 +19,14 @@ def words(output):
     return re.sub(r"(?m)^ *\d+\.\d|node-\d|\d+ ms", "", output).split()
 
 
-@pytest.mark.parametrize("session", range(3), ids=["call", "kill", "bug"])
-def test_each_command_prints_what_the_page_shows(session, tmp_path):
-    (code,) = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
-    assert len(code.splitlines()) <= 20 and len(SESSIONS) == 3
+@pytest.mark.parametrize(("page", "name"), [(it, name) for it in SESSIONS for name in SESSIONS[it]])
+def test_each_command_prints_what_the_page_shows(page, name, tmp_path):
+    text = (REPOSITORY / page).read_text()
+    (code,) = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+    assert len(code.splitlines()) <= 20
     (tmp_path / "app.py").write_text(code)
-    command, shown = SESSIONS[session]
+    sessions = re.findall(r"```console\n\$ (.*)\n([^`]*)```", text)
+    command, shown = dict(zip(SESSIONS[page], sessions, strict=True))[name]
     (tmp_path / "fipple").symlink_to(FIPPLE)
     path = os.pathsep.join([str(tmp_path), os.path.dirname(sys.executable), *os.get_exec_path()])
     how = {"cwd": tmp_path, "env": environment() | {"PATH": path}, "timeout": 200}
