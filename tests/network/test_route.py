@@ -208,3 +208,12 @@ def test_notices_name_a_foreign_caller_id_and_a_capped_limit(provider, shop):
     shop.rest("PUT", "phone_numbers/%2B442079460177", {"name": "Shop"})
     assert "shop" in notices.raised(shop.pbx, f"parent_limit/{provider.id}")["title"]
     notices.cleared(shop.pbx, f"foreign_caller_id/{shop.id}")
+
+
+@pytest.mark.parametrize(("number", "module"), [("610", "voicemail"), ("611", "receive_fax")])
+def test_a_step_that_records_takes_the_call(tenant, number, module):
+    office = tenant(f"office{number}", number=f"+442079460{number}")
+    box = office.rest("PUT", "vmboxes", {"name": "Night", "mailbox": "610"})
+    flow = {"module": module, "data": {"id": box["id"]} if module == "voicemail" else {}}
+    office.rest("PUT", "callflows", {"numbers": [number], "flow": flow})
+    assert not office.route(number).get("refusal")

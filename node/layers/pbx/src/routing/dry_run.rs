@@ -119,6 +119,8 @@ impl Router {
             caller_number: call.caller_number.to_owned(),
             device: call.device.map(str::to_owned),
             context: PHONE_CONTEXT.to_owned(),
+            // Without a folder, a step that records a message or a fax would hang up.
+            sounds: "/dry-run".to_owned(),
             ..Facts::default()
         };
         let mut cursor = Cursor::start("", Route { number, ..Route::default() });
