@@ -84,6 +84,8 @@ def test_the_admin_is_told_what_is_missing(it):
     place = f"emergency phone Office {it.ada.extension}"
     assert "no site" in it.hq.fipple(f"{place} --site nowhere", check=False)
     it.hq.fipple(f"{place} --room 'Büro 4'")
+    it.hq.fipple(f"emergency notify Office {it.ada.extension}")
+    assert "recipients" in it.problems()
     it.hq.fipple(f"person change Office {it.ada.extension} --email ada@office.test")
     print(it.hq.fipple(f"emergency notify Office {GUARD} {it.ada.extension}"))
     assert it.problems() == {"route", "alerts"}

@@ -14,7 +14,7 @@ const kinds = () => ({
   cdrs: t`Call records`,
   ledger: t`Ledger entries`,
   texts: t`Text messages`,
-  changes: t`Audit log`,
+  changes: t`Change history`,
   probes: t`Probe results`,
   recordings: t`Call recordings`,
   voicemail: t`Voicemail`,

@@ -76,7 +76,7 @@ pub struct Person {
 impl Person {
     /// The first and the last name.
     pub fn name(&self) -> String {
-        format!("{} {}", self.first_name, self.last_name)
+        format!("{} {}", self.first_name, self.last_name).trim().to_owned()
     }
 }
 

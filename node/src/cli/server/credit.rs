@@ -55,7 +55,7 @@ enum Command {
     Pay {
         #[command(flatten)]
         payment: Payment,
-        /// Put the money on this switch, because the account's home switch is down
+        /// Put the money on this switch, because the account's top-up switch is down
         #[arg(long, value_name = "SWITCH")]
         at: Option<String>,
     },

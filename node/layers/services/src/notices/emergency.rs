@@ -8,7 +8,7 @@ use fipple_base::{Error, message};
 use fipple_callflow::number::has_emergency_numbers;
 use fipple_control::switch::GatewayState;
 use fipple_control::switch::scripts::{Feature, Features, Spool, SpoolError};
-use fipple_model::MailServer;
+use fipple_model::{MailServer, User};
 use fipple_pbx::accounts::reviews::{Named, Review};
 use fipple_pbx::carriers::emergency::{Route, Site};
 use fipple_pbx::emergency_numbers::country;
@@ -182,7 +182,7 @@ impl Notices {
         } else {
             let notice = Notice::new(
                 format!("emergency_recipients/{}", office.id),
-                "Nobody is named for emergency alerts",
+                "Nobody with a login or an email address is named for emergency alerts",
                 "Only admins who have the console open learn of an emergency call.",
                 "Name people on the Emergency calls page, or with `fipple emergency notify`.",
             );
@@ -306,8 +306,9 @@ impl Notices {
         notices.collect()
     }
 
+    /// A person with neither a login nor an email address gets no alert.
     async fn names_anyone(&self, office: &Office<'_>, phones: &[Phone]) -> Result<bool, Error> {
-        Ok(!office.users().await?.is_empty()
+        Ok(office.users().await?.iter().any(|(id, user)| User::new(id, user).username().is_some())
             || !office.emails(phones).await?.is_empty()
             || self.announcer.has_hook(office.id, EMERGENCY_CALL).await?)
     }

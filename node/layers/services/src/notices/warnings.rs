@@ -448,9 +448,8 @@ pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
             "emergency_caller_id",
             without_number,
             message!(
-                "emergency calls show an extension, and nobody can call back: {0}. Name a number:  \
-                 fipple docs put account.ID ID '{\"caller_id\": {\"external\": {\"number\": \
-                 \"+13125550100\"}}}' --merge",
+                "emergency calls show an extension, and nobody can call back: {0}. Enter an \
+                 address and its callback number with `fipple emergency address`",
                 without_number.message()
             ),
         ),

@@ -14,7 +14,7 @@ use super::stream::Stream;
 use crate::outbox::Outbox;
 
 /// The most streams of a node, of which one account can have half. One thread carries all of them:
-/// see docs/operator/sizing.md.
+/// see tests/benches/README.md.
 pub(super) const STREAMS_MAX: usize = 1_024;
 
 pub(super) struct Admission {

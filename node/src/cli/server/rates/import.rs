@@ -130,8 +130,8 @@ fn described(import: &RatedeckImport) -> String {
     let RatedeckImport { prefixes, new, dearer, cheaper, gone, announced, .. } = *import;
     let (currency, mut summary) = (cell(&import.currency), import.notes.clone());
     summary.push(format!(
-        "Prefixes with a price in {currency}: {prefixes}. New: {new}, dearer: {dearer}, cheaper: \
-         {cheaper}, gone: {gone}."
+        "Prefixes with a price in {currency}: {prefixes}. New: {new}, increased: {dearer}, \
+         decreased: {cheaper}, removed: {gone}."
     ));
     summary.extend((announced > 0).then(|| format!("Changes that apply later: {announced}.")));
     let increases = (dearer > 0).then(|| increases.render());

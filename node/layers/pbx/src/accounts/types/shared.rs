@@ -46,14 +46,8 @@ pub(super) const CALL_RESTRICTION: Field =
         .labeled(CLASS_LABELS);
 pub(super) const RECORDED: &[Field] = &[
     flag("enabled", "Enabled", "Whether to record these calls"),
-    integer(
-        "time_limit",
-        "Maximum length",
-        "The maximum length in seconds, up to 1,800",
-        1,
-        10_800,
-    )
-    .unit(Unit::Seconds),
+    integer("time_limit", "Maximum length", "The maximum length in seconds", 1, 10_800)
+        .unit(Unit::Seconds),
     flag("announce", "Announce the recording", "Whether to announce the recording to both parties"),
 ];
 pub(super) const RECORDED_NETWORKS: &[Field] = &[
