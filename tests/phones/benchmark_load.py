@@ -1,4 +1,4 @@
-"""Many calls or phones at once. docs/operator/sizing.md has the results."""
+"""Many calls or phones at once. docs/figures.md has the results."""
 
 import pytest
 
