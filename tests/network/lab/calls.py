@@ -72,8 +72,8 @@ def leave_message(caller, number):
         time.sleep(20)
 
 
-def play_message(owner, caller):
-    with dialing(owner, "*97") as hear:
+def play_message(owner, caller, code="*97"):
+    with dialing(owner, code) as hear:
         wait_for("the mailbox answers", owner.is_talking)
         time.sleep(6)
         owner.do("sndcode", "1")

@@ -33,10 +33,7 @@ class Office:
 
     def connect_carrier(self, internet):
         """Adds a trunk, and returns the phone that answers all outside and emergency numbers."""
-        telco, pbx = internet.host("telco", 50), self.pbx
-        freeswitch.prepare(telco)
-        shutil.copy(Path(__file__).with_name("carrier.xml"), telco.folder / "conf/freeswitch.xml")
-        freeswitch.start(telco)
+        telco, pbx = start_carrier(internet), self.pbx
         trunk = "Office telco --server sip.telco.test --username trunk"
         pbx.sh(f"FIPPLE_CARRIER_PASSWORD=secret fipple carrier add {trunk}")
         wait_for("the trunk registers", lambda: "\tREGED" in pbx.api("sofia status"), 60)
@@ -46,5 +43,18 @@ class Office:
             "the switch knows the emergency gateway",
             lambda: gateway in pbx.api("global_getvar fipple_emergency_gateway"),
         )
-        login = {"username": "mobile", "password": "secret", "realm": "telco.test"}
-        return Phone(internet.host("mobile", 60), login).start(telco.ip)
+        return mobile_phone(internet, telco)
+
+
+def start_carrier(internet):
+    """Returns its host."""
+    telco = internet.host("telco", 50)
+    freeswitch.prepare(telco)
+    shutil.copy(Path(__file__).with_name("carrier.xml"), telco.folder / "conf/freeswitch.xml")
+    freeswitch.start(telco)
+    return telco
+
+
+def mobile_phone(internet, telco):
+    login = {"username": "mobile", "password": "secret", "realm": "telco.test"}
+    return Phone(internet.host("mobile", 60), login).start(telco.ip)
