@@ -52,7 +52,10 @@ impl Switch {
             return reply;
         }
         match command {
-            "uuid_exists" => return self.channels.contains_key(target).to_string(),
+            // A leg that has hung up is not found, even while a script still runs on it.
+            "uuid_exists" => {
+                return self.channels.get(target).is_some_and(|it| it.hangup.is_none()).to_string();
+            }
             "uuid_bridge" => return self.api_bridge(target, rest.trim()),
             "uuid_answer" => return self.api_answer(target),
             _ => {}
