@@ -4,7 +4,7 @@ import { download } from "../download.js";
 import { percent, time } from "../parts/board.js";
 import { Chart } from "../parts/chart.js";
 import { Refused, useAction } from "../parts/form.js";
-import { Waiting } from "../parts/layers.js";
+import { Gaps, Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { below } from "../session.js";
 import { useAnswer } from "../store.js";
@@ -37,7 +37,7 @@ const callbackColumns = () => [
 export function QueueReport() {
   const [filter, setFilter] = useState({});
   const query = String(new URLSearchParams(Object.entries(filter).filter(([, value]) => value)));
-  const { data: report, refusal } = useAnswer(below(`queues/report?${query}`));
+  const { data: report, answer, refusal } = useAnswer(below(`queues/report?partial=true&${query}`));
   const queues = useDocuments("queues") ?? [];
   const choose = (/** @type {{ target: HTMLInputElement }} */ { target }) =>
     setFilter({ ...filter, [target.name]: target.value });
@@ -62,6 +62,7 @@ export function QueueReport() {
           </select>
         </label>
       </div>
+      ${answer?.unanswered?.length > 0 && html`<${Gaps} />`}
       ${
         report && !refusal
           ? html`<${Results} report=${report} query=${query} />`

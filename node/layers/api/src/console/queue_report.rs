@@ -16,7 +16,7 @@ use super::spreadsheet::Column::{self, Number, Text};
 use super::{all_of, spreadsheet};
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
+use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{check_whole, invalid};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
@@ -136,5 +136,6 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
         "queues": rows("queue"), "agents": rows("agent"),
         "hours": rows("hour"), "days": rows("day"),
     });
-    Ok(Success::ok(&report)?.into_response())
+    let gaps = Gaps { unanswered: request.state.with_names(&found.unanswered), truncated: false };
+    Ok(Success::ok(&report)?.gaps(gaps).into_response())
 }
