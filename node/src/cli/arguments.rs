@@ -18,20 +18,20 @@ pub(super) const DEFAULT_DATA_DIR: &str =
 /// What `fipple` alone prints: the commands that a new user needs first.
 pub(super) const FIRST_STEPS: &str = if cfg!(all(unix, feature = "demo")) {
     "\
-fipple controls the calls on your FreeSWITCH servers. Start here:
+fipple is a decentralized phone system on top of FreeSWITCH. Start here:
 
-  fipple demo                               try a live office, with nothing to install
-  fipple up                                 start a phone system on this machine
-  fipple init                               create a cluster and its first node
-  fipple node --switch fs1=10.0.0.9:8021    run the node, with a FreeSWITCH to control
-  fipple console                            get a link to the web console
-  fipple status                             check the node and its cluster
-  fipple calls                              list the calls
+  fipple demo                 try a live office, with nothing to install
+  fipple up                   start a phone system on this machine
+  fipple token create         print the command that adds another machine
+  fipple init; fipple node    control a FreeSWITCH of your own instead
+  fipple console              get a link to the web console
+  fipple status               check the node and its cluster
+  fipple calls                list the calls
 
 All commands:  fipple --help"
 } else {
     "\
-fipple controls the calls on your FreeSWITCH servers. Start here:
+fipple is a decentralized phone system on top of FreeSWITCH. Start here:
 
   fipple init                               create a cluster and its first node
   fipple node --switch fs1=10.0.0.9:8021    run the node, with a FreeSWITCH to control
@@ -42,11 +42,30 @@ fipple controls the calls on your FreeSWITCH servers. Start here:
 All commands:  fipple --help"
 };
 
-/// Edge builds have no demo.
-const DEMO_EXAMPLE: &str = if cfg!(feature = "demo") {
+const ABOUT: &str = "\
+fipple is a decentralized phone system (IP PBX) on top of FreeSWITCH, for offices, for providers
+who host them, and for developers of voice applications.
+
+Every machine runs the same node, with no broker, database server or quorum. A new node joins
+through one seed address, and learns of the others by gossip. If a node dies, another continues
+its calls. A site that is cut off keeps calling, even on a MIPS router.";
+
+/// Router builds have neither the demo nor `fipple up`.
+const FULL_EXAMPLES: &str = if cfg!(all(unix, feature = "demo")) {
     "\
-Try it: three nodes, two emulated switches and real calls, with nothing to install:
+Try a live office on three nodes, with nothing to install:
   fipple demo
+
+Run a phone system, and add a machine:
+  fipple up
+  fipple token create                               # prints the next line
+  fipple up --seed 10.0.0.1:7400 --token TOKEN      # on the new machine
+
+Call a TwiML application in a sandbox, and kill the call's node:
+  fipple demo call http://localhost:5000/ --press 4711 --kill -- flask run
+
+Crash and partition a cluster in the simulator, from a clone of the repository:
+  cargo run --bin fipple-sim -- run --seed 7
 
 "
 } else {
@@ -54,7 +73,7 @@ Try it: three nodes, two emulated switches and real calls, with nothing to insta
 };
 
 const EXAMPLES: &str = "\
-A cluster of two nodes with one FreeSWITCH:
+Control your own FreeSWITCH with two nodes:
   fipple init --name west-1
   fipple node --switch fs1=10.0.0.9:8021
   fipple token create                               # prints a token, valid for an hour
@@ -102,10 +121,10 @@ warning names the node.
 Example:
   fipple calls trace 5c1d4f0a-... --json";
 
-/// A telephony control plane for FreeSWITCH. If a node dies, the other nodes take over its calls.
+/// A decentralized phone system on top of FreeSWITCH
 #[derive(Parser)]
 #[command(name = "fipple", version, subcommand_required = true)]
-#[command(after_long_help = format!("{DEMO_EXAMPLE}{EXAMPLES}"))]
+#[command(long_about = ABOUT, after_long_help = format!("{FULL_EXAMPLES}{EXAMPLES}"))]
 #[command(r#defer = ignore_empty_variables)]
 pub(super) struct Arguments {
     /// The node's data directory. Commands such as `fipple calls` talk to the node in it
