@@ -1,5 +1,4 @@
 // What needs attention: the node's notices, and what the page sees for itself.
-import { isDemo } from "./demo/mode.js";
 import { nameOf } from "./lists.js";
 import { isAdmin } from "./session.js";
 import { list, stated, t, told } from "./words.js";
@@ -34,7 +33,23 @@ export function conditionOf({ attached_to, profiles_down }, members) {
   return [true, t`switch, controlled by ${node}`];
 }
 
-/** The page that mends each kind of notice. */
+/**
+ * What is down now. A notice waits first, in case it is only a restart.
+ * @param {Member[]} [members] @param {Switch[]} [switches] @returns {Finding[]}
+ */
+export function outages(members = [], switches = []) {
+  const nodes = members.filter(({ state }) => state === "down");
+  const idle = switches.filter((one) => !conditionOf(one, members)[0]);
+  const titles = [
+    ...nodes.map(({ name }) => t`Node ${name} does not answer`),
+    ...idle.map(({ name }) => t`Switch ${name} is not taking calls`),
+  ];
+  const effect = t`If it is only restarting, this clears by itself.`;
+  const button = { text: t`Machines`, href: "/machines" };
+  return titles.map((title) => ({ key: title, tone: "warn", title, effect, button }));
+}
+
+/** The page that fixes each kind of notice. */
 const buttons = () => ({
   emergency_route: { text: t`Open SIP trunks`, href: "/carriers" },
   emergency_callback: { text: t`Enter the address`, href: "/emergency" },
@@ -88,10 +103,7 @@ export function withEmergency(stored, current, account) {
   const kept = stored.filter((notice) => !isReplaced(notice));
   // An operator has some of them for all accounts together.
   const all = [...current.filter(({ key }) => kept.every((one) => one.key !== key)), ...kept];
-  // The demo's emulated switch has no trunks, and no real phones.
-  return all
-    .filter(({ key }) => !(isDemo && key.startsWith("emergency_route")))
-    .sort((one, other) => one.severity.localeCompare(other.severity));
+  return all.sort((one, other) => one.severity.localeCompare(other.severity));
 }
 
 /** @param {Person[]} people @param {Map<string, PhoneState>} states @returns {Finding[]} */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { audit, browserTest, press, sees, statusOf, visit } from "./browser.mjs";
+import { audit, browserTest, fill, press, sees, statusOf, visit } from "./browser.mjs";
 import { eventually } from "./lab.mjs";
 
 const EMULATED = "The switch is emulated and has no audio.";
@@ -19,6 +19,7 @@ browserTest("the demo opens a live office whose calls survive its nodes", async 
     const page = await test.open();
     await page.goto(link);
     await lookAround(test, page);
+    await readEveryPage(test, page);
     await tryRefusedRequests(test, page);
     await killNodes(test, page);
     await test.step("the link works again, and shows the same call in German", async () => {
@@ -50,6 +51,33 @@ async function lookAround({ step }, page) {
     await page.goBack();
     await press(page, "Home");
     await sees(page, "All is well");
+  });
+}
+
+async function readEveryPage({ step }, page) {
+  await step("the queue's report has a week of calls", async () => {
+    await visit(page, "Queue reports");
+    const weekAgo = new Date(Date.now() - 7 * 86_400_000).toISOString().slice(0, 10);
+    await fill(page, { "First day": weekAgo });
+    await page.getByRole("region", { name: "Day" }).locator("tbody tr").nth(6).waitFor();
+    await sees(page, /^1\d\danswered/);
+    await sees(page, /^\d\d?abandoned/);
+  });
+
+  await step("no page shows an error", async () => {
+    const paths = await page.evaluate(async () =>
+      (await import("/console/navigation.js")).pages().map(({ path }) => path),
+    );
+    assert.ok(paths.length > 40, String(paths));
+    const errors = page.locator("main :is(.refused, .notices li, .connection.tone-bad)");
+    for (const path of paths.filter((one) => one !== "/welcome").toReversed()) {
+      await page.evaluate(async (to) => (await import("/console/address.js")).go(to), path);
+      await page.evaluate(async () => (await import("/console/store.js")).refresh());
+      await page.locator("main .waiting").first().waitFor({ state: "detached" });
+      assert.deepEqual(await errors.allInnerTexts(), [], path);
+    }
+    await sees(page, "All is well");
+    assert.doesNotMatch(await page.locator("main").innerText(), /point of failure|Setup/);
   });
 }
 
@@ -123,6 +151,7 @@ async function killNodes({ step }, page) {
     assert.equal(await statusOf(page, "/demo/call", "POST"), 409);
     killed = await kill("controls your call");
     await sees(page, `took over from ${killed}`);
+    await sees(page, `Node ${killed} does not answer`);
     await press(page, "2");
     await sees(page, /Talking to (Priya|Lucas|Hannah)/);
     await audit(page);

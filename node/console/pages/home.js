@@ -2,7 +2,7 @@
 import { calledOf, notCalledBack, partyOf, stateOf } from "../calls.js";
 import { useNow } from "../changes.js";
 import { useDocuments } from "../documents.js";
-import { conditionOf, findingsOf, withEmergency } from "../findings.js";
+import { conditionOf, findingsOf, outages, withEmergency } from "../findings.js";
 import { useLiveCalls, useMachines, usePastCalls, usePeople, usePhoneStates } from "../lists.js";
 import { Chart } from "../parts/chart.js";
 import { Checklist } from "../parts/checklist.js";
@@ -37,6 +37,7 @@ export function Home() {
     const [title, effect] = [t`Emergency calls could not be checked`, emergency.refusal.message];
     found.push({ key: "emergency", tone: "warn", title, effect });
   }
+  if (!found.length) found.push(...outages(members, switches));
   const worst = ["bad", "warn"].find((tone) => found.some((one) => one.tone === tone));
   const [tone, icon, verdict] = found.length
     ? [worst, "warning", t`${found.length} things need attention`]

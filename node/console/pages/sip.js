@@ -1,4 +1,5 @@
 // The SIP that managed switches have captured: recent dialogs, and the ladder of one call.
+import { isDemo } from "../demo/mode.js";
 import { download } from "../download.js";
 import { Copy } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
@@ -36,6 +37,7 @@ export function SipTraces({ id }) {
 
 /** @param {Gap} gap */
 function warning({ switch: name, reason }) {
+  if (isDemo) return html`<p class="hint">${t`Switch ${name} is emulated, and has no SIP.`}</p>`;
   const text =
     {
       not_managed: t`Switch ${name} captures no SIP: it was not started with “fipple up”.`,

@@ -1,5 +1,6 @@
 // What a new office still has to set up.
 import { announce } from "../changes.js";
+import { isDemo } from "../demo/mode.js";
 import { useDocuments } from "../documents.js";
 import { account, below, isOperator, session } from "../session.js";
 import { useAnswer, useData } from "../store.js";
@@ -13,7 +14,7 @@ const storageKey = () => `checklist ${account?.id}`;
 
 /** @param {Known} known */
 export const Checklist = (known) =>
-  !localStorage.getItem(storageKey()) && html`<${Steps} ...${known} />`;
+  !isDemo && !localStorage.getItem(storageKey()) && html`<${Steps} ...${known} />`;
 
 /** @param {Known} known */
 function Steps({ people, states, hasEmergencyRoute }) {

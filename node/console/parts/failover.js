@@ -1,4 +1,5 @@
 // What the failure of each machine would do.
+import { isDemo } from "../demo/mode.js";
 import { isOperator } from "../session.js";
 import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
@@ -24,16 +25,20 @@ const topics = () => ({
 const verdicts = () => ({ ok: t`OK`, limited: t`Limited`, unknown: t`Unknown`, fails: t`At risk` });
 
 /**
- * Each request asks all switches. An outdated answer is not shown.
+ * Each request asks all switches. An outdated answer is not shown. The demo has only one machine.
  * @param {number} everySeconds @returns {Machine[] | undefined}
  */
 export function useFailover(everySeconds) {
-  const { data, refusal } = useAnswer(isOperator() && "/v2/cluster/failover", everySeconds);
+  const { data, refusal } = useAnswer(
+    !isDemo && isOperator() && "/v2/cluster/failover",
+    everySeconds,
+  );
   return refusal ? undefined : data;
 }
 
 /** The worst verdict, in one sentence. @param {Machine[] | undefined} machines */
 export function summaryOf(machines) {
+  if (isDemo) return t`The demo's nodes share this computer. Each can take over the others' calls.`;
   if (!machines) return "";
   const named = (/** @type {(machine: Machine) => boolean} */ isChosen) => {
     const names = machines.filter(isChosen).map(({ name }) => name);

@@ -36,7 +36,7 @@ impl Disk {
         true
     }
 
-    fn remove(&mut self, path: &str) -> Option<Vec<u8>> {
+    pub(crate) fn remove(&mut self, path: &str) -> Option<Vec<u8>> {
         let content = self.files.remove(path)?;
         self.size_bytes -= path.len() + content.len();
         Some(content)

@@ -6,6 +6,12 @@ use fipple_protocol::esl::encode::write_json_string;
 use crate::profile::Profile;
 use crate::switch::Switch;
 
+/// The end of each file's name. The leg's UUID comes before it.
+const SUFFIX: &str = ".cdr.json";
+
+/// Where records go while they are held. No script looks there.
+const HELD_FOLDER: &str = "/held_records";
+
 /// Text as JSON.
 fn json(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len() + 2);
@@ -45,6 +51,33 @@ impl Switch {
         }
     }
 
+    /// Keeps the records of legs that end from the nodes, until [`Switch::take_held_records`].
+    pub fn hold_records(&mut self) {
+        self.holds_records = true;
+    }
+
+    /// Removes the held records, and returns each with its leg's UUID. Later ones are not held.
+    pub fn take_held_records(&mut self) -> Vec<(String, String)> {
+        self.holds_records = false;
+        let files = self.disk.files(HELD_FOLDER, "");
+        let held = Vec::from_iter(files.map(|(uuid, text)| (uuid.to_owned(), text.to_owned())));
+        for (uuid, _) in &held {
+            self.disk.remove(&format!("{HELD_FOLDER}/{uuid}"));
+        }
+        held
+    }
+
+    /// Leaves a leg's record for the nodes to collect; `false` if the disk is full.
+    pub fn add_record(&mut self, uuid: &str, record: String) -> bool {
+        let path = format!("{}/{uuid}{SUFFIX}", self.records_folder());
+        self.disk.write(&path, record)
+    }
+
+    /// How many records no node has collected yet.
+    pub fn uncollected_records(&self) -> usize {
+        self.disk.files(&self.records_folder(), "").count()
+    }
+
     /// Writes the record of a leg that has reported. Of its caller profiles there is only the last.
     /// If the disk is full, there is none.
     pub(crate) fn write_record(&mut self, uuid: &str) {
@@ -68,7 +101,10 @@ impl Switch {
              \"app_log\":{{\"applications\":[{applications}]}},\
              \"callflow\":[{{\"caller_profile\":{profile}}}]}}\n"
         );
-        let path = format!("{}/{uuid}.cdr.json", self.records_folder());
-        self.disk.write(&path, record);
+        if self.holds_records {
+            self.disk.write(&format!("{HELD_FOLDER}/{uuid}"), record);
+        } else {
+            self.add_record(uuid, record);
+        }
     }
 }

@@ -208,6 +208,8 @@ pub struct Switch {
     pub(crate) directory: Directory,
     pub(crate) logins: Logins,
     pub(crate) disk: Disk,
+    /// See [`Switch::hold_records`].
+    pub(crate) holds_records: bool,
     /// The text messages that phones have accepted.
     pub(crate) texts: Vec<crate::texts::Text>,
     pub(crate) limits: Limits,
@@ -296,6 +298,7 @@ impl Switch {
             directory: Directory::default(),
             logins: Logins::default(),
             disk: Disk::default(),
+            holds_records: false,
             texts: Vec::new(),
             limits: Limits::default(),
             schedule: Schedule::default(),

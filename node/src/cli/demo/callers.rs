@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use fipple_emulator::far_end::{Act, Step};
-use fipple_emulator::{Error, InboundCall, SwitchHandle};
+use fipple_emulator::{Error, InboundCall, SwitchHandle, Uuid};
 use futures_util::future::try_join_all;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use super::nodes::{NodeStatus, running};
 use super::office::{Employee, MAIN_NUMBER, Office, direct_number};
 
-const CUSTOMERS: [&str; 7] = [
+const CUSTOMERS: [&str; 14] = [
     "Olivia Grant",
     "Marcus Reed",
     "Elena Petrova",
@@ -19,19 +19,28 @@ const CUSTOMERS: [&str; 7] = [
     "Noah Fischer",
     "Amara Diallo",
     "Kenji Sato",
+    "Hudson Bike Tours",
+    "Leah Goldberg",
+    "Victor Santos",
+    "Mei Tanaka",
+    "Park Slope School",
+    "Omar Haddad",
+    "Claire Dubois",
 ];
 
 /// How long a customer listens to the IVR before pressing a digit.
 const LISTENS: Duration = Duration::from_secs(2);
 
-#[derive(Clone, Copy)]
-enum Call {
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Call {
     /// A customer calls the main number and presses this digit.
     Ivr(char),
     /// A customer calls the DID of this extension.
     Direct(u16),
     /// One extension calls another.
     Internal(u16, u16),
+    /// This extension calls a customer.
+    Outbound(u16),
 }
 
 /// The calls of about a minute: how many seconds the caller stays on the line, and the seconds
@@ -50,6 +59,12 @@ const SCHEDULE: [(Call, u64, u64); 11] = [
     (Call::Ivr('2'), 27, 6),
     (Call::Internal(102, 106), 11, 13),
 ];
+
+/// Each customer's name and number. Counting starts over after the last one.
+pub(super) fn customer(index: usize) -> (&'static str, String) {
+    let index = index % CUSTOMERS.len();
+    (CUSTOMERS[index], format!("+14155550{}", 141 + index))
+}
 
 /// A call from the PSTN.
 pub(super) fn from_customer(name: &str, number: &str, dialed: &str) -> InboundCall {
@@ -78,16 +93,16 @@ pub(super) async fn keep_calling(
     staff: Vec<Employee>,
     account: Option<(watch::Receiver<Vec<NodeStatus>>, String)>,
 ) {
-    let mut customers = CUSTOMERS.into_iter().zip(141..).cycle();
+    let mut customers = (0..).map(customer);
     loop {
-        for ((call, length_s, pause_s), (name, line)) in SCHEDULE.into_iter().zip(&mut customers) {
-            let customer = (name, &*format!("+14155550{line}"));
+        for ((call, length_s, pause_s), customer) in SCHEDULE.into_iter().zip(&mut customers) {
             if let Some((nodes, account)) = &account
                 && let Some(node) = running(nodes).first()
                 && matches!(Office::has_application(&node.client, account).await, Ok(false))
             {
                 // The visitor can change the office, so a call that it refuses is no fault.
-                let _refused = place(&switch, &staff, call, customer, length_s).await;
+                let _refused =
+                    place(&switch, &staff, call, customer, Duration::from_secs(length_s)).await;
             }
             sleep(Duration::from_secs(pause_s)).await;
         }
@@ -97,29 +112,33 @@ pub(super) async fn keep_calling(
     }
 }
 
-async fn place(
+/// Returns the UUID of the caller's leg, who hangs up after `length`.
+pub(super) async fn place(
     switch: &SwitchHandle,
     staff: &[Employee],
     call: Call,
-    (name, number): (&str, &str),
-    length_s: u64,
-) -> Result<(), Error> {
-    let mut script = vec![Step::new(Duration::from_secs(length_s), Act::HangsUp)];
-    let dialed = match call {
-        Call::Direct(extension) => direct_number(extension),
+    (name, number): (&str, String),
+    length: Duration,
+) -> Result<Uuid, Error> {
+    let mut script = vec![Step::new(length, Act::HangsUp)];
+    let (extension, dialed) = match call {
+        Call::Direct(extension) => (None, direct_number(extension)),
         Call::Ivr(digit) => {
             script.insert(0, Step::new(Duration::ZERO, Act::WaitsForAnswer));
             script.insert(1, Step::new(LISTENS, Act::Presses(digit.into())));
-            MAIN_NUMBER.to_owned()
+            (None, MAIN_NUMBER.to_owned())
         }
-        Call::Internal(from, to) => {
-            let call = InboundCall { script, ..InboundCall::new(from.to_string(), to.to_string()) };
-            if let Some(caller) = staff.iter().find(|one| one.phone.user == call.caller_id_number) {
-                switch.call_from(caller.phone.clone(), call).await?;
-            }
-            return Ok(());
-        }
+        Call::Internal(from, to) => (Some(from.to_string()), to.to_string()),
+        Call::Outbound(from) => (Some(from.to_string()), number.clone()),
     };
-    let call = InboundCall { script, ..from_customer(name, number, &dialed) };
-    switch.inbound_call(call).await.map(drop)
+    match staff.iter().find(|one| Some(&one.phone.user) == extension.as_ref()) {
+        Some(Employee { phone, .. }) => {
+            let call = InboundCall { script, ..InboundCall::new(&phone.user, dialed) };
+            switch.call_from(phone.clone(), call).await
+        }
+        None => {
+            let call = InboundCall { script, ..from_customer(name, &number, &dialed) };
+            switch.inbound_call(call).await
+        }
+    }
 }

@@ -148,6 +148,7 @@ fn wait_after(record: &CallRecord, killed_at: Time) -> Option<Duration> {
 /// Kills the node with this name, or else the one that owns the most test calls.
 pub(super) async fn kill(
     name: Option<&str>,
+    downtime: Duration,
     nodes: &mut Nodes,
     traffic: &mut Traffic,
 ) -> Result<(), Error> {
@@ -158,7 +159,7 @@ pub(super) async fn kill(
         |node: &&str| view.owned_by(node).iter().filter(|uuid| traffic.has(uuid)).count();
     let busiest = nodes.alive().map(|node| node.name.as_str()).max_by_key(calls_of);
     let Some(victim) = name.or(busiest).map(str::to_owned) else { return Ok(()) };
-    nodes.kill(&victim)?;
+    nodes.kill(&victim, downtime)?;
     let calls = view.owned_by(&victim).iter().cloned();
     traffic.orphan(victim, calls);
     Ok(())

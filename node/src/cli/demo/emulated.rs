@@ -62,6 +62,8 @@ impl EmulatedSwitch {
             ..Config::with_phones(vec![Binding { timeout: LOOKUP_TIMEOUT, ..binding }])
         };
         config.globals.push(("tts_engine".into(), CAPTIONS.into()));
+        // As in `phones.xml`. Nodes then give the switch the office's emergency routes.
+        config.globals.push(("fipple_emergency_script".into(), "true".into()));
         let listen = || Error::io(format!("open a port for the emulated {name}"));
         let listener =
             host.network.listen_tcp((Ipv4Addr::LOCALHOST, 0).into()).await.map_err(listen())?;

@@ -1,7 +1,7 @@
 //! `fipple demo`: a cluster of real node processes on this machine. This process serves emulated
-//! switches on loopback, sends calls through them, and kills a node. It also runs an office on the
-//! first switch, and prints a link to its console. Developers test applications in that office,
-//! with `scripted` calls.
+//! switches on loopback, sends calls through them, and kills and restarts a node. It also runs an
+//! office on the first switch, and prints a link to its console. Developers test applications in
+//! that office, with `scripted` calls.
 
 mod callers;
 mod chaos;
@@ -11,12 +11,14 @@ pub(crate) mod figures;
 pub(crate) mod nodes;
 mod observe;
 mod office;
+mod rehearsal;
 mod sandbox;
 mod screen;
 mod scripted;
 pub(crate) mod show;
 pub(crate) mod traffic;
 mod verdict;
+mod week;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -42,14 +44,14 @@ pub struct DemoArguments {
     /// Number of emulated switches
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=20))]
     switches: u8,
-    /// New calls per second. With 0, the demo places no calls and kills no node by itself
+    /// New calls per second. With 0, the office has no calls or history, and no node is killed
     #[arg(long, default_value_t = 5.0, value_parser = rate)]
     rate: f64,
     /// Send calls for this many seconds [default: until Ctrl-C]
     #[arg(long, value_name = "SECONDS", value_parser = seconds)]
     duration: Option<Duration>,
     /// Do not kill a node. Otherwise the demo kills the one that owns the most calls, halfway
-    /// through or after 15 s, unless you have killed one in the console
+    /// through or after 15 s, unless you have killed one in the console. It restarts it 5 s later
     #[arg(long)]
     no_chaos: bool,
     /// Create this file with the API's URL and key once the demo is ready, for a shell to source

@@ -93,8 +93,12 @@ pub(super) struct Node {
     pub(super) name: String,
     /// Its REST.
     pub(super) client: Client,
+    /// Where the other nodes reach it.
+    pub(super) address: SocketAddr,
     pub(super) state: NodeState,
     started_at: Instant,
+    /// When it is due to be started again, once it has been killed.
+    restart_at: Option<Instant>,
     log: PathBuf,
     process: Process,
 }
@@ -138,30 +142,36 @@ impl Nodes {
     }
 
     /// Starts another node, which joins the first.
-    pub(super) async fn start_next(&mut self, seed: &str) -> Result<(), Error> {
-        let token = self.token_file();
-        let join = ["--seed", seed, "--token-file", &token.to_string_lossy()];
+    pub(super) async fn start_next(&mut self) -> Result<(), Error> {
+        let (seed, token) = (self.all[0].address.to_string(), self.token_file());
+        let join = ["--seed", &seed, "--token-file", &token.to_string_lossy()];
         let node = self.spawn(format!("node-{}", self.all.len() + 1), &join)?.wait().await?;
         self.add(node);
         Ok(())
     }
 
     /// Starts a killed node again, with its data. [`Nodes::add`] takes it back once it answers.
-    pub(super) async fn restart(&mut self, name: &str) -> Result<Starting, Error> {
+    pub(super) fn restart(&mut self, name: &str) -> Result<Starting, Error> {
         let index = self.position(name)?;
         if self.all[index].state != NodeState::Killed {
             return Err(Error::Demo(format!("{name} is already running")));
         }
         // The addresses that it remembers are stale if the others have been restarted too.
         let other = self.alive().next().ok_or(Error::Demo("no node is running".into()))?;
-        let starting = self.spawn(name.to_owned(), &["--seed", &seed_address(other).await?])?;
-        self.all[index].state = NodeState::Restarting;
+        let starting = self.spawn(name.to_owned(), &["--seed", &other.address.to_string()])?;
+        (self.all[index].state, self.all[index].restart_at) = (NodeState::Restarting, None);
         self.publish();
         Ok(starting)
     }
 
+    /// A killed node whose downtime is over.
+    pub(super) fn due_for_restart(&self) -> Option<String> {
+        let is_due = |node: &&Node| node.restart_at.is_some_and(|at| at <= Instant::now());
+        self.all.iter().find(is_due).map(|node| node.name.clone())
+    }
+
     /// Kills a node (SIGKILL), so that it cannot tell anyone.
-    pub(super) fn kill(&mut self, name: &str) -> Result<(), Error> {
+    pub(super) fn kill(&mut self, name: &str, downtime: Duration) -> Result<(), Error> {
         let index = self.position(name)?;
         if self.all[index].state != NodeState::Running {
             return Err(Error::Demo(format!("{name} is not running")));
@@ -171,6 +181,7 @@ impl Nodes {
         }
         self.all[index].process.kill();
         self.all[index].state = NodeState::Killed;
+        self.all[index].restart_at = Some(Instant::now() + downtime);
         self.kills += 1;
         self.publish();
         Ok(())
@@ -324,10 +335,20 @@ impl Starting {
             if let Ok(client) =
                 Client::open(&self.data).map(|client| client.with_timeout(DEMO_POLL_TIMEOUT))
                 && client.get("/health").await.is_ok()
+                && let Some(address) = own_address(&client).await
             {
                 let Self { name, log, process, .. } = self;
-                let (state, started_at) = (NodeState::Running, Instant::now());
-                return Ok(Node { name, client, state, started_at, log, process });
+                let (state, started_at, restart_at) = (NodeState::Running, Instant::now(), None);
+                return Ok(Node {
+                    name,
+                    client,
+                    address,
+                    state,
+                    started_at,
+                    restart_at,
+                    log,
+                    process,
+                });
             }
             if Instant::now() > give_up_at {
                 return Err(self
@@ -377,15 +398,7 @@ fn end_of(log: &Path) -> String {
     lines[lines.len().saturating_sub(DEMO_LAST_WORDS_LINES)..].join("\n")
 }
 
-/// The address at which the other nodes reach this one.
-pub(super) async fn seed_address(node: &Node) -> Result<String, Error> {
-    let members: Vec<Member> = read(&node.client.get("/v2/cluster/members").await?)?;
-    let local = members.iter().find(|member| member.local);
-    let address = local.and_then(|member| member.address.as_deref()).unwrap_or_default();
-    match address.parse::<SocketAddr>() {
-        Ok(parsed) if parsed.port() != 0 => Ok(address.to_owned()),
-        _ => {
-            Err(Error::Demo(format!("{} does not report a valid address: {address:?}", node.name)))
-        }
-    }
+async fn own_address(node: &Client) -> Option<SocketAddr> {
+    let members: Vec<Member> = read(&node.get("/v2/cluster/members").await.ok()?).ok()?;
+    members.into_iter().find(|member| member.local)?.address?.parse().ok()
 }

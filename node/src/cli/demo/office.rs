@@ -19,6 +19,8 @@ use crate::cli::terminal::client::Client;
 /// The DID with the IVR. All numbers of the demo are in 555-01xx, which is reserved for fiction.
 pub(super) const MAIN_NUMBER: &str = "+12125550100";
 
+pub(super) const TIME_ZONE: &str = "America/New_York";
+
 /// When an emulated party hangs up at the latest, so that forgotten calls do not pile up.
 pub(super) const CALL_MAX: Duration = Duration::from_secs(600);
 
@@ -117,7 +119,7 @@ impl Office {
         let account = json!({
             "name": "Harbor Bicycles",
             "realm": "harbor.example",
-            "timezone": "America/New_York",
+            "timezone": TIME_ZONE,
             "caller_id": { "external": { "number": MAIN_NUMBER } },
             "emergency_location": {
                 "street_address": "1 Harbor St",
@@ -190,7 +192,9 @@ impl Account<'_> {
     /// An IP-authenticated trunk, and the callflow that sends outbound calls there.
     async fn add_trunk(&self, account: &str) -> Result<(), Error> {
         let gateway = json!({ "server": CARRIER, "register": false });
-        let trunk = json!({ "name": "Emulated PSTN", "gateways": [gateway], "switches": [] });
+        let trunk = json!({
+            "name": "Emulated PSTN", "gateways": [gateway], "switches": [], "emergency": true,
+        });
         let trunk = self.create("resources", trunk).await?;
         let document = format!("/v2/databases/{}/documents/{trunk}", database_of(account));
         self.client.patch(&document, json!({ ADDRESSES: [CARRIER] })).await?;
@@ -206,6 +210,7 @@ impl Account<'_> {
             let person = json!({
                 "first_name": first_name,
                 "last_name": last_name,
+                "username": first_name.to_lowercase(),
                 "extension": extension.to_string(),
                 "numbers": [number],
             });

@@ -15,6 +15,9 @@ use super::traffic::Traffic;
 use crate::Error;
 use crate::cli::terminal::table::{Table, or_dash};
 
+/// Where lines scroll, the link is repeated this often, so that 24 rows always have it.
+const LINK_EVERY_LINES: usize = 12;
+
 /// Where the output goes.
 pub(super) struct Screen {
     /// Standard output may be reserved for JSON.
@@ -23,7 +26,9 @@ pub(super) struct Screen {
     is_muted: bool,
     /// Whether it can update the table in place.
     redraws: bool,
-    /// Height of the last table.
+    /// The console's.
+    link: String,
+    /// Height of the last table, or the lines since the link.
     lines: usize,
     last_events: u64,
     /// The number of the last kill whose takeover a line has shown to its end.
@@ -49,6 +54,7 @@ impl Screen {
             to_stderr: json,
             is_muted: false,
             redraws: !json && io::stdout().is_terminal(),
+            link: String::new(),
             lines: 0,
             last_events: 0,
             kills_shown: 0,
@@ -66,6 +72,14 @@ impl Screen {
         self.write(&format!("{text}\n"));
     }
 
+    /// Prints the link to the console, and keeps it in view from now on.
+    pub(super) fn invite(&mut self, link: String) {
+        self.note(&format!(
+            "\nOpen the live office (real nodes, emulated switch, no audio):\n\n    {link}\n"
+        ));
+        self.link = format!("Live office: {link}");
+    }
+
     /// Shows the current state, once a second.
     pub(super) fn draw(&mut self, moment: &Moment<'_>) {
         let events: u64 = moment.counts.iter().map(|counts| counts.events_sent).sum();
@@ -81,9 +95,14 @@ impl Screen {
                     self.kills_shown = moment.nodes.kills;
                 }
             }
-            return self.write(&text);
+            self.lines += text.lines().count();
+            self.write(&text);
+            if self.lines >= LINK_EVERY_LINES {
+                self.note(&self.link.clone());
+            }
+            return;
         }
-        let picture = picture(moment, events_a_second);
+        let picture = format!("{}\n\n{}", picture(moment, events_a_second), self.link);
         // Moves up to the first line of the last table, and erases it.
         let erase =
             if self.lines > 0 { format!("\x1b[{}A\x1b[J", self.lines) } else { String::new() };

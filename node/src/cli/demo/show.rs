@@ -10,13 +10,13 @@ use tokio::time::{Instant, MissedTickBehavior, interval, interval_at, sleep};
 use super::console::controls::{Action, Order};
 use super::console::{Console, Port};
 use super::emulated::EmulatedSwitch;
-use super::nodes::{NodeState, Nodes, replicate, seed_address};
+use super::nodes::{NodeState, Nodes, replicate};
 use super::observe::ClusterView;
 use super::office::{MAIN_NUMBER, Office};
 use super::sandbox::{Access, EnvFile, Sandbox};
 use super::screen::{Moment, Screen, Summary};
 use super::traffic::Traffic;
-use super::{DemoArguments, callers, chaos};
+use super::{DemoArguments, callers, chaos, rehearsal, week};
 use crate::Error;
 use crate::cli::terminal::signals::StopSignals;
 
@@ -31,8 +31,14 @@ pub const DEMO_DRAIN_TIMEOUT: Duration = Duration::from_secs(30);
 /// When a demo without `--duration` kills a node, so that you have seen the node work first.
 const KILL_AFTER: Duration = Duration::from_secs(15);
 
+/// How long that node stays down: enough for its calls to be taken over.
+const DOWNTIME: Duration = Duration::from_secs(5);
+
+/// How long a node stays down that somebody else has chosen: enough to look around the console.
+const ORDERED_DOWNTIME: Duration = Duration::from_secs(30);
+
 /// How often it checks whether the cluster is complete, and whether all calls have ended.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// How often it reads the records of the switches.
 const FOLLOW_EVERY: Duration = Duration::from_millis(500);
@@ -121,10 +127,10 @@ async fn start(
         switches.iter().map(|switch| format!("{}={}", switch.name, switch.address)).collect();
     screen.note(&format!("emulated switches: {}", flags.join(", ")));
     nodes.start_first(flags, console.address).await?;
-    let seed = seed_address(&nodes.all[0]).await?;
+    let seed = nodes.all[0].address;
     screen.note(&format!("node-1 (pid {}) has created a cluster at {seed}", nodes.all[0].pid()));
     for _ in 1..arguments.nodes {
-        nodes.start_next(&seed).await?;
+        nodes.start_next().await?;
     }
     let joined = nodes.all[1..].iter().map(|node| format!("{} (pid {})", node.name, node.pid()));
     let joined: Vec<_> = joined.collect();
@@ -144,10 +150,13 @@ async fn start(
     Office::wait_for_trunk(&client, &account_id).await?;
     // Emulated switches cannot call each other.
     let switch = &switches[0];
+    if arguments.has_traffic() {
+        screen.note("filling in the office's last week of calls");
+        let samples = rehearsal::record(switch, &staff).await?;
+        week::fill_in(switch, &samples, host.clock.unix_ms()).await?;
+    }
     callers::register(&switch.handle, &staff).await.map_err(|error| switch.failed(&error))?;
-    screen.note(&format!(
-        "\nOpen the live office (real nodes, emulated switch, no audio):\n\n    {link}\n"
-    ));
+    screen.invite(link);
     let (address, did) = (console.address, MAIN_NUMBER.to_owned());
     let sandbox = Sandbox { address, account_id, api_key: key.api_key, api_key_id: key.id, did };
     console.stage.sandbox.get_or_init(|| sandbox.clone());
@@ -184,7 +193,7 @@ async fn assemble(nodes: &Nodes, switches: usize) -> Result<(), Error> {
     Ok(())
 }
 
-/// Places calls, kills a node, and shows what happens, until the time is up or Ctrl-C.
+/// Places calls, kills and restarts nodes, and shows what happens, until the time is up or Ctrl-C.
 async fn run(
     arguments: &DemoArguments,
     nodes: &mut Nodes,
@@ -220,15 +229,13 @@ async fn run(
             () = stop.next() => return Ok(()),
             () = &mut end => return Ok(()),
             () = &mut kill_time, if kills && nodes.kills == 0 => {
-                chaos::kill(None, nodes, traffic).await?;
+                chaos::kill(None, DOWNTIME, nodes, traffic).await?;
             }
             Some(node) = restarting.next() => nodes.add(node?),
             Some(Order { node, action, done }) = console.orders.recv() => {
                 let _visitor_left = done.send(match action {
-                    Action::Kill => chaos::kill(Some(&node), nodes, traffic).await,
-                    Action::Restart => {
-                        nodes.restart(&node).await.map(|node| restarting.push(node.wait()))
-                    }
+                    Action::Kill => chaos::kill(Some(&node), ORDERED_DOWNTIME, nodes, traffic).await,
+                    Action::Restart => nodes.restart(&node).map(|it| restarting.push(it.wait())),
                 });
             }
             _ = next_picture.tick(), if has_traffic => {
@@ -237,7 +244,12 @@ async fn run(
                 let counts = traffic.counts().await?;
                 screen.draw(&Moment { arguments, nodes, traffic, counts, view, elapsed });
             }
-            _ = next_look.tick() => traffic.follow().await?,
+            _ = next_look.tick() => {
+                traffic.follow().await?;
+                if let Some(node) = nodes.due_for_restart() {
+                    restarting.push(nodes.restart(&node)?.wait());
+                }
+            }
             // Last, because on a slow machine the next call is always due.
             _ = next_call.tick(), if has_traffic => traffic.place_call().await?,
         }

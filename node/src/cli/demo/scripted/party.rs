@@ -335,10 +335,10 @@ impl Party<'_> {
     async fn kill(&mut self, node: String) -> Result<(), Error> {
         self.stage.order(&node, controls::Action::Kill).await?;
         self.write(Kind::Kill, node.clone()).await;
-        match self.killed.replace(node) {
-            Some(earlier) => self.stage.order(&earlier, controls::Action::Restart).await,
-            None => Ok(()),
+        if let Some(earlier) = self.killed.replace(node) {
+            let _running = self.stage.order(&earlier, controls::Action::Restart).await;
         }
+        Ok(())
     }
 
     /// Whether the actions that are left of an ended call were optional.
