@@ -72,13 +72,16 @@ class Unit:
         return zlib.crc32(self.file.read_bytes()) if self.file else 0
 
 
+def previous_for(file: Path) -> str:
+    return 'FIPPLE_PREVIOUS="$PREVIOUS" ' if "previous" in file.read_text().lower() else ""
+
+
 def test_files() -> Iterator[Unit]:
     for file in sorted(Path("tests").glob("*/test_*.py")):
         name = f"{file.parent.name}/{file.stem.removeprefix('test_')}"
         text = file.read_text()
-        previous = 'FIPPLE_PREVIOUS="$PREVIOUS" ' if "previous" in text.lower() else ""
         load = Load.HEAVY if re.search(r"(?m)^pytestmark = .*\.heavy", text) else Load.WAITS
-        yield Unit(name, load, f'{previous}tests/run "$BINARY" {file}', file=file)
+        yield Unit(name, load, f'{previous_for(file)}tests/run "$BINARY" {file}', file=file)
     for file in sorted(Path("tests/console").glob("*.test.mjs")):
         name = file.name.removesuffix(".test.mjs")
         command = f'bash tests/console/run "$BINARY" "$BINARY-sim" {name}'
@@ -148,7 +151,7 @@ def measurements() -> Iterator[Unit]:
     }
     for file in sorted(Path("tests").glob("*/benchmark_*.py")):
         name = f"bench/{file.parent.name}/{file.stem.removeprefix('benchmark_')}"
-        commands[name] = f'tests/run "$RELEASE" {file} --capture no'
+        commands[name] = f'{previous_for(file)}tests/run "$RELEASE" {file} --capture no'
     for name, command in commands.items():
         yield Unit(name, Load.MEASURES, command)
 

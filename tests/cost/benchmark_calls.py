@@ -4,7 +4,9 @@ import os
 import statistics
 import time
 
-from cost.contenders import KINDS, cpu_seconds
+import pytest
+
+from cost.contenders import KINDS, Previous, cpu_seconds
 from cost.traffic import LOOP
 
 # Calls a second on each switch. More would make four of them wait for two cores.
@@ -57,14 +59,24 @@ def listed(result):
     return ", ".join(f"{name} {ms:.1f}" for name, ms in result.items())
 
 
-def test_beside_stock(start, pytestconfig):
-    switches, options = start(*KINDS), pytestconfig.option
-    count = options.calls or 150
+def compare(switches, options):
+    """Prints each switch's figures, and their ratio to the second one's."""
+    count, base = options.calls or 150, switches[1].name
     warm_up(switches)
     idle = used(switches, 10)
     for kind in ("phone", "trunk") * options.runs:
-        results = dict(zip(KINDS, measure(switches, kind, count, idle), strict=True))
+        results = measure(switches, kind, count, idle)
         print(f"\n{count} calls to a {kind}, in ms, at a load of {os.getloadavg()[0]:.1f}")
-        for name, result in results.items():
-            cpu, rings = (result[it] / results["stock"][it] for it in ("switch", "rings"))
-            print(f"  {name:6} {listed(result)}; to stock: CPU {cpu:.2f}, ringing {rings:.2f}")
+        for one, result in zip(switches, results, strict=True):
+            cpu, rings = (result[it] / results[1][it] for it in ("switch", "rings"))
+            print(f"  {one.name:8} {listed(result)}; to {base}: CPU {cpu:.2f}, ringing {rings:.2f}")
+
+
+def test_beside_stock(start, options):
+    compare(start(*KINDS), options)
+
+
+@pytest.mark.previous
+def test_beside_previous(start, options):
+    """The switch's CPU time is comparable across builds. The rest needs two release builds."""
+    compare(start("fipple", "previous", previous=Previous), options)

@@ -21,13 +21,16 @@ def pytest_itemcollected(item):
 
 @pytest.fixture
 def start(request):
-    """Starts switches of these kinds, with registered phones. After a failure, logs are kept."""
+    """Starts switches with registered phones. After a failure, logs are kept.
+
+    Each argument names one of KINDS, or of the keywords.
+    """
     os.setpriority(os.PRIO_PROCESS, 0, -15)
     # With real-time priority, a switch would starve the phones.
     assert ctypes.CDLL(None).prctl(PR_CAPBSET_DROP, CAP_SYS_NICE, 0, 0, 0) == 0
 
-    def start_one(number, name):
-        one = KINDS[name](name, folder / str(number), f"127.0.0.{number}")
+    def start_one(number, name, kinds):
+        one = kinds[name](name, folder / str(number), f"127.0.0.{number}")
         stack.callback(one.stop)
         one.start()
         LOOP.after(0, one.phones.register)
@@ -35,4 +38,4 @@ def start(request):
 
     with work_folder(request) as folder, watching_scripts(folder), ExitStack() as stack:
         stack.callback(LOOP.clear)
-        yield lambda *names: [start_one(*each) for each in enumerate(names, 11)]
+        yield lambda *names, **more: [start_one(*it, KINDS | more) for it in enumerate(names, 11)]

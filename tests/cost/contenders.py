@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cost.traffic import LOOP, USERS, Phones
 from rig.freeswitch import give_keys
+from rig.installed import FIPPLE, PREVIOUS
 from rig.node import Machines
 from rig.stock_switch import StockSwitch
 from rig.switch import Switch
@@ -40,13 +41,14 @@ class Stock:
     def __init__(self, name, folder, address):
         self.name, self.switch = name, StockSwitch(None, folder, [], address)
         self.phones = Phones(address, realm=address, passwords=dict.fromkeys(USERS, PASSWORD))
+        self.trunk_address = self.phones.address
 
     def configure(self):
         edit, conf = self.switch.edit, self.switch.conf
         # With the sample password, the dialplan would sleep for ten seconds.
         edit("vars.xml", "password=1234", f"password={PASSWORD}")
         edit("vars.xml", r"(?<=internal_sip_port=)\d+", "5060")
-        settings = {"proxy": self.phones.address, "register": "false"}
+        settings = {"proxy": self.trunk_address, "register": "false"}
         lines = "".join(f'<param name="{name}" value="{it}"/>' for name, it in settings.items())
         gateway = f'<gateway name="telco">{lines}</gateway>\n'
         (conf / "sip_profiles/external/telco.xml").write_text(gateway)
@@ -87,10 +89,13 @@ class Bare(Quiet):
 class Fipple:
     """`fipple up` with its default settings. Trunk calls are priced and prepaid."""
 
+    binary = FIPPLE
+
     def __init__(self, name, folder, address):
         self.name, self.folder, self.address = name, folder, address
         self.phones = Phones(address, realm="office.example", passwords={})
-        self.node = Machines(folder.parent).node(folder.name)
+        self.trunk_address = self.phones.address
+        self.node = Machines(folder.parent).node(folder.name, binary=self.binary)
         self.node.api = f"{address}:8000"
 
     def run(self, line):
@@ -111,17 +116,18 @@ class Fipple:
         (self.folder / "switch").mkdir()
         give_keys(self.folder / "switch")
         self.up()
-        self.run(f"account create Office --realm {self.phones.realm} --timezone America/Chicago")
-        for user in USERS:
-            self.phones.passwords[user] = self.run(f"phone add Office {user}")["password"]
-        self.run(f"carrier add Office telco --server {self.phones.address}")
+        office = f"Office --realm {self.phones.realm} --timezone America/Chicago"
+        self.account = self.run(f"account create {office}")["id"]
+        self.devices = {user: self.run(f"phone add Office {user}") for user in USERS}
+        self.phones.passwords |= {user: it["password"] for user, it in self.devices.items()}
+        self.run(f"carrier add Office telco --server {self.trunk_address}")
         self.run("switch set --emergency-gateway telco")
         rates = self.folder.with_suffix(".csv")
         rates.write_text("Prefix,Rate USD,Increment\n1312,0.60,60/60\n")
         self.run(f"rates import {rates} --deck retail --for Office --yes")
         self.run("credit enable Office")
         self.run("credit pay Office 100000 --id first")
-        wait_for("the trunk starts", lambda: self.phones.address in self.switch.ask("sofia status"))
+        wait_for("the trunk starts", lambda: self.trunk_address in self.switch.ask("sofia status"))
 
     def stop(self):
         with ThreadPoolExecutor() as pool:
@@ -130,6 +136,10 @@ class Fipple:
             while not stopped.done():
                 LOOP.run(0.2)
             stopped.result()
+
+
+class Previous(Fipple):
+    binary = PREVIOUS
 
 
 KINDS = {"fipple": Fipple, "stock": Stock, "quiet": Quiet, "bare": Bare}
