@@ -46,9 +46,9 @@ class Paired(Managed):
 class Pair(Firm):
     """`pbx` is the active machine. Each fault returns when its cause is over."""
 
-    def __init__(self, internet):
-        super().__init__(internet, Paired(internet.host("first", 11), f"--pair {ADDRESS}"))
-        self.standby = Paired(internet.host("second", 12)).join(self.pbx)
+    def __init__(self, internet, kind=Paired):
+        super().__init__(internet, kind(internet.host("first", 11), f"--pair {ADDRESS}"))
+        self.standby = kind(internet.host("second", 12)).join(self.pbx)
         assert self.standby.name == self.pbx.name, "both machines have the first one's switch"
         self.term, self.took_over = 0, 0
         self.settle()
