@@ -7,7 +7,8 @@
 --   Application: lua fipple_party.lua bridged
 --          Runs ten frames after a bridge has begun, and so after the switch's own update.
 --   API: lua fipple_party.lua show <uuid>
---          Corrects the displays of a leg and of the one that it is bridged to.
+--          Corrects the displays of a leg and of the one that it is bridged to, and takes a
+--          click-to-call's loopback out from between them.
 --   API: lua fipple_party.lua version
 
 local VERSION = "fipple_party 1"
@@ -52,11 +53,33 @@ local function display(viewer, number, name, shown)
   name = name ~= "" and name:gsub("|", " ") or number
   set(viewer, IGNORES_UPDATES, "")
   api:execute("uuid_display", viewer .. " " .. name .. "|" .. number)
-  -- In a second the loopback leaves the call, and the switch would show swapped profiles.
+  -- Soon the loopback leaves the call, and the switch would show swapped profiles.
   if get(get(viewer, "bridge_to"), "loopback_leg") ~= "" then
     set(viewer, IGNORES_UPDATES, "true")
     Common.follow_party(viewer)
   end
+end
+
+-- mod_loopback leaves a call a second or two after the answer, and drops the digit that is being
+-- dialed then. This does the same before anybody dials. Only the module can move a recording.
+local function drop_loopback(leg)
+  if get(leg, "loopback_leg") ~= "A" then
+    return
+  end
+  local parties = {}
+  for place, half in ipairs({ leg, get(leg, "other_loopback_leg_uuid") }) do
+    parties[place] = get(half, "bridge_to")
+    if get(half, "loopback_bowout") ~= "" or get(parties[place], "sip_call_id") == ""
+      or api:execute("uuid_buglist", half):find("<media-bug>", 1, true) then
+      return
+    end
+  end
+  -- On a busy switch, the module may be about to do it too.
+  set(leg, "loopback_bowout", "false")
+  if get(parties[1], "signal_bond") == leg then
+    api:execute("uuid_bridge", table.concat(parties, " "))
+  end
+  set(leg, "loopback_bowout", "")
 end
 
 local function show(leg)
@@ -66,6 +89,7 @@ local function show(leg)
     freeswitch.msleep(ms)
     Link.follow(leg, get(leg, "bridge_to"))
     for_both(leg, display)
+    drop_loopback(leg)
   end
   freeswitch.msleep(CROSSING_MS)
   for_both(leg, function(viewer, number, ...)
