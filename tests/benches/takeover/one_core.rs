@@ -18,6 +18,9 @@ const ACCOUNTS: usize = 100 * SWITCHES;
 
 const RATE_STEP: u32 = 50;
 
+/// Far more than the emulated switches can send.
+const RATE_MAX: u32 = 5_000;
+
 /// A rate is sustained while p99 of the first step, and the callers' backlog, stay below these. The
 /// backlog includes the last call's two seconds.
 const FIRST_STEP_MAX_MS: f64 = 1_000.0;
@@ -35,9 +38,11 @@ pub(crate) fn calls_on_one_core(rows: &mut Vec<(String, String)>) {
     }
     wait_until_idle(&cluster);
     pin(node.process_id());
-    let only = std::env::var("FIPPLE_BENCH_RATE").ok().map(|rate| rate.parse().unwrap());
-    let rates = only.map_or(RATE_STEP..=u32::MAX, |rate| rate..=rate);
-    for rate in rates.step_by(RATE_STEP as usize) {
+    let rates: Vec<u32> = match std::env::var("FIPPLE_BENCH_RATE") {
+        Ok(list) => list.split(',').map(|rate| rate.parse().unwrap()).collect(),
+        Err(_) => (RATE_STEP..=RATE_MAX).step_by(RATE_STEP as usize).collect(),
+    };
+    for rate in rates {
         let (before, began) = (processor_seconds(node), Instant::now());
         let calls = call_in((&switches, ACCOUNTS), ANNOUNCEMENT, rate, &[]);
         let backlog_seconds = began.elapsed().as_secs_f64() - f64::from(RATE_SECONDS);
