@@ -3,6 +3,9 @@
 
 version() { sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -n 1; }
 
+# The binary that writes the man pages would reject this variable, which is not a setting.
+export -n FIPPLE_MANUAL
+
 # Every file gets this time, so that the same commit and binary give the same checksum.
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 1767225600)}
 export SOURCE_DATE_EPOCH
