@@ -181,6 +181,14 @@ def test_root_is_warned_and_its_switch_has_normal_priority(router, office):
     pbx.power_off()
 
 
+def test_a_phone_that_is_added_at_once_gets_the_switchs_address(router):
+    pbx = Managed(router.host("hasty", 8))
+    steps = ["up", "account create Office --realm office.example", "phone add Office 101"]
+    said = pbx.sh(" && ".join(f"fipple {step}" for step in steps))
+    assert f"registrar  {pbx.host.ip}:5060" in said
+    pbx.power_off()
+
+
 def test_down_ends_everything(office):
     assert "Stopped" in office.pbx.fipple("down")
     assert not processes(office.pbx)

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use fipple_base::Error;
 use fipple_base::address::is_web_name;
-use fipple_pbx::catalog::Sip;
+use fipple_pbx::catalog::{Listed, Sip};
 use fipple_pbx::provisioning::servers::Servers;
 use fipple_pbx::provisioning::{Placement, Security, Transport};
 use serde_json::{Map, Value};
@@ -24,7 +24,9 @@ pub(crate) async fn find(
 ) -> Servers {
     let mut preference = state.catalog.preference(account);
     let own = preference.for_phones(zone);
-    let is_asked = |name: &str| own.iter().any(|it| it.name == name && it.home().is_none());
+    // Just after `fipple up`, the catalog does not have them yet.
+    let is_listed = |it: &Listed| it.home().is_some() && it.sip != Sip::default();
+    let is_asked = |name: &str| own.iter().any(|it| it.name == name && !is_listed(it));
     for (switch, answer) in ask_some(state, QUESTION, is_asked).await {
         if let Some(sip) = answer.and_then(|answer| parse(&answer.ok()?)) {
             preference.correct(&switch, sip);
