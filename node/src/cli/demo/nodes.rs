@@ -129,7 +129,7 @@ impl Nodes {
         api: SocketAddr,
     ) -> Result<(), Error> {
         (self.switches, self.api_url) = (switches, format!("http://{api}"));
-        let data = self.directory.join("node-1");
+        let data = self.first_data_dir();
         self.finish(["init", "--name", "node-1", "--cluster-name", "demo"], &data)?;
         let token = self.token_file();
         self.finish(
@@ -216,9 +216,14 @@ impl Nodes {
         found.ok_or_else(|| Error::Demo(format!("there is no node {name:?}")))
     }
 
-    /// The first node's REST, with time for writes to a busy disk.
+    /// The first node's data directory.
+    pub(super) fn first_data_dir(&self) -> PathBuf {
+        self.directory.join("node-1")
+    }
+
+    /// Its REST, with time for writes to a busy disk.
     pub(super) fn setup_client(&self) -> Result<Client, Error> {
-        Client::open(&self.directory.join("node-1"))
+        Client::open(&self.first_data_dir())
     }
 
     fn spawn(&self, name: String, join: &[&str]) -> Result<Starting, Error> {
@@ -398,7 +403,7 @@ fn end_of(log: &Path) -> String {
     lines[lines.len().saturating_sub(DEMO_LAST_WORDS_LINES)..].join("\n")
 }
 
-async fn own_address(node: &Client) -> Option<SocketAddr> {
-    let members: Vec<Member> = read(&node.get("/v2/cluster/members").await.ok()?).ok()?;
+async fn own_address(client: &Client) -> Option<SocketAddr> {
+    let members: Vec<Member> = read(&client.get("/v2/cluster/members").await.ok()?).ok()?;
     members.into_iter().find(|member| member.local)?.address?.parse().ok()
 }

@@ -107,7 +107,7 @@ fn sample(caller: &Uuid, percent: usize, cdrs: &[(String, String)]) -> Sample {
     let mut sample =
         Sample { legs, percent, began_ms: u64::MAX, answered_ms: None, ended_ms: u64::MAX };
     for (uuid, text) in cdrs.iter().filter(|(_, text)| text.contains(&**caller)) {
-        let mut cdr: Value = serde_json::from_str(text).unwrap_or_default();
+        let cdr: Value = serde_json::from_str(text).unwrap_or_default();
         let variables = SwitchCdr::of(&cdr).variables();
         let is_callee = variables.direction() == "outbound" && variables.answered_us() > 0;
         sample.began_ms = sample.began_ms.min(variables.created_us() / 1_000);
@@ -117,11 +117,10 @@ fn sample(caller: &Uuid, percent: usize, cdrs: &[(String, String)]) -> Sample {
         if let Some(ended_us) = variables.ended_us().filter(|_| is_callee || **uuid == **caller) {
             sample.ended_ms = sample.ended_ms.min(ended_us / 1_000);
         }
-        // Without them, a node computes the durations from the times.
-        if let Some(variables) = cdr["variables"].as_object_mut() {
-            variables.retain(|name, _| name != "duration" && name != "billsec");
-        }
-        sample.legs.push((uuid.clone(), format!("{cdr}\n")));
+        // Without these two, a node computes the durations from the times.
+        let hide =
+            |text: &str, name| text.replace(&format!("\"{name}\":"), &format!("\"_{name}\":"));
+        sample.legs.push((uuid.clone(), hide(&hide(text, "duration"), "billsec")));
     }
     if sample.answered_ms.is_none() {
         sample.percent = UNANSWERED_PERCENT;

@@ -161,11 +161,10 @@ fn time_to_answer(traffic: &Traffic) -> String {
 
 fn picture(moment: &Moment<'_>, events_a_second: u64) -> String {
     let Moment { arguments, nodes, traffic, counts, view, elapsed } = moment;
-    let length = arguments
-        .duration
-        .map_or("until Ctrl-C".into(), |length| format!("of {} s", length.as_secs()));
+    let length = arguments.duration.map(|length| format!(" of {} s", length.as_secs()));
+    let length = length.unwrap_or_default();
     let mut parts = vec![format!(
-        "fipple demo: {} s {length}, {} calls/s\n",
+        "fipple demo: running for {} s{length}, {} calls/s. Ctrl-C stops it.\n",
         elapsed.as_secs(),
         arguments.rate
     )];

@@ -35,7 +35,7 @@ const KILL_AFTER: Duration = Duration::from_secs(15);
 const DOWNTIME: Duration = Duration::from_secs(5);
 
 /// How long a node stays down that somebody else has chosen: enough to look around the console.
-const ORDERED_DOWNTIME: Duration = Duration::from_secs(30);
+const LONG_DOWNTIME: Duration = Duration::from_secs(30);
 
 /// How often it checks whether the cluster is complete, and whether all calls have ended.
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -143,6 +143,8 @@ async fn start(
     screen.note(&format!(
         "after {took:.1} s all nodes see each other, and every switch has an attached node"
     ));
+    let data_dir = nodes.first_data_dir();
+    screen.note(&format!("to try the CLI:  fipple --data-dir {} status", data_dir.display()));
     let client = nodes.setup_client()?;
     let link = console.invite(&client).await?;
     let Office { account_id, key, staff, last_document } = Office::furnish(&client).await?;
@@ -234,7 +236,7 @@ async fn run(
             Some(node) = restarting.next() => nodes.add(node?),
             Some(Order { node, action, done }) = console.orders.recv() => {
                 let _visitor_left = done.send(match action {
-                    Action::Kill => chaos::kill(Some(&node), ORDERED_DOWNTIME, nodes, traffic).await,
+                    Action::Kill => chaos::kill(Some(&node), LONG_DOWNTIME, nodes, traffic).await,
                     Action::Restart => nodes.restart(&node).map(|it| restarting.push(it.wait())),
                 });
             }
