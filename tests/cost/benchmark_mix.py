@@ -96,8 +96,8 @@ def test_office_mix(start, options):
     print(f"\nCPU time of a call in ms, at a load of {os.getloadavg()[0]:.1f}: fipple, stock")
     medians = []
     for name, runs in rows.items():
-        (own, own_codecs), (stock, stock_codecs) = map(statistics.median_low, zip(*runs, strict=True))
+        (own, codecs), (stock, stock_codecs) = map(statistics.median_low, zip(*runs, strict=True))
         medians.append((own, stock))
-        print(f"  {name:16}{own:7.0f}{stock:7.0f}{own / stock:6.2f}  {own_codecs}, {stock_codecs}")
+        print(f"  {name:16}{own:7.0f}{stock:7.0f}{own / stock:6.2f}  {codecs}, {stock_codecs}")
     own, stock = map(statistics.mean, zip(*medians, strict=True))
     print(f"  {'the mix':16}{own:7.0f}{stock:7.0f}{own / stock:6.2f}")
