@@ -39,7 +39,7 @@ export function conditionOf({ attached_to, profiles_down }, members) {
  */
 export function outages(members = [], switches = []) {
   const nodes = members.filter(({ state }) => state === "down");
-  const idle = switches.filter((one) => !conditionOf(one, members)[0]);
+  const idle = switches.filter((one) => !one.is_foreign && !conditionOf(one, members)[0]);
   const titles = [
     ...nodes.map(({ name }) => t`Node ${name} does not answer`),
     ...idle.map(({ name }) => t`Switch ${name} is not taking calls`),

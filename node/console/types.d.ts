@@ -237,6 +237,7 @@ interface Switch {
   address: string;
   state: string;
   attached_to: string | null;
+  is_foreign: boolean;
   reachable_from: string[];
   profiles_down: string[];
   home: string | null;
