@@ -128,6 +128,7 @@ def test_the_command_speaks_if_the_service_fails(office, service, app, fault, va
 def test_without_an_engine_the_branch_failed_runs_or_the_caller_hears_an_apology(
     office, service, app
 ):
+    office.provider.switch.ask("unload mod_flite")
     service.status = 503
     call = office.call("101", office.flow(app.pivot(or_else(spoken("Hello."), office))))
     talk(call, office.phones["102"].gets_call())
