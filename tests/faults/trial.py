@@ -76,6 +76,9 @@ class Trial:
             if not self.works(name):
                 end = end if failed else began + RAISED_SECONDS
                 failed[name] = True
+        # Retransmissions can carry a call through a restart, whose notice stays just as long.
+        if not failed and self.notices():
+            end += RAISED_SECONDS / 2
         time.sleep(max(0, end - time.monotonic()))
         return [*failed]
 
