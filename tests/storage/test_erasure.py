@@ -19,7 +19,11 @@ DOCUMENTS = f"/v2/databases/account.{Bakery.id}/documents"
 
 def files_with(nodes, *traces):
     files = [file for node in nodes for file in node.dir.rglob("*") if file.is_file()]
-    return [str(file) for file in files if any(trace in file.read_bytes() for trace in traces)]
+    try:
+        return [str(file) for file in files if any(trace in file.read_bytes() for trace in traces)]
+    except FileNotFoundError:
+        # A node may have renamed it, and the list lacks the new name.
+        return files_with(nodes, *traces)
 
 
 def waiting(node):
