@@ -86,12 +86,13 @@ def test_no_document_can_name_a_command(office, tmp_path):
 
 def test_a_command_gets_the_text_as_its_input_only(machines, tmp_path):
     (tmp_path / "de.wav").write_bytes(STUDIO.file("music", 1))
-    script = f"cat > {tmp_path}/text; cat {tmp_path}/$0.wav"
+    script = f"cat >> {tmp_path}/texts; cat {tmp_path}/$0.wav"
     office = Office(with_command(machines.node("a"), "sh", "-c", script, "{language}").found())
     text = f"Grüße $(touch {tmp_path}/ran)"
     preview = office.ask("POST", "speech/preview", {"text": text, "language": "de-at"})
     assert preview["engine"] == "command" and base64.b64decode(preview["audio"])[:4] == b"RIFF"
-    assert (tmp_path / "text").read_text() == text + "\n" and not (tmp_path / "ran").exists()
+    # The node renders its stock prompts meanwhile.
+    assert text in (tmp_path / "texts").read_text().split("\n") and not (tmp_path / "ran").exists()
     with pytest.raises(Failed, match="sh fails"):
         office.ask("POST", "speech/preview", {"text": "Hello.", "language": "fr"})
 
