@@ -137,6 +137,14 @@ def test_the_transcript_is_in_order_and_survives_each_kill(demo, app):
     assert rest(demo, "GET", "")["name"] == "Harbor Bicycles", "the API's URL has survived"
 
 
+def test_a_kill_waits_until_another_node_is_back(app, tmp_path):
+    with sandbox(tmp_path, "--rate", "0", "--nodes", "2") as pair:
+        script = "--kill", "--kill", "--press", "47#", "--kill"
+        lines = pair.call(*app.serve(*asks_for_an_order(app)), *script)["lines"]
+    assert len([it for it in lines if it.startswith("kill node-")]) == 3
+    assert lines[-2:] == ["say A four seven", "end by the other side (NORMAL_CLEARING)"]
+
+
 def test_a_slow_script_keeps_its_turn(demo, app):
     """The second kill needs a takeover, which outlasts the question."""
     question = "collect_dtmf", {"timeout": 100}

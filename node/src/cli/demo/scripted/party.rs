@@ -257,7 +257,7 @@ impl Party<'_> {
             Action::Speak(time, key) => self.speak(situation, time, key).await?,
             Action::Expect(text) => self.has_heard(&text),
             Action::Wait(time) => self.has_waited(time),
-            Action::Kill => match self.owner().await {
+            Action::Kill => match self.victim().await {
                 Some(node) => self.kill(node).await.map(|()| true)?,
                 None => false,
             },
@@ -287,7 +287,7 @@ impl Party<'_> {
     /// A kill that follows at once finds its node first, so that the digits are still on their way.
     async fn press(&mut self, digits: String) -> Result<bool, Error> {
         let kills = self.actions.get(1) == Some(&Action::Kill);
-        let victim = if kills { self.owner().await } else { None };
+        let victim = if kills { self.victim().await } else { None };
         if kills && victim.is_none() {
             return Ok(false);
         }
@@ -323,22 +323,34 @@ impl Party<'_> {
         }
     }
 
-    /// The running node that controls the call, once it is answered.
-    async fn owner(&self) -> Option<String> {
+    /// The node that controls the answered call, once another is running that can take it over.
+    async fn victim(&self) -> Option<String> {
         let call = self.outcome.call_id.as_ref().filter(|_| self.is_answered)?;
+        let nodes = running(&self.stage.nodes);
+        if nodes.len() < 2 {
+            self.restart_last_victim().await;
+            return None;
+        }
         let view = ClusterView::seen_by(&self.stage.client().ok()?).await.ok()?;
-        let mut names = running(&self.stage.nodes).into_iter().map(|node| node.name);
-        names.find(|name| view.owned_by(name).contains(call))
+        nodes.into_iter().map(|node| node.name).find(|name| view.owned_by(name).contains(call))
     }
 
     /// Restarts the node before it, so that a script can kill any number.
     async fn kill(&mut self, node: String) -> Result<(), Error> {
         self.stage.order(&node, controls::Action::Kill).await?;
         self.write(Kind::Kill, node.clone()).await;
-        if let Some(earlier) = self.killed.replace(node) {
-            let _running = self.stage.order(&earlier, controls::Action::Restart).await;
+        if self.killed.as_ref() != Some(&node) {
+            self.restart_last_victim().await;
         }
+        self.killed = Some(node);
         Ok(())
+    }
+
+    async fn restart_last_victim(&self) {
+        if let Some(name) = &self.killed {
+            // It may be back already: the demo and its console restart nodes too.
+            let _running = self.stage.order(name, controls::Action::Restart).await;
+        }
     }
 
     /// Whether the actions that are left of an ended call were optional.
@@ -371,9 +383,8 @@ impl Party<'_> {
         for (switch, id) in self.seats.split_off(0) {
             on(&switch, move |switch| switch.dismiss(id)).await?;
         }
+        self.restart_last_victim().await;
         let Some(name) = self.killed.take() else { return Ok(()) };
-        // A visitor of the console may have done it.
-        let _running = self.stage.order(&name, controls::Action::Restart).await;
         let mut nodes = self.stage.nodes.clone();
         let back = nodes.wait_for(|all| all.iter().all(|it| it.state != NodeState::Restarting));
         let back = timeout(DEMO_START_TIMEOUT, back).await.map(drop);
