@@ -51,7 +51,7 @@ impl Switch {
         }
     }
 
-    /// Keeps the records of legs that end from the nodes, until [`Switch::take_held_records`].
+    /// Hides new CDRs from the nodes, until [`Switch::take_held_records`].
     pub fn hold_records(&mut self) {
         self.holds_records = true;
     }

@@ -60,7 +60,7 @@ pub(super) async fn record(
     switch: &EmulatedSwitch,
     staff: &[Employee],
 ) -> Result<Vec<Sample>, Error> {
-    let late = |_| Error::Demo("the office's first calls have not connected in time".into());
+    let late = |_| Error::Demo("timed out placing the office's sample calls".into());
     let recorded = timeout(DEMO_START_TIMEOUT, play(&switch.handle, staff)).await;
     recorded.map_err(late)?.map_err(|error| switch.failed(&error))
 }
