@@ -58,11 +58,14 @@ impl Call {
     }
 
     /// The loopback that stands for the application that placed the call. None if that has only
-    /// rung a phone, which then called somebody: such a call is the phone's.
+    /// rung a phone, which then called somebody or a number: such a call is the phone's.
     pub fn application(&self) -> Option<&Record> {
         let mut real = self.legs.iter().filter(|leg| leg.kind() != LegKind::Link);
-        let is_by_phone = self.recipient().is_some_and(|it| it.kind() == LegKind::Phone)
-            && real.any(|leg| !self.is_for_recipient(leg) && leg.kind() != LegKind::Bot);
+        // A click-to-call has its button for a device, and may reach only an IVR or a conference.
+        let has_dialed = !self.first().device.is_empty()
+            || real.any(|leg| !self.is_for_recipient(leg) && leg.kind() != LegKind::Bot);
+        let is_by_phone =
+            has_dialed && self.recipient().is_some_and(|it| it.kind() == LegKind::Phone);
         Some(self.first()).filter(|_| self.is_placed() && !is_by_phone)
     }
 
@@ -109,7 +112,7 @@ impl Call {
 
     /// Whether somebody can have waited for a leg's phone or offers. An application has stopped
     /// waiting once its recipient answers.
-    fn is_awaited(&self, leg: &Record) -> bool {
+    pub(super) fn is_awaited(&self, leg: &Record) -> bool {
         !self.is_for_recipient(leg) || self.recipient().is_none()
     }
 

@@ -22,7 +22,8 @@ pub enum Outcome {
 impl Call {
     pub fn outcome(&self) -> Outcome {
         let caller = self.first();
-        let has_waited = self.legs.len() > 1 || self.has_waited_since(0);
+        let has_waited =
+            self.legs[1..].iter().any(|leg| self.is_awaited(leg)) || self.has_waited_since(0);
         let has_left = self.recipient().is_some_and(|it| it.hung_up_by == "callee");
         if self.is_connected() || self.has_only_application() {
             Outcome::Answered

@@ -109,6 +109,21 @@ fn a_phone_at_another_switch_is_a_party_even_without_the_records_there() {
 }
 
 #[test]
+fn a_click_to_call_that_reaches_only_an_ivr_is_the_phones_call() {
+    let mut legs = legs_of("click:queue");
+    legs.retain(|leg| leg.destination_number == "101");
+    let first = legs.iter_mut().find(|leg| leg.parent().is_none()).unwrap();
+    first.events.clear();
+    first.other_leg.clear();
+    first.queue.clear();
+    let call = &assemble(legs)[0];
+    let [phone] = call.parties()[..] else { panic!("{:?}", call.parties()) };
+    assert_eq!(phone.party_number(), "101");
+    assert!(!call.has_talked(phone) && !call.is_missed());
+    assert_eq!(call.outcome(), outcome::Outcome::SelfService);
+}
+
+#[test]
 fn a_call_whose_parties_still_talk_is_partial_and_not_missed() {
     let mut legs = legs_of("dial:mobile blind:phone");
     let first = legs.iter().position(|leg| !leg.is_outbound()).unwrap();
