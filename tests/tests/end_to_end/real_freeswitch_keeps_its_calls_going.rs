@@ -16,13 +16,15 @@ use fipple_tests::{
     call_and_step, eventually, proxy, step_of,
 };
 
+/// FreeSWITCH schedules in whole seconds, so the callee talks for one to two. If it hung up while
+/// the bridge starts, FreeSWITCH could hang up the caller too.
 const FLOW: &str = r##"[{ name = "support", steps = [
     { do = "answer" },
     { do = "play", file = "tone_stream://%(400,0,440)" },
     { do = "collect_digits", min = 1, max = 4, tries = 2, timeout_ms = 8000, terminators = "#",
       prompt = "tone_stream://%(200,0,660)", variable = "extension", pattern = "^[1-9]\\d*$" },
     { do = "record", path = "/tmp/fipple-test-${uuid}.wav", limit_seconds = 1 },
-    { do = "bridge", to = "{execute_on_answer='sched_hangup +1'}null/${extension}",
+    { do = "bridge", to = "{execute_on_answer='sched_hangup +2'}null/${extension}",
     timeout_seconds = 20 },
     { do = "play", file = "tone_stream://%(400,0,880)" },
     { do = "hangup", cause = "CALL_REJECTED" },
