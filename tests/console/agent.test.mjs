@@ -101,7 +101,7 @@ browserTest("an agent's shift", async ({ lab, open, step, context }) => {
     await press(page, "Listen in");
     await sees(phone, "(Call monitoring)");
     await press(phone, "Answer");
-    const answered = ",CS_EXECUTE,Support - Bob Ray,eavesdrop,";
+    const answered = ",ACTIVE,Support - Bob Ray,eavesdrop,";
     await eventually("she listens", () => real.peers("has_channel", answered));
     await real.peers("forget");
     await page.goto(`${node.url}/calls`);
