@@ -42,7 +42,8 @@ def office(tenant, piper, app):
 
 def order():
     """A number, and the sentence that reads it out."""
-    digits = random.choices(range(10), k=6)
+    # Whisper sometimes writes a repeated digit once, even from Piper's own file.
+    digits = random.sample(range(10), k=6)
     words = ", ".join(DIGITS.split()[it] for it in digits)
     return "".join(map(str, digits)), f"Your order number is {words}."
 
