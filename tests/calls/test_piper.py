@@ -124,4 +124,6 @@ def test_the_call_goes_on_when_the_engine_and_then_the_node_is_killed(office, pi
     assert texts(timeline, "speech_failed") and texts(timeline, "takeover"), timeline
     piper.start()
     assert digits_in(heard := piper.transcribe(first)) == number, (text, heard)
-    assert digits_in(heard := piper.transcribe(after)) == saved, (saved_text, heard)
+    # The fallback engine's sentence comes first, and Whisper can mishear digits into it.
+    heard = piper.transcribe(after)
+    assert digits_in(heard.rpartition("order number")[2]) == saved, (saved_text, heard)
