@@ -28,6 +28,9 @@ pub(crate) struct Texts {
     draw: Stream,
     /// Full members.
     nodes: Vec<usize>,
+    /// The switches at which the office's phones can register. An edge's own switch has only the
+    /// accounts that the edge keeps.
+    switches: Vec<usize>,
     interval: Option<Duration>,
     next: Time,
     /// When the last fault ends. Nobody writes after that.
@@ -44,9 +47,12 @@ pub(crate) struct Texts {
 impl Texts {
     pub(crate) fn new(scenario: &Scenario, seed: u64, nodes: Vec<usize>) -> Self {
         let pause_us = 100_000_000_u64.checked_div(scenario.workload.texts_per_100_s);
+        let is_of_edge = |it| scenario.managed.contains(&it) && scenario.edges.contains(&it);
+        let has_office = |switch: &usize| scenario.edges_keep_office || !is_of_edge(switch + 1);
         Self {
             draw: Stream::new(seed, "texts"),
             nodes,
+            switches: (0..scenario.switches).filter(has_office).collect(),
             interval: pause_us.map(Duration::from_micros),
             next: Time(0),
             end: Time(scenario.disturbed_s * 1_000_000),
@@ -85,7 +91,7 @@ impl Texts {
             self.draw.choose(&self.nodes).inspect(|node| world.send_rest(**node, request));
             return;
         }
-        let number = self.draw.in_range(0..=world.switch_count() as u64 - 1) as usize;
+        let number = self.switches[self.draw.in_range(0..=self.switches.len() as u64 - 1) as usize];
         let spooled = world.act(number, |switch, _| {
             let file = switch.spool_text("office", &device_of(CALLERS[0]), DESK, &body);
             (number, switch.core_uuid().to_owned(), file)
