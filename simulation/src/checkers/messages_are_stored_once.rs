@@ -57,6 +57,8 @@ impl MessagesAreStoredOnce {
             Some("switch crashed")
         } else if outages.any((message.ended, due), wipes) {
             Some("switch lost its disk")
+        } else if outages.lost_only_disk(message.ended) {
+            Some("no other disk had space")
         } else {
             (due > rest.world.now()).then_some("run ended")
         }
