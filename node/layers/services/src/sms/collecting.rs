@@ -61,6 +61,10 @@ impl Consumer for Collector<'_> {
         let (switch, draft) = (self.switch, draft_of(&lines[0], self.switch));
         let Some(draft) = draft.filter(|it| self.sms.stewards.may_serve(switch, &it.account))
         else {
+            tracing::warn!(
+                switch,
+                "deleting a message: it is damaged, or this switch may not serve its account"
+            );
             return Ok(vec![Fate::Delete]);
         };
         let phone = (draft.account.clone(), draft.device.clone());
