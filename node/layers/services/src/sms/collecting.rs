@@ -58,15 +58,19 @@ impl Link for Collector<'_> {
 #[async_trait]
 impl Consumer for Collector<'_> {
     async fn store(&mut self, lines: &[String]) -> Result<Vec<Fate>, SpoolError> {
-        let (switch, draft) = (self.switch, draft_of(&lines[0], self.switch));
-        let Some(draft) = draft.filter(|it| self.sms.stewards.may_serve(switch, &it.account))
-        else {
-            tracing::warn!(
-                switch,
-                "deleting a message: it is damaged, or this switch may not serve its account"
-            );
+        let switch = self.switch;
+        let Some(draft) = draft_of(&lines[0], switch) else {
+            tracing::warn!(switch, "discarding an unreadable text message");
             return Ok(vec![Fate::Delete]);
         };
+        if !self.sms.stewards.may_serve(switch, &draft.account) {
+            tracing::warn!(
+                switch,
+                account = draft.account,
+                "discarding a text message: this switch does not serve the sender's account"
+            );
+            return Ok(vec![Fate::Delete]);
+        }
         let phone = (draft.account.clone(), draft.device.clone());
         if !self.stuck.contains(&phone) {
             let Err(error) = self.sms.take(&draft).await else { return Ok(vec![Fate::Delete]) };
