@@ -58,7 +58,7 @@ impl MessagesAreStoredOnce {
         } else if outages.any((message.ended, due), wipes) {
             Some("switch lost its disk")
         } else if outages.lost_only_disk(message.ended) {
-            Some("no other disk had space")
+            Some("other nodes' disks full")
         } else {
             (due > rest.world.now()).then_some("run ended")
         }

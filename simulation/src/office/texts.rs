@@ -47,8 +47,8 @@ pub(crate) struct Texts {
 impl Texts {
     pub(crate) fn new(scenario: &Scenario, seed: u64, nodes: Vec<usize>) -> Self {
         let pause_us = 100_000_000_u64.checked_div(scenario.workload.texts_per_100_s);
-        let is_of_edge = |it| scenario.managed.contains(&it) && scenario.edges.contains(&it);
-        let has_office = |switch: &usize| scenario.edges_keep_office || !is_of_edge(switch + 1);
+        let is_at_edge = |it| scenario.managed.contains(&it) && scenario.edges.contains(&it);
+        let has_office = |switch: &usize| scenario.edges_keep_office || !is_at_edge(switch + 1);
         Self {
             draw: Stream::new(seed, "texts"),
             nodes,

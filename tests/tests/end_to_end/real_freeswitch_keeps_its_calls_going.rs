@@ -16,8 +16,8 @@ use fipple_tests::{
     call_and_step, eventually, proxy, step_of,
 };
 
-/// FreeSWITCH schedules in whole seconds, so the callee talks for one to two. If it hung up while
-/// the bridge starts, FreeSWITCH could hang up the caller too.
+/// FreeSWITCH schedules in whole seconds, so the callee stays for one to two seconds. If it hangs
+/// up just as the bridge starts, FreeSWITCH can drop the caller too.
 const FLOW: &str = r##"[{ name = "support", steps = [
     { do = "answer" },
     { do = "play", file = "tone_stream://%(400,0,440)" },
