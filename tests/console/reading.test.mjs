@@ -98,7 +98,7 @@ browserTest("what employees read", async ({ lab, open, step }) => {
     while (await closed.count()) {
       await closed.first().click();
       await page.evaluate(() => new Promise(requestAnimationFrame));
-      await page.locator(".panel .waiting").waitFor({ state: "detached" });
+      await page.locator(".panel .waiting").first().waitFor({ state: "detached" });
     }
     await kill(node.process);
     await page.getByRole("switch", { name: "Do not disturb" }).click();
