@@ -78,6 +78,11 @@ function rules.withheld(mode, name, number)
   return channel.fipple_party_name, channel.fipple_party_number
 end
 
+function rules.inert(rule, text)
+  text = text:gsub("<(%u+)>", { CR = "\r", LF = "\n", PIPE = "|" })
+  return (dofile(path_of("inert"))[rule](text):gsub("\194\160", "<NBSP>"))
+end
+
 function rules.positions(position)
   local names = {}
   for name in dofile(path_of("prompts")).position({}, tonumber(position)):gmatch("digits/(%w+)") do

@@ -7,6 +7,7 @@
 pub mod call;
 pub mod esl;
 pub mod gate;
+pub mod inert;
 pub mod limits;
 pub mod ownership;
 pub mod pair;
@@ -17,4 +18,5 @@ mod fence;
 mod node_id;
 
 pub use fence::Fence;
+pub use inert::Inert;
 pub use node_id::{InvalidNodeId, NodeId};

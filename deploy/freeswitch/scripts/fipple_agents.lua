@@ -272,7 +272,8 @@ local function ring(account, features, text, queue, caller, agent, rings, login)
     get_uuid = function() return caller end,
     ready = function() return waiting(account, features, caller) ~= nil end,
   }
-  local shown = { name = party.label .. party.name, number = party.number }
+  local name = Common.script("fipple_inert.lua").name(party.label, party.name)
+  local shown = { name = name, number = party.number }
   local legs = Common.script("fipple_legs.lua").of(stand_in, shown)
   local dial_string = legs:begin("{" .. table.concat(common, ",") .. "}" .. text, "")
   -- `begin` looks up every phone, and may wait for credit. Nothing slow may follow this check.

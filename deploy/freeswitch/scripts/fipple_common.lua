@@ -176,11 +176,9 @@ function Common.unescape(word)
   return (word:gsub("~(%x%x)", Common.from_hex))
 end
 
--- A value between the brackets of a dial string, and whether it is unchanged. FreeSWITCH splits the
--- string five times, and only the escapes for | and the comma survive that.
+-- Older scripts use it while the installer has yet to replace them.
 function Common.bracketed(value)
-  local plain = value:gsub("'", "’"):gsub("[%c%[%]{}\\]", " "):gsub(":_", ": ")
-  return plain:gsub("[|,]", "\\%0"), plain == value
+  return Common.script("fipple_inert.lua").name(value), false
 end
 
 function Common.sql_string(text)

@@ -85,7 +85,7 @@ local function phones()
     getVariable = function(_, name) return variables[name] end,
     setVariable = function(_, name, value) variables[name] = value end,
     get_uuid = function() return leg end,
-  }, { name = Common.from_hex(argv[8]):gsub("[$:/@]", " "), number = "eavesdrop" })
+  }, { name = Common.from_hex(argv[8]), number = "eavesdrop" })
   local targets = {}
   for _, login in ipairs(Common.words(Common.from_hex(argv[9] or ""))) do
     targets[#targets + 1] = login:find("^[%w_.+@-]+$") and "user/" .. login or nil

@@ -42,9 +42,13 @@ local COMMON = "no_throttle_limits=true,origination_privacy=screen"
 local LEG = "outbound_redirect_fatal=true,media_mix_inbound_outbound_codecs=true,"
   .. "execute_on_originate_sdp=lua fipple_hold.lua early,codec_string='PCMU,PCMA'"
 
-local api, uuid = freeswitch.API(), session:get_uuid()
+local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local variable, now_ms = Common.variable, Common.now_ms
+local Inert = Common.script("fipple_inert.lua")
+
+-- The dialplan refuses other calls whose UUID is not inert. This one goes out all the same.
+local uuid = Inert.token(session:get_uuid())
 
 local function global_var(name)
   return api:execute("global_getvar", name) or ""
@@ -141,7 +145,7 @@ local function next_hop(route)
 end
 
 local function caller_id(route, trunk)
-  local number = variable("emergency_caller_id_number")
+  local number = Inert.number(variable("emergency_caller_id_number"))
   number = number ~= "" and number or account.callback or ""
   -- The callback number comes first, even if the carrier is known to accept only its own. That one
   -- stands for its owner's address, so no other account gets it.
@@ -228,7 +232,6 @@ local function attempt(route, gateway, via)
   end
   session:setVariable("effective_caller_id_number", caller)
   if variable("fipple_emergency_test") ~= "true" then
-    -- mod_lua pastes arguments into Lua source, and this can be an outside caller's number.
     api:execute("luarun", "fipple_callback.lua expect " .. caller:gsub("%D", ""))
   end
   local last, attempts = #variables + 1, route.attempts
@@ -301,6 +304,8 @@ local function dial()
     Common.try(function() Common.script("fipple_offer.lua").prepare("playback", true) end)
   end
   pass_location()
+  -- The switch's copy of the directory may be from an older node.
+  session:setVariable("effective_caller_id_name", Inert.name(variable("emergency_caller_id_name")))
   api:execute("luarun", "fipple_hold.lua follow " .. uuid)
   if variable("fipple_late_offer") ~= "" then
     -- mod_sofia sets up no early media for such a caller's legs, and the bridge would fail.
@@ -336,7 +341,7 @@ local function take_over(number, dial_string)
   for _, part in ipairs({ "name", "number" }) do
     if variable("emergency_caller_id_" .. part) == "" then
       local own = part == "number" and account.callback or variable("effective_caller_id_" .. part)
-      session:setVariable("emergency_caller_id_" .. part, own)
+      session:setVariable("emergency_caller_id_" .. part, Inert[part](own))
     end
   end
   if variable("fipple_emergency_script") ~= "true" or not has_gateway(routes()) then

@@ -181,8 +181,9 @@ local function carry_to(account, features, switch, service, words)
     "sip_h_X-fipple-phone=home,execute_on_originate_fipple_link=lua fipple_legs.lua link",
     "execute_on_blind_transfer_fipple=lua fipple_arrival.lua",
   }
+  local Inert = Common.script("fipple_inert.lua")
   for _, part in ipairs({ "name", "number" }) do
-    local shown = Common.bracketed(variable("fipple_party_" .. part))
+    local shown = Inert[part](variable("fipple_party_" .. part))
     if shown ~= "" then
       variables[#variables + 1] = "origination_caller_id_" .. part .. "=" .. shown
     end

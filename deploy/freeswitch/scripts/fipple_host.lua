@@ -8,6 +8,7 @@
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Home, variable = Common.script("fipple_home.lua"), Common.variable
+local Inert = Common.script("fipple_inert.lua")
 
 local function take_header(name)
   local value = variable("sip_h_X-fipple-" .. name)
@@ -55,9 +56,9 @@ local function adopt()
   local leg, call = take_header("leg"):match("^([%w.-]+) ([%w.-]+)")
   set({
     fipple_hosted = "true", fipple_account = account, fipple_called_account = account,
-    fipple_remote_phone = take_header("phone"), fipple_remote_leg = leg or "",
-    fipple_origin = call or "", fipple_party_name = variable("caller_id_name"),
-    fipple_party_number = variable("caller_id_number"),
+    fipple_remote_phone = Inert.token(take_header("phone")), fipple_remote_leg = leg or "",
+    fipple_origin = call or "", fipple_party_name = Inert.name(variable("caller_id_name")),
+    fipple_party_number = Inert.number(variable("caller_id_number")),
     force_transfer_context = "fipple_switches", hangup_after_bridge = "true",
     execute_on_blind_transfer_fipple = "lua fipple_arrival.lua",
     api_on_sip_extra_headers_record = "lua fipple_record.lua yield " .. session:get_uuid(),

@@ -94,7 +94,7 @@ end
 function Link.follow(leg, peer)
   for own, other in pairs({ [leg] = peer, [peer] = leg }) do
     if headers_of(own) then
-      set(own, "sip_ignore_remote_cid", "")
+      set(own, "sip_ignore_remote_cid", "false")
     end
     if headers_of(own) and headers_of(other) then
       set(own, "api_on_sip_extra_headers", "luarun fipple_link.lua pass_on " .. own)
@@ -126,7 +126,7 @@ function Link.prepare(login)
   -- If this leg is transferred, phones and carriers must not get its ticket.
   session:setVariable("sip_copy_custom_headers", "false")
   session:setVariable("sip_h_X-FS-Support", Common.FS_SUPPORT)
-  -- While the phone rings, the other switch calls it "Outbound Call".
+  -- While the phone rings, the other switch calls it "Outbound Call". `Link.follow` ends this.
   session:setVariable("sip_ignore_remote_cid", "true")
   -- Without a caller's codec it would be Opus, with which FreeSWITCH loses the DTMF that it relays.
   session:setVariable("codec_string", session:getVariable("codec_string") or "G722,PCMU,PCMA")
@@ -142,8 +142,9 @@ end
 function Link.adopt()
   local number, name = Link.party_of(session:get_uuid())
   if number ~= Common.variable("fipple_party_number") then
-    session:setVariable("fipple_party_number", number)
-    session:setVariable("fipple_party_name", (name:gsub("[$%c]", "")))
+    local Inert = Common.script("fipple_inert.lua")
+    session:setVariable("fipple_party_number", Inert.number(number))
+    session:setVariable("fipple_party_name", Inert.name(name))
     local device = session:getVariable("fipple_device")
     if device then
       session:setVariable("fipple_dialed_device", device)

@@ -141,7 +141,7 @@ local function send_to(contact, from, body)
   -- FreeSWITCH would address the message to the proxy in a Path, and not to the phone behind it.
   local phone, path = contact:match("^(.-);fs_path=([^;>]*)")
   local headers = {
-    sip_h_Route = path and (path:gsub("%%(%x%x)", from_hex):gsub("%c", "")),
+    sip_h_Route = path and (path:gsub("%%(%x%x)", from_hex)),
     proto = "sip", dest_proto = "sip", from = from, from_full = from, to = phone or contact,
     type = "text/plain;charset=UTF-8", blocking = "true", fipple_token = token,
   }
@@ -169,7 +169,7 @@ local function send(phone, id, from, body)
     return ("+OK %d\n"):format(tonumber(api:execute("hash", "select/" .. key)) or 0)
   end
   api:execute("sched_api", ("+%d fipple-sent hash delete/%s"):format(SENT_KEPT_SECONDS, key))
-  for contact in api:execute("sofia_contact", "*/" .. phone):gmatch("sofia/([^,]+)") do
+  for contact in Common.script("fipple_contacts.lua").of(phone):gmatch("sofia/([^,]+)") do
     local status = send_to(contact, from, body)
     best = status > 0 and (best == 0 or status < best) and status or best
   end

@@ -176,14 +176,9 @@ local function watch(uuid, lot, seconds, rings, phone, own)
   remind_later(uuid, lot, place, seconds, rings, phone, own)
 end
 
--- The caller's name goes into a dial string.
-local function shown(text)
-  return (text:gsub("[^%w%s+*#.\128-\255-]", ""))
-end
-
 local function caller_id(caller, part)
   local own = select(part == "number" and 1 or 2, Link.party_of(caller))
-  return shown(own ~= "" and own or variable(caller, "caller_id_" .. part))
+  return own ~= "" and own or variable(caller, "caller_id_" .. part)
 end
 
 local function remind(uuid, lot, place, seconds, rings, phone, own)
@@ -192,7 +187,8 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
     return
   end
   if not (own and caller == uuid and Link.party_of(uuid) == variable(uuid, PARKED_PARTY)) then
-    local leg = api:execute("create_uuid")
+    local leg, Inert = api:execute("create_uuid"), Common.script("fipple_inert.lua")
+    local name = Inert.name("Parked " .. place .. " ", caller_id(caller, "name"))
     -- The directory sets it only after the answer, which is too late for nodes and missed calls.
     local device = api:execute("user_data", phone .. " var fipple_device"):match("^%w[%w_.-]*$")
     local settings = {
@@ -201,8 +197,8 @@ local function remind(uuid, lot, place, seconds, rings, phone, own)
       "outbound_redirect_fatal=true", "fipple_account=" .. variable(caller, "fipple_account"),
       "execute_on_blind_transfer_fipple='lua fipple_arrival.lua'",
       "fipple_parent=" .. caller, "fipple_device=" .. (device or ""),
-      "origination_caller_id_number=" .. caller_id(caller, "number"),
-      "origination_caller_id_name='Parked " .. place .. " " .. caller_id(caller, "name") .. "'",
+      "origination_caller_id_number=" .. Inert.number(caller_id(caller, "number")),
+      "origination_caller_id_name='" .. name .. "'",
     }
     api:execute("bgapi", "originate {" .. table.concat(settings, ",") .. "}user/" .. phone
       .. " '&lua(fipple_park.lua take " .. lot .. " " .. place .. ")'")

@@ -26,6 +26,7 @@ local IGNORES_UPDATES = "ignore_display_updates"
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local Link, get, set = Common.script("fipple_link.lua"), Common.variable_of, Common.set
+local Inert = Common.script("fipple_inert.lua")
 
 -- Calls action(viewer, number, name, shown) for each party of a leg's bridge. `shown` is the leg
 -- that the party talks to.
@@ -50,9 +51,9 @@ local function display(viewer, number, name, shown)
     return
   end
   displayed[viewer] = number
-  name = name ~= "" and name:gsub("|", " ") or number
   set(viewer, IGNORES_UPDATES, "")
-  api:execute("uuid_display", viewer .. " " .. name .. "|" .. number)
+  api:execute("uuid_display", ("%s %s|%s")
+    :format(viewer, Inert.name(name ~= "" and name or number), Inert.number(number)))
   -- Soon the loopback leaves the call, and the switch would show swapped profiles.
   if get(get(viewer, "bridge_to"), "loopback_leg") ~= "" then
     set(viewer, IGNORES_UPDATES, "true")

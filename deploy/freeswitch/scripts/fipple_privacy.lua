@@ -13,6 +13,8 @@ local ANONYMOUS = { anonymous = true, private = true, restricted = true, withhel
 local PRIVATE = { id = true, user = true, header = true }
 local MODES = { full = "full", yes = "full", name = "name", number = "number", uri = "number" }
 
+local Inert = dofile(freeswitch.API():execute("global_getvar", "script_dir") .. "/fipple_inert.lua")
+
 -- Returns full, name, number or nil.
 local function mode_of(variable)
   local chosen = MODES[variable(MODE):lower()]
@@ -38,8 +40,8 @@ return function(session)
   end
   -- Phones have theirs from the directory, and called legs from their dial string.
   if variable("fipple_party_number") == "" and variable("direction") == "inbound" then
-    session:setVariable("fipple_party_name", variable("caller_id_name"))
-    session:setVariable("fipple_party_number", variable("caller_id_number"))
+    session:setVariable("fipple_party_name", Inert.name(variable("caller_id_name")))
+    session:setVariable("fipple_party_number", Inert.number(variable("caller_id_number")))
   end
   local function replace(part, value)
     local real = variable("caller_id_" .. part)
@@ -53,7 +55,7 @@ return function(session)
   local mode, number = mode_of(variable), variable("caller_id_number")
   if not mode then
     -- A phone's username need not be its extension.
-    local extension = variable("fipple_party_number")
+    local extension = Inert.number(variable("fipple_party_number"))
     local is_own = number == variable("sip_from_user") and variable("direction") == "inbound"
     if is_own and extension ~= number and extension ~= "" and variable("fipple_device") ~= "" then
       replace("number", extension)
@@ -80,7 +82,8 @@ return function(session)
   -- Headers such as P-Charge-Info have the number too.
   session:setVariable("sip_copy_custom_headers", "false")
   -- What the callflow says about the call, such as "Sales", reveals nothing.
-  shown.name = shown.name and (session:getVariable("account_caller_id_name")
-    or variable("account_caller_id_name_prefix") .. shown.name)
+  local chosen = session:getVariable("account_caller_id_name")
+  shown.name = shown.name and (chosen and Inert.name(chosen)
+    or Inert.name(variable("account_caller_id_name_prefix"), shown.name))
   return shown
 end

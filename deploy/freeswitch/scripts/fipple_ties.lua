@@ -261,13 +261,15 @@ local function admit()
     return
   end
   session:setVariable("fipple_tie", sender)
+  session:setVariable("sip_ignore_remote_cid", "false")
   -- Requests go back to where the call came from. Later legs must not inherit that.
   session:setVariable("sip_sticky_contact", "true")
   session:setVariable("execute_on_answer_fipple_tie", "unset sip_sticky_contact")
   -- Such a name stands for the switch itself.
   local is_here = phone:find("^fipple~") and route[1] == own
     or api:execute("sofia_contact", "*/" .. phone):find("^sofia/")
-  local variables = "process_cdr=false,sip_h_X-FS-Support=" .. Common.FS_SUPPORT
+  local variables = "process_cdr=false,sip_ignore_remote_cid=false,sip_h_X-FS-Support="
+    .. Common.FS_SUPPORT
   local leg = onward(phone, route, variables, is_here, true)
   session:setVariable("fipple_onward", leg or not is_here and "error/USER_NOT_REGISTERED" or "")
 end
@@ -363,7 +365,7 @@ end
 
 function commands.dial(phone, route, variables, own_variables)
   variables = variables:gsub("%%(%x%x)", Common.from_hex)
-  local contacts = api:execute("sofia_contact", "*/" .. phone)
+  local contacts = Common.script("fipple_contacts.lua").of(phone)
   -- A telephone system gets the number that was called.
   local number = variables:match("X%-fipple%-number=([%d+*#]+)")
   contacts = number and contacts:gsub("^(.*):[^:@]+@", "%1:" .. number .. "@") or contacts

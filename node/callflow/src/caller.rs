@@ -5,9 +5,9 @@ use fipple_model::Party;
 use crate::engine::Turn;
 use crate::number::NATIONAL_MIN;
 use crate::privacy::Privacy;
-use crate::text::{display_name, name, number};
+use crate::text::{display_name, number};
 
-/// The name and number that the called party sees. Both are harmless for the switch.
+/// The name and number that the called party sees.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Caller {
     pub(crate) name: String,
@@ -18,25 +18,28 @@ impl Caller {
     /// A party's `internal`, `external` or `emergency` caller ID. What is not set is empty.
     pub(crate) fn of(party: Party<'_>, kind: &str) -> Self {
         let id = party.caller_id(kind);
-        Self { name: name(id.name), number: number(id.number) }
+        Self { name: display_name(id.name), number: number(id.number) }
     }
 
     /// The caller as parties in the account see him.
     pub(crate) fn inside(turn: &Turn<'_>) -> Self {
         let own = if turn.facts.device.is_some() {
             let party = turn.calling_party();
-            Self { name: name(&party.internal_name()), ..Self::of(party, "internal") }
+            Self { name: display_name(&party.internal_name()), ..Self::of(party, "internal") }
         } else {
             let is_shown = |_: &&str| Privacy::of_caller(turn) == Privacy::default();
             let contact = turn.facts.contact_name.as_deref().filter(is_shown);
-            Self { name: name(contact.unwrap_or_default()), number: String::new() }
+            Self { name: display_name(contact.unwrap_or_default()), number: String::new() }
         };
         own.or(Self::as_called(turn)).rewritten(turn)
     }
 
     /// The caller ID that the call arrived with.
     pub(crate) fn as_called(turn: &Turn<'_>) -> Self {
-        Self { name: name(&turn.facts.caller_name), number: number(&turn.facts.caller_number) }
+        Self {
+            name: display_name(&turn.facts.caller_name),
+            number: number(&turn.facts.caller_number),
+        }
     }
 
     /// Whether the number means nothing outside the account.

@@ -1,10 +1,9 @@
 //! Dial strings: the text that tells the switch whom to call. Everything that callflows dial is
 //! written here.
-//!
-//! Whatever comes from a document, a caller or a carrier passes [`crate::text`] first. What does
-//! not fit the dial string is left out, together with its leg.
 
 use fipple_model::CallDirection;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::STEP_MAX_BYTES;
@@ -15,7 +14,7 @@ use crate::music::{HOLD_MUSIC, music};
 use crate::number::ringing_tone;
 use crate::policy::Outside;
 use crate::recording::Recording;
-use crate::text::{dial_string_name, is_plain};
+use crate::text::is_plain;
 
 /// The longest dial string, in bytes. Variables and the application's name need the rest of a step.
 const DIAL_STRING_MAX_BYTES: usize = STEP_MAX_BYTES - 1_024;
@@ -78,8 +77,8 @@ pub(crate) struct Leg {
     pub(crate) patience: Option<u64>,
     /// What the caller hears while this phone holds the call, if it is not the switch's music.
     pub(crate) music: Option<String>,
-    /// What a carrier's settings add, each as `name=value` and fit for a dial string.
-    pub(crate) variables: Vec<String>,
+    /// What a carrier's settings add, each as `name=value`.
+    pub(crate) variables: Vec<Inert>,
     /// What its carrier means by SIP statuses.
     pub(crate) codes: Codes,
     /// The same number through the next gateways.
@@ -149,12 +148,12 @@ impl Bridge {
         let context = context.unwrap_or_default();
         // The legs need it too: it takes effect on the phone that transfers the call.
         let everyone = [
-            (!context.is_empty()).then(|| format!("force_transfer_context={context}")),
-            Some(OTHER_CODECS.to_owned()),
+            (!context.is_empty()).then(|| inert!("force_transfer_context={}", context)),
+            Some(OTHER_CODECS.into()),
             self.answers_itself.then(crate::phones::auto_answer),
         ];
-        let everyone = everyone.into_iter().flatten().collect::<Vec<_>>().join(",");
-        let dial_string = format!("{{{everyone}}}{}", legs.join(","));
+        let everyone = Inert::join(everyone.into_iter().flatten(), ",");
+        let dial_string = inert!("{{{}}}{}", everyone, Inert::join(legs, ","));
         let mut application = Application::new("bridge", dial_string)
             .with("continue_on_fail", "true")
             .with("hangup_after_bridge", "true")
@@ -170,7 +169,7 @@ impl Bridge {
             .with("transfer_ringback", ringback.as_deref().unwrap_or(tone))
             .with(ANSWERED, recording.unwrap_or_default())
             .with("force_transfer_context", context)
-            .with("effective_caller_id_name", self.caller.name.as_str())
+            .with("effective_caller_id_name", Inert::name(&self.caller.name))
             .with("effective_caller_id_number", self.caller.number.as_str())
             .with("fipple_forwards", flag(has_phones))
             .with("fipple_places", self.places())
@@ -213,11 +212,11 @@ impl Bridge {
 /// afterward. Returns the variables with the spare dial strings that fit into `room` bytes. Older
 /// scripts ignore them.
 fn add_spares(
-    legs: &mut [(&Leg, String)],
+    legs: &mut [(&Leg, Inert)],
     mut room: usize,
-    dial_string: impl Fn(&Leg) -> Option<String>,
+    dial_string: impl Fn(&Leg) -> Option<Inert>,
 ) -> Vec<(String, String)> {
-    let marked = |leg: &Leg, mark: Option<String>| {
+    let marked = |leg: &Leg, mark: Option<Inert>| {
         let mut leg = leg.clone().with_final_statuses();
         leg.variables.extend(mark);
         dial_string(&leg)
@@ -225,7 +224,7 @@ fn add_spares(
     let (is_group, mut variables) = (legs.len() > 1, Vec::new());
     for (leg, text) in legs.iter_mut().filter(|(leg, _)| is_group && !leg.spares.is_empty()) {
         let name = format!("fipple_spares_{}", variables.len() + 1);
-        let Some(first) = marked(leg, Some(format!("fipple_spares={name}"))) else { continue };
+        let Some(first) = marked(leg, Some(inert!("fipple_spares={}", name))) else { continue };
         let (mut spares, overhead) = (String::new(), first.len() - text.len() + name.len());
         for spare in leg.spares.iter().take(SPARES_MAX).filter_map(|spare| marked(spare, None)) {
             if overhead + spares.len() + spare.len() >= room {
@@ -244,19 +243,19 @@ fn add_spares(
 
 impl Target {
     /// The dial string of a phone; none for other parties.
-    pub(crate) fn phone(&self, realm: &str) -> Option<String> {
+    pub(crate) fn phone(&self, realm: &str) -> Option<Inert> {
         matches!(self, Self::Phone(_)).then(|| self.text(realm))?
     }
 
-    fn text(&self, realm: &str) -> Option<String> {
+    fn text(&self, realm: &str) -> Option<Inert> {
         match self {
             Self::Phone(name) => {
                 let is_safe = is_plain(name, "+._-") && is_plain(realm, "._-");
-                is_safe.then(|| format!("user/{name}@{realm}"))
+                is_safe.then(|| inert!("user/{}@{}", name, realm))
             }
-            Self::Outside(to) => Some(format!("sofia/gateway/{}/{}", to.gateway(), to.number())),
+            Self::Outside(to) => Some(inert!("sofia/gateway/{}/{}", to.gateway(), to.number())),
             Self::Callflow(number) => {
-                is_number(number).then(|| format!("loopback/{number}/{PHONES}"))
+                is_number(number).then(|| inert!("loopback/{}/{}", number, PHONES))
             }
         }
     }
@@ -283,7 +282,7 @@ impl Leg {
 
     /// For a leg that the switch fails over without a node.
     pub(crate) fn with_final_statuses(mut self) -> Self {
-        self.variables.push(format!("fipple_final={}", self.codes.final_statuses()));
+        self.variables.push(inert!("fipple_final={}", self.codes.final_statuses()));
         self
     }
 
@@ -299,36 +298,36 @@ impl Leg {
     }
 
     /// The leg with its variables; none if it does not fit into a dial string.
-    pub(crate) fn dial_string(&self, realm: &str, is_recorded: bool) -> Option<String> {
-        Some(self.variables(is_recorded)? + &self.target.text(realm)?)
+    pub(crate) fn dial_string(&self, realm: &str, is_recorded: bool) -> Option<Inert> {
+        Some(inert!("{}{}", self.variables(is_recorded)?, self.target.text(realm)?))
     }
 
     /// The variables of this leg alone; none if they cannot name who pays.
-    fn variables(&self, is_recorded: bool) -> Option<String> {
-        let mut variables = vec![format!("leg_timeout={}", self.timeout.max(1))];
+    fn variables(&self, is_recorded: bool) -> Option<Inert> {
+        let mut variables = vec![inert!("leg_timeout={}", self.timeout.max(1))];
         if self.delay > 0 {
-            variables.push(format!("leg_delay_start={}", self.delay));
+            variables.push(inert!("leg_delay_start={}", self.delay));
         }
         if let Some(files) = &self.confirmation {
-            variables.push(format!("group_confirm_key=1,group_confirm_file={files}"));
-            variables.push(format!("group_confirm_timeout={CONFIRM_S}"));
+            variables.push(inert!("group_confirm_key=1,group_confirm_file={}", files));
+            variables.push(inert!("group_confirm_timeout={}", CONFIRM_S));
         }
         if let Some(payer) = &self.payer {
             if !is_plain(payer, "-_.") {
                 return None;
             }
-            variables.push(format!("fipple_payer={payer}"));
+            variables.push(inert!("fipple_payer={}", payer));
         }
         if let Some(Caller { name, number }) = &self.caller {
-            variables.push(format!("origination_caller_id_number={number}"));
-            variables.push(format!("origination_caller_id_name={}", dial_string_name(name)));
+            variables.push(inert!("origination_caller_id_number={}", number));
+            variables.push(inert!("origination_caller_id_name={}", Inert::name(name)));
         }
         if let Some(recording) = self.recording.as_ref().filter(|_| is_recorded) {
-            variables.push(format!("{ANSWERED}={recording}"));
+            variables.push(inert!("{}={}", ANSWERED, Inert::join(recording.split(' '), " ")));
         }
-        variables.extend(self.music.iter().map(|music| format!("{HOLD_MUSIC}={music}")));
+        variables.extend(self.music.iter().map(|music| inert!("{}={}", HOLD_MUSIC, music)));
         variables.extend(self.variables.iter().cloned());
-        Some(format!("[{}]", variables.join(",")))
+        Some(inert!("[{}]", Inert::join(variables, ",")))
     }
 }
 

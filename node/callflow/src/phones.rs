@@ -2,6 +2,8 @@
 //! want to be disturbed, or make the call. Others forward their calls.
 
 use fipple_model::{CallDirection, CallRule, Device, Party, Step};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 
 use crate::call_rules::always;
 use crate::dial::{Leg, Target};
@@ -128,8 +130,8 @@ pub(crate) fn devices_called_by(turn: &Turn<'_>, step: Step<'_>) -> Option<Vec<S
 pub const AUTO_ANSWER_ALERT: &str = "alert-autoanswer";
 
 /// The variables of a leg whose phone answers by itself.
-pub(crate) fn auto_answer() -> String {
-    format!("sip_auto_answer=true,alert_info={AUTO_ANSWER_ALERT}")
+pub(crate) fn auto_answer() -> Inert {
+    inert!("sip_auto_answer=true,alert_info={}", AUTO_ANSWER_ALERT)
 }
 
 /// Whom a call to a user is for: their devices, or else the user, whose call rules need no phone.

@@ -123,7 +123,9 @@ fn joined<'a>(users: impl Iterator<Item = &'a str>) -> String {
 /// A leg's dial string for each gateway.
 fn with_spares(leg: &Leg, realm: &str) -> String {
     alternatives(
-        std::iter::once(leg).chain(&leg.spares).filter_map(|it| it.dial_string(realm, false)),
+        std::iter::once(leg)
+            .chain(&leg.spares)
+            .filter_map(|it| it.dial_string(realm, false).map(String::from)),
     )
 }
 

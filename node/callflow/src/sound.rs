@@ -5,7 +5,7 @@ use fipple_model::{Audio, Media, is_media_id};
 use crate::engine::{Fields, Turn, Wanted};
 use crate::prompts::Prompter;
 use crate::speech::{Pace, Utterance, speech};
-use crate::text::{is_plain, is_word};
+use crate::text::is_plain;
 
 /// How the name of several files in a row begins.
 const LIST: &str = "file_string://";
@@ -36,7 +36,7 @@ pub(crate) fn is_tone(id: &str) -> bool {
     let made =
         ["tone_stream://", "silence_stream://"].iter().find_map(|kind| id.strip_prefix(kind));
     // `path=` would read the tones from a file.
-    made.is_some_and(|made| is_word(made) && !made.contains(['/', ' ']))
+    made.is_some_and(|made| is_plain(made, "%(),;=.+-_*#<>"))
 }
 
 /// Whether the node downloads this audio.

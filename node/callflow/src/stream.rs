@@ -1,6 +1,8 @@
 //! The settings of a stream, in callflows, REST and mailboxes alike.
 
 use fipple_model::view;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use serde_json::Value;
 
 use crate::InvalidField;
@@ -89,12 +91,12 @@ pub fn stream_wish(
 }
 
 /// The argument of `lua` that lets a program listen. The same URL and track are the same listener.
-pub fn listen_argument(ticket: &str, wish: &Fields) -> String {
+pub fn listen_argument(ticket: &str, wish: &Fields) -> Inert {
     let track = StreamSettings(wish).track();
     let bytes = StreamSettings(wish).url().bytes().chain(track.bytes());
     let name =
         bytes.fold(0_u64, |hash, byte| hash.wrapping_mul(1_099_511_628_211) ^ u64::from(byte));
-    format!("{STREAM_SCRIPT} listen {ticket} {name:016x} {track}")
+    inert!("{} listen {} {} {}", STREAM_SCRIPT, ticket, Inert::hex(name.to_be_bytes()), track)
 }
 
 #[cfg(test)]

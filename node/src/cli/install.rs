@@ -7,6 +7,7 @@ mod marks;
 mod phones;
 mod samples;
 mod stock;
+mod storage;
 #[cfg(feature = "server")]
 mod trunk_tls;
 #[cfg(feature = "server")]
@@ -109,7 +110,8 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
                 proxies: proxies.as_deref(),
             };
             let address = address::install(&host, &folders.conf, public).await?;
-            [phones::install(&folders, &choices, &*host.random)?, address].concat()
+            let installed = phones::install(&folders, &choices, &*host.random)?;
+            [installed, address, storage::repair(&folders.conf)?].concat()
         }
     };
     #[cfg(feature = "server")]

@@ -1,6 +1,7 @@
 //! The gate's key in the switch's hash, and the commands about it.
 
 use super::{Holder, Tenure};
+use crate::{Inert, inert};
 
 /// The realm of fipple's keys in the switch's hash.
 const REALM: &str = "fipple";
@@ -20,8 +21,8 @@ impl GateKey {
     }
 
     /// The API command that reads the gate.
-    pub fn read(&self) -> String {
-        format!("hash select/{REALM}/{}", self.key)
+    pub fn read(&self) -> Inert {
+        inert!("hash select/{}/{}", REALM, self.key)
     }
 
     /// Who holds the gate, by what the switch answered to [`GateKey::read`].
@@ -36,13 +37,13 @@ impl GateKey {
     }
 
     /// The API command that takes the gate, if it is free.
-    pub fn take(&self, tenure: Tenure) -> String {
-        format!("hash insert_ifempty/{REALM}/{}/{tenure}", self.key)
+    pub fn take(&self, tenure: Tenure) -> Inert {
+        inert!("hash insert_ifempty/{}/{}/{}", REALM, self.key, tenure)
     }
 
     /// The API command that frees the gate, if it names this very tenure.
-    pub fn free(&self, tenure: Tenure) -> String {
-        format!("hash delete_ifmatch/{REALM}/{}/{tenure}", self.key)
+    pub fn free(&self, tenure: Tenure) -> Inert {
+        inert!("hash delete_ifmatch/{}/{}/{}", REALM, self.key, tenure)
     }
 
     /// Whether [`GateKey::take`] or [`GateKey::free`] did what it says.

@@ -176,6 +176,7 @@ fn parse(text: &str) -> Result<Document<'_>, Error> {
 fn with_includes(text: &str) -> String {
     let files = [
         ("/carrier_call.xml\"", include_str!("../../../deploy/freeswitch/carrier_call.xml")),
+        ("/entrance.xml\"", include_str!("../../../deploy/freeswitch/entrance.xml")),
         ("/overload.xml\"", include_str!("../../../deploy/freeswitch/overload.xml")),
     ];
     let resolve = |line: &str| match files.iter().find(|(name, _)| line.contains(name)) {

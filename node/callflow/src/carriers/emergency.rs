@@ -2,6 +2,7 @@
 //! `fipple_emergency.lua`.
 
 use fipple_model::{Gateway, IdentityHeader};
+use fipple_protocol::Inert;
 
 use super::invite::{codecs_and_headers, identity};
 use super::numbers::in_format;
@@ -39,13 +40,13 @@ impl EmergencyInvite {
         let country = gateway.trunk.country().unwrap_or(country);
         let identity = match gateway.trunk.identity_header() {
             IdentityHeader::Asserted => String::new(),
-            _ => identity(gateway, "%s", false).join(","),
+            _ => Inert::join(identity(gateway, "%s", false), ",").into(),
         };
         Self {
             identity,
             prefix: prefix.to_owned(),
             suffix: suffix.to_owned(),
-            variables: codecs_and_headers(gateway, true).join(","),
+            variables: Inert::join(codecs_and_headers(gateway, true), ",").into(),
             caller_format: rules(gateway.caller_id_format().unwrap_or_default(), country),
             fixed_caller: gateway.trunk.fixed_caller_id().map(text::number).unwrap_or_default(),
         }

@@ -1,6 +1,8 @@
 //! What a gateway is sent: the numbers, headers and codecs.
 
 use fipple_model::{AssertedIdentity, Classifier, Gateway, IdentityHeader};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 
 use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;
@@ -72,21 +74,21 @@ impl Invite<'_> {
     }
 
     /// The variables that the gateway's own settings add.
-    pub(crate) fn codecs_and_headers(&self) -> Vec<String> {
+    pub(crate) fn codecs_and_headers(&self) -> Vec<Inert> {
         codecs_and_headers(self.gateway, self.privacy.hides_number)
     }
 
     /// The headers that tell the carrier whose call it is. Without any, the switch asserts the
     /// caller ID, and carriers refuse one that does not belong to their customer.
-    pub(crate) fn identity(&self) -> Vec<String> {
+    pub(crate) fn identity(&self) -> Vec<Inert> {
         let (trunk, caller, mut variables) = (self.gateway.trunk, self.caller, Vec::new());
         let (fixed, is_withheld) = (trunk.fixed_caller_id(), self.privacy.hides_number);
-        let uri = |number: &str| format!("<sip:{}@{}>", self.calling(number), domain(self.gateway));
+        let uri = |number: &str| inert!("<sip:{}@{}>", self.calling(number), domain(self.gateway));
         // The switch dials the account's own number if a call leaves as it came.
         let forwarder = self.diverted_by.filter(|own| *own != self.number);
         let forwarder = forwarder.map(|own| fixed.unwrap_or(own));
         if let Some(own) = forwarder.filter(|_| trunk.wants_diversion()) {
-            variables.push(header("Diversion", &format!("{};reason=unknown;counter=1", uri(own))));
+            variables.push(header("Diversion", &inert!("{};reason=unknown;counter=1", uri(own))));
         }
         let is_automatic = trunk.identity_header() == IdentityHeader::Asserted;
         let asserted = match trunk.asserted_identity() {
@@ -98,7 +100,7 @@ impl Invite<'_> {
         // The carrier still has to know who calls, and keeps it to itself (RFC 3325).
         let own = fixed.or(caller.public_number()).or(forwarder);
         let asserted = asserted.or(own.filter(|_| is_withheld || !is_automatic));
-        variables.extend(is_withheld.then(|| header("Privacy", "id")));
+        variables.extend(is_withheld.then(|| header("Privacy", &"id".into())));
         if let Some(number) = asserted {
             variables.extend(identity(self.gateway, &self.calling(number), is_withheld));
         } else if is_withheld
@@ -106,7 +108,7 @@ impl Invite<'_> {
             || fixed.is_none() && self.number.starts_with('+') && caller.is_extension()
         {
             // The carrier then shows the number of the login.
-            variables.push(NOT_ASSERTED.to_owned());
+            variables.push(NOT_ASSERTED.into());
         }
         variables
     }
@@ -130,37 +132,38 @@ fn domain(gateway: Gateway<'_>) -> &str {
 }
 
 /// The variables that put a number into the trunk's identity header.
-pub(super) fn identity(gateway: Gateway<'_>, number: &str, is_withheld: bool) -> Vec<String> {
-    let uri = format!("<sip:{number}@{}>", domain(gateway));
+pub(super) fn identity(gateway: Gateway<'_>, number: &str, is_withheld: bool) -> Vec<Inert> {
+    let uri = inert!("<sip:{}@{}>", number, domain(gateway));
     let own = match gateway.trunk.identity_header() {
         IdentityHeader::Asserted => Some(header("P-Asserted-Identity", &uri)),
         IdentityHeader::Preferred => Some(header("P-Preferred-Identity", &uri)),
         IdentityHeader::RemoteParty => {
             let privacy = if is_withheld { "full" } else { "off" };
-            let value = format!("{uri};party=calling;screen=yes;privacy={privacy}");
+            let value = inert!("{};party=calling;screen=yes;privacy={}", uri, privacy);
             Some(header("Remote-Party-ID", &value))
         }
         IdentityHeader::None => None,
     };
-    [NOT_ASSERTED.to_owned()].into_iter().chain(own).collect()
+    [NOT_ASSERTED.into()].into_iter().chain(own).collect()
 }
 
 /// `omits_privacy` leaves out the gateway's own `Privacy` header.
-pub(super) fn codecs_and_headers(gateway: Gateway<'_>, omits_privacy: bool) -> Vec<String> {
+pub(super) fn codecs_and_headers(gateway: Gateway<'_>, omits_privacy: bool) -> Vec<Inert> {
     let mut variables = Vec::new();
     let codecs: Vec<_> = gateway.codecs().filter(|name| is_codec(name)).collect();
     if !codecs.is_empty() {
-        variables.push(format!("absolute_codec_string=^^:{}", codecs.join(":")));
+        variables.push(inert!("absolute_codec_string=^^:{}", codecs.join(":")));
     }
     let headers = gateway.headers().filter(|(name, value)| {
         is_header(name, value) && !(omits_privacy && name.eq_ignore_ascii_case("privacy"))
     });
-    variables.extend(headers.take(HEADERS_MAX).map(|(name, value)| header(name, value)));
+    let headers = headers.filter_map(|(name, value)| Some(header(name, &Inert::header(value)?)));
+    variables.extend(headers.take(HEADERS_MAX));
     variables
 }
 
-fn header(name: &str, value: &str) -> String {
-    format!("sip_h_{name}={value}")
+fn header(name: &str, value: &Inert) -> Inert {
+    inert!("sip_h_{}={}", name, value)
 }
 
 /// Other headers, such as Route, could send the call to a server that no operator has allowed.
@@ -169,8 +172,7 @@ pub(super) fn is_header(name: &str, value: &str) -> bool {
     let is_own = lower.starts_with("x-") || lower.starts_with("p-") || lower == "privacy";
     is_own
         && is_plain(name, "-_")
-        && is_plain(value, " !#%&()*+-./:;<=>?@_~")
-        && !value.contains(":_:")
+        && Inert::header(value).is_some()
         && name.len() + value.len() <= HEADER_MAX_BYTES
 }
 

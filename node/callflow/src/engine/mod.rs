@@ -19,6 +19,7 @@ mod state;
 mod turn;
 mod useless;
 
+use fipple_protocol::Inert;
 use serde_json::Value;
 
 use crate::application::results;
@@ -87,6 +88,14 @@ impl Application {
     pub(crate) fn with_some(mut self, name: &str, value: Option<String>) -> Self {
         self.variables.extend(value.map(|value| (name.to_owned(), value)));
         self
+    }
+
+    /// Keeps the switch from expanding anything in it. Every step passes through here.
+    fn make_inert(&mut self) {
+        let values = self.variables.iter_mut().map(|(_, value)| value);
+        for text in values.chain([&mut self.argument]) {
+            *text = Inert::value(text).into();
+        }
     }
 
     /// Sets these variables, in place of any values that it has for them.
@@ -228,6 +237,7 @@ pub fn explain(
     let mut decision = barge_in::join(program, decision, facts);
     if let Then::Run(application, _) = &mut decision.then {
         application.variables.splice(..0, trace.variables);
+        application.make_inert();
     }
     (decision, trace.verdicts)
 }

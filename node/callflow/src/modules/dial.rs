@@ -3,6 +3,7 @@
 
 use fipple_message::message;
 use fipple_model::{Callflow, List, view};
+use fipple_protocol::inert;
 use serde_json::json;
 
 use super::device::RING_MAX_S;
@@ -215,9 +216,9 @@ impl Parties {
         let (mut ringing, mut cause) = (ringing(turn, &self.phones, false, 0), "SUBSCRIBER_ABSENT");
         for number in self.callflows {
             // Otherwise the switch would take the caller out of the step when the loopback bridges.
-            let mut variables = vec!["loopback_bowout=false".to_owned()];
+            let mut variables = vec!["loopback_bowout=false".into()];
             if !turn.facts.variable(LIMITED).is_empty() {
-                variables.push(format!("{LIMITED}=true"));
+                variables.push(inert!("{}=true", LIMITED));
             }
             let caller = Some(unaltered_caller(turn));
             add(

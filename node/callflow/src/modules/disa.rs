@@ -17,7 +17,6 @@ use crate::schema::{
     Branch, Category, Form, Kind, Preset, StepType, either, flag, ignored, integer,
 };
 use crate::sound::question;
-use crate::text::value;
 
 /// Ten seconds of dial tone, which the first key stops.
 const DIAL_TONE: &str = "tone_stream://%(10000,0,350,440)";
@@ -154,7 +153,7 @@ fn ask_number(turn: &Turn<'_>) -> Move {
     if Settings(turn.data).uses_account_caller_id() {
         let own = Caller::of(turn.party(None), "external");
         for (name, text) in [(CID_NAME, own.name), (CID_NUMBER, own.number)] {
-            application = application.with(&format!("{PREFIX}{name}"), value(&text));
+            application = application.with(&format!("{PREFIX}{name}"), text);
         }
     }
     Move::run(application, State::AskedNumber)

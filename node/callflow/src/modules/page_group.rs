@@ -2,6 +2,7 @@
 //! them together in a conference that ends when the caller hangs up.
 
 use fipple_model::{view, words};
+use fipple_protocol::Inert;
 
 use super::Module;
 use super::answer::answer;
@@ -95,7 +96,7 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
     let phones: Vec<_> = phones.iter().filter_map(|leg| leg.target.phone(realm)).collect();
     let Caller { name, number } = Privacy::of_caller(turn).hide(Caller::inside(turn));
     let flags = if Settings(turn.data).audio() == Talkback::TwoWay { "" } else { "mute" };
-    let application = Application::new("conference_set_auto_outcall", phones.join(","))
+    let application = Application::new("conference_set_auto_outcall", Inert::join(&phones, ","))
         // These phones have no caller. If one of them forwards the call, the switch would otherwise
         // call whatever server it names. With a conference's keys, 0 would unmute a listener.
         .with(
@@ -103,7 +104,7 @@ fn call(turn: &Turn<'_>) -> Option<Move> {
             format!("{{{},outbound_redirect_fatal=true,conference_controls=none}}", auto_answer()),
         )
         .with("conference_utils_auto_outcall_flags", flags)
-        .with("conference_auto_outcall_caller_id_name", name)
+        .with("conference_auto_outcall_caller_id_name", Inert::name(&name))
         .with("conference_auto_outcall_caller_id_number", number);
     (!phones.is_empty()).then(|| Move::run(application, State::Called))
 }

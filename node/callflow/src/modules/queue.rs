@@ -2,6 +2,8 @@
 //! The switch has the queue, so that it works on while nodes die.
 
 use fipple_model::{AgentStatus, Queue, User, pause_reasons, view, words};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use serde_json::{Value, json};
 
 use super::Module;
@@ -17,7 +19,7 @@ use crate::number::normalized;
 use crate::phones::devices_of;
 use crate::schema::{Branch, Category, Field, StepType, THEN, id_of, ignored, integer, word};
 use crate::sound::sound;
-use crate::text::{is_plain, name as shown_name};
+use crate::text::is_plain;
 
 /// As many queues as fit into one step.
 const QUEUES_MAX: usize = 50;
@@ -125,9 +127,8 @@ impl Module for Member {
 
 fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
     let caller = Caller::inside(turn);
-    let label = shown_name(queue.name());
-    // FreeSWITCH cuts a caller's name off before its last colon.
-    let label = if queue.shows_name() && !label.is_empty() { label + " - " } else { String::new() };
+    let label = Inert::name(if queue.shows_name() { queue.name() } else { "" });
+    let label = if label.is_empty() { label } else { inert!("{} - ", label) };
     let argument = format!("fipple_queue.lua wait {name} {}", wait_arguments(turn, queue));
     let application = Application::new("lua", argument)
         // The caller continues here after that time.
@@ -136,7 +137,7 @@ fn wait(turn: &Turn<'_>, queue: Queue<'_>, name: &str) -> Move {
         .with("fipple_queue_priority", priority(turn, queue).unwrap_or_default())
         .with("fipple_queue_callback", callback_number(turn, queue).unwrap_or_default())
         .with("fipple_queue_label", label)
-        .with("fipple_queue_caller_name", caller.name)
+        .with("fipple_queue_caller_name", Inert::name(&caller.name))
         .with("fipple_queue_caller_number", caller.number);
     Move::run(application, Last::Waited)
 }
@@ -270,7 +271,7 @@ pub struct AgentChange {
     /// For the phone's document.
     pub patch: Value,
     /// See [`agent_change`].
-    pub script: String,
+    pub script: Inert,
 }
 
 impl AgentChange {
@@ -335,21 +336,21 @@ pub fn agent_change(
     username: &str,
     queues: &[(&str, &Fields)],
     is_there: bool,
-) -> Option<String> {
+) -> Option<Inert> {
     let phone = Target::Phone(username.to_owned()).phone(realm)?;
     let words = queues.iter().take(QUEUES_MAX).filter_map(|(id, queue)| {
         let name = queue_name(account, id)?;
         let (rings, rests) = (Queue(queue).ring_seconds(), Queue(queue).wrapup_seconds());
-        Some(format!("{name}:{}:{rests}", rings.max(1)))
+        Some(inert!("{}:{}:{}", name, rings.max(1), rests))
     });
-    let words: Vec<String> = words.collect();
+    let words: Vec<Inert> = words.collect();
     if words.is_empty() {
         return None;
     }
     let verb = if is_there { "join" } else { "leave" };
     // The agent's leg belongs to the account too, so that its record does.
-    let phone = format!("{{fipple_account={account}}}{phone}");
-    Some(format!("fipple_queue.lua {verb} {phone} {}", words.join(" ")))
+    let phone = inert!("{{fipple_account={}}}{}", account, phone);
+    Some(inert!("fipple_queue.lua {} {} {}", verb, phone, Inert::join(words, " ")))
 }
 
 /// The name of a queue on the switch, where all accounts share them.

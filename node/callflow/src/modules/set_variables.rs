@@ -9,7 +9,7 @@ use super::{Module, Nature, Problem};
 use crate::application_vars::{self, MAX_BYTES};
 use crate::engine::{Application, Fields, Last, Move, Node, Turn};
 use crate::schema::{Category, Kind, StepType, THEN, ignored, map, text, text_of};
-use crate::text::{is_plain, value};
+use crate::text::is_plain;
 
 /// What the names of these channel variables begin with, so that a tenant cannot change what fipple
 /// and the switch rely on.
@@ -58,7 +58,7 @@ view! {
 
 impl<'a> Settings<'a> {
     fn one(self) -> [(&'a str, String); 1] {
-        [(self.variable(), value(self.value()))]
+        [(self.variable(), self.value().to_owned())]
     }
 }
 
@@ -112,7 +112,7 @@ pub fn channel_variables(variables: &Fields) -> Result<Vec<(String, String)>, Me
 }
 
 fn plain(variables: Option<&Fields>) -> Vec<(&str, String)> {
-    let text = |any: &Value| any.as_str().map_or_else(|| value(&any.to_string()), value);
+    let text = |any: &Value| any.as_str().map_or_else(|| any.to_string(), str::to_owned);
     variables.into_iter().flatten().map(|(name, any)| (name.as_str(), text(any))).collect()
 }
 
@@ -142,7 +142,7 @@ pub(super) fn set<'a>(
     turn: &Turn<'_>,
     variables: impl IntoIterator<Item = (&'a str, String)>,
 ) -> Move {
-    let all = variables.into_iter().map(|(name, text)| (format!("{PREFIX}{name}"), value(&text)));
+    let all = variables.into_iter().map(|(name, text)| (format!("{PREFIX}{name}"), text));
     assign(turn, all.collect())
 }
 

@@ -7,7 +7,7 @@ use crate::caller::Caller;
 use crate::engine::Turn;
 use crate::number::normalized;
 use crate::privacy::Privacy;
-use crate::text::{name, number};
+use crate::text::{display_name, number};
 
 /// Who a call is from. Each trunk chooses the kind of caller ID.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ impl<'a> Identity<'a> {
             Purpose::Unattended(from) => {
                 let chosen = Caller { number: number(from), ..Caller::default() };
                 // Without a name, the switch would send that of the leg that dials.
-                let name = name(turn.program.account.view().name());
+                let name = display_name(turn.program.account.view().name());
                 let account =
                     Caller::of(actor, "external").or(Caller { name, ..Caller::default() });
                 chosen.or(Caller::of(actor, kind)).or(account)

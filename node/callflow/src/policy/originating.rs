@@ -43,7 +43,9 @@ pub fn originate(
     Ok(verdict.map(|permit| {
         let legs = (0..).map_while(|index| permit.leg(index, Permit::TIMEOUT_S));
         let legs = legs.map(Leg::with_final_statuses);
-        let dial_strings = legs.filter_map(|leg| leg.dial_string(&account.realm, false)).collect();
+        let dial_strings = legs
+            .filter_map(|leg| leg.dial_string(&account.realm, false).map(String::from))
+            .collect();
         let places = permit.tightest_limit().map(|calls| calls.to_string()).unwrap_or_default();
         Originated { permit, dial_strings, places }
     }))

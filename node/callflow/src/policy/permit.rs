@@ -1,5 +1,7 @@
 //! An allowed call: the only source of outside legs.
 
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_rates::Tariff;
 
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
@@ -64,7 +66,7 @@ pub struct TrunkRoute {
     /// Whether the call's switch has the gateway.
     pub(super) is_local: bool,
     pub(super) progress_timeout: Option<u64>,
-    pub(super) variables: Vec<String>,
+    pub(super) variables: Vec<Inert>,
     pub(super) codes: Codes,
 }
 
@@ -124,7 +126,7 @@ impl Permit {
             // A payer that does not fit into a dial string would drop the leg.
             leg.payer = leg.payer.filter(|payer| is_plain(payer, "-_."));
             // `fipple_step.lua` moves such a call to the switch's emergency path.
-            leg.variables.push(format!("fipple_emergency={}", self.number));
+            leg.variables.push(inert!("fipple_emergency={}", self.number));
             return Some(leg);
         }
         let limits = self.limits.iter().filter(|limit| is_plain(&limit.account, "-_."));
@@ -132,12 +134,12 @@ impl Permit {
         // A site's own trunk comes before that of another switch.
         let yields = !route.is_local && self.routes[index..].iter().any(|later| later.is_local);
         let variables = [
-            yields.then(|| "fipple_stays=true".to_owned()),
+            yields.then(|| "fipple_stays=true".into()),
             // What phones show if this leg is transferred.
-            is_number(&self.number).then(|| format!("fipple_party_number={}", self.number)),
-            (!slots.is_empty()).then(|| format!("fipple_slots={}", slots.join("+"))),
-            (index > 0).then(|| "fipple_retry=true".to_owned()),
-            (index + 1 < self.routes.len()).then(|| "fipple_may_rest=true".to_owned()),
+            is_number(&self.number).then(|| inert!("fipple_party_number={}", self.number)),
+            (!slots.is_empty()).then(|| inert!("fipple_slots={}", slots.join("+"))),
+            (index > 0).then(|| "fipple_retry=true".into()),
+            (index + 1 < self.routes.len()).then(|| "fipple_may_rest=true".into()),
         ];
         leg.variables.extend(variables.into_iter().flatten());
         Some(leg)

@@ -1,6 +1,8 @@
 //! What a call costs, and who pays.
 
 use fipple_model::{Fields, Trunk, view};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_rates::Tariff;
 
 use super::Reason;
@@ -81,18 +83,19 @@ impl Charge<'_> {
     }
 
     /// The leg's variables for its CDR and for prepaid credit.
-    pub(super) fn variables(&self, to: &Destination) -> Vec<String> {
+    pub(super) fn variables(&self, to: &Destination) -> Vec<Inert> {
         let tariffs = [(PRICE, &self.price), (COST, &self.cost)].into_iter();
         let known = tariffs.filter_map(|(name, tariff)| Some((name, tariff.as_ref()?)));
-        let mut variables: Vec<_> = known.map(|(name, one)| format!("{name}={one}")).collect();
+        let mut variables: Vec<_> =
+            known.map(|(name, one)| inert!("{}={}", name, one.to_string())).collect();
         if !variables.is_empty() {
-            variables.push(format!("{RATED_NUMBER}={}", number(&to.rated_number())));
+            variables.push(inert!("{}={}", RATED_NUMBER, number(&to.rated_number())));
         }
         if is_plain(self.resale, "-_./+~") {
-            variables.push(format!("{RESALE}={}", self.resale));
+            variables.push(inert!("{}={}", RESALE, self.resale));
         }
         if is_plain(self.payers, "-_/+") {
-            variables.push(format!("fipple_credit={}", self.payers));
+            variables.push(inert!("fipple_credit={}", self.payers));
         }
         variables
     }

@@ -2,6 +2,8 @@
 //! must be the same on every node and in every release.
 
 use fipple_model::{Classifier, Gateway, Trunk};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 
 use super::destination::{Destination, singles_out};
 use super::rating::Charge;
@@ -190,13 +192,13 @@ impl<'a> Offer<'a> {
         let mut variables = Vec::new();
         if !invite.is_emergency {
             variables.extend(invite.identity());
-            variables.extend(allowed_headers(trunk).map(|it| format!("{ALLOWED_HEADERS}={it}")));
+            variables.extend(allowed_headers(trunk).map(|it| inert!("{}={}", ALLOWED_HEADERS, it)));
             variables.extend(capacity(owner, trunk));
             variables.extend(charge.variables(&request.destination));
         }
         if self.is_watched {
             let watched = number(&request.destination.rated_number());
-            variables.push(format!("fipple_abroad=+{}", watched.trim_start_matches('+')));
+            variables.push(inert!("fipple_abroad=+{}", watched.trim_start_matches('+')));
         }
         variables.extend(invite.codecs_and_headers());
         let caller = invite.shown_caller();
@@ -231,11 +233,11 @@ fn classifier(trunk: Trunk<'_>, class: Class) -> Option<Classifier<'_>> {
 }
 
 /// The variable with a trunk's limits on concurrent calls and CPS.
-fn capacity(owner: &str, trunk: Trunk<'_>) -> Option<String> {
+fn capacity(owner: &str, trunk: Trunk<'_>) -> Option<Inert> {
     let (calls, per_second) = (trunk.concurrent_calls(), trunk.calls_per_second());
     let name = format!("{owner}-{}", trunk.id);
     let has_limits = (calls > 0 || per_second > 0) && is_plain(&name, "-_");
-    has_limits.then(|| format!("fipple_limits={name}/{calls}/{per_second}"))
+    has_limits.then(|| inert!("fipple_limits={}/{}/{}", name, calls, per_second))
 }
 
 /// The first rule that matches a number, and what it captures. Without rules, any number matches.

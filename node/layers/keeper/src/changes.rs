@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_control::switch::scripts::Script;
+use fipple_protocol::inert;
 use fipple_services::managed::folder::Process;
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::{Listener, Profile, Status};
@@ -212,14 +213,14 @@ impl<'a> Changes<'a> {
         }
         configuration::write(folder, machine, &new)?;
         control.reload_xml(self.keeper.folder).await?;
-        control.run(&format!("fsctl loglevel {}", new.settings.log_level)).await?;
-        control.run(&format!("fsctl max_sessions {}", new.settings.hard_session_limit())).await?;
+        control.run(inert!("fsctl loglevel {}", new.settings.log_level)).await?;
+        control.run(inert!("fsctl max_sessions {}", new.settings.hard_session_limit())).await?;
         for listener in up {
             control.profile(listener.profile, "rescan").await?;
         }
         if !was_loaded || new.has_capture != old.has_capture {
             // A rescan never turns it off, and leaves out the tie lines' profile.
-            control.run(&format!("sofia global capture {}", new.has_capture)).await?;
+            control.run(inert!("sofia global capture {}", new.has_capture)).await?;
         }
         let Keeper { host, capture, .. } = self.keeper;
         if capture.needs_test(new.settings.sip_capture, !was_loaded)
@@ -228,7 +229,7 @@ impl<'a> Changes<'a> {
             capture.tested(self_test::is_harmless(host, control, *first, new.has_capture).await?);
         }
         if !new.settings.extra_addresses.is_empty() {
-            control.run(&Script::PRESENCE.verb("profiles").detached()).await?;
+            control.run(Script::PRESENCE.verb("profiles").detached()).await?;
         }
         let advertised = |plan: &Plan| plan.trunks_public.or(plan.public.map(Into::into));
         if advertised(&new) != advertised(&old)
@@ -278,7 +279,7 @@ impl<'a> Changes<'a> {
         let new = wanted.clone().without_restart(running, &others);
         control.reload_xml(self.keeper.folder).await?;
         configuration::write(folder, machine, &new)?;
-        if !control.run(&format!("sofia profile {name} restart")).await?.contains("restarting") {
+        if !control.run(inert!("sofia profile {} restart", name)).await?.contains("restarting") {
             // mod_sofia refuses during a profile's first ten seconds.
             return configuration::write(folder, machine, running);
         }
@@ -343,7 +344,7 @@ async fn replace_gateways(control: &Control) -> Result<(), Error> {
     let gateways = control.run("sofia status gateway").await?;
     for line in gateways.lines().filter(|line| line.split_whitespace().any(|it| it == "REGED")) {
         let name = line.split_whitespace().next().unwrap_or_default();
-        control.profile(Profile::Trunks, &format!("register {name}")).await?;
+        control.profile(Profile::Trunks, inert!("register {}", name)).await?;
     }
     Ok(())
 }

@@ -127,7 +127,8 @@ async fn ask_local(keeper: &Keeper<'_>, form: &[u8]) -> Option<Vec<u8>> {
     None
 }
 
-/// The module expands variables, backslashes and quotes before it parses the XML.
+/// The module expands variables, backslashes and quotes before it parses the XML. Nodes before
+/// 0.3.1 leave those in their answers.
 fn escape(xml: &str) -> String {
     xml.replace('$', "&#36;").replace('\\', "&#92;").replace('\'', "&#39;")
 }

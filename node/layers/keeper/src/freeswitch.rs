@@ -11,6 +11,8 @@ use fipple_control::switch::connection::{Connection, EventSink, Traffic};
 use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::scripts::{self, Reply, Script};
 use fipple_control::switch::{Fallback, SwitchConfig, script_errors};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_services::managed::folder::{Folder, Machine};
 use fipple_services::managed::report::{Listener, Profile};
 use tokio::time::timeout;
@@ -129,13 +131,13 @@ impl Control {
     }
 
     /// The answer to a short command; none if the switch gives none.
-    pub(super) async fn api(&self, command: &str) -> Option<String> {
+    pub(super) async fn api(&self, command: impl Into<Inert>) -> Option<String> {
         self.0.api(command).await.ok()
     }
 
     /// A global variable; empty if it is not set.
     pub(super) async fn variable(&self, name: &str) -> Option<String> {
-        let value = self.api(&format!("global_getvar {name}")).await?;
+        let value = self.api(inert!("global_getvar {}", name)).await?;
         Some(if value.starts_with("-ERR") { "" } else { value.trim() }.to_owned())
     }
 
@@ -160,7 +162,7 @@ impl Control {
         let mut running = Vec::new();
         for listener in listeners {
             // Unlike `sofia status`, this neither lists gateways nor counts registrations.
-            let command = format!("sofia profile {} gwlist down", listener.profile.name());
+            let command = inert!("sofia profile {} gwlist down", listener.profile.name());
             let answer = self.0.api(&command).await.ok()?;
             if !answer.starts_with("Invalid Profile") && !answer.contains("Command not found") {
                 running.push(*listener);
@@ -171,7 +173,7 @@ impl Control {
 
     /// How many phones have registered at the main address.
     pub(super) async fn phones(&self) -> Option<u32> {
-        let answer = self.api(&Script::STATE.verb("phones").line()).await?;
+        let answer = self.api(Script::STATE.verb("phones").line()).await?;
         Reply(&answer).text()?.trim().parse().ok()
     }
 
@@ -182,12 +184,16 @@ impl Control {
         status.lines().find(is_own).is_some_and(|line| line.contains("RUNNING (0)"))
     }
 
-    pub(super) async fn run(&self, command: &str) -> Result<String, Error> {
-        Ok(self.0.background(command, JOB_TIMEOUT).await?)
+    pub(super) async fn run(&self, command: impl Into<Inert>) -> Result<String, Error> {
+        Ok(self.0.background(&command.into(), JOB_TIMEOUT).await?)
     }
 
-    pub(super) async fn profile(&self, profile: Profile, command: &str) -> Result<(), Error> {
-        self.run(&format!("sofia profile {} {command}", profile.name())).await.map(drop)
+    pub(super) async fn profile(
+        &self,
+        profile: Profile,
+        command: impl Into<Inert>,
+    ) -> Result<(), Error> {
+        self.run(inert!("sofia profile {} {}", profile.name(), command.into())).await.map(drop)
     }
 
     /// # Errors
@@ -225,7 +231,7 @@ impl Control {
              if not ok then stream:write(problem..'; ') end end stream:write('+OK')",
             folder.path().display()
         );
-        let answer = self.run(&scripts::Command::inline(&lua).line()).await?;
+        let answer = self.run(scripts::Command::inline(&Inert::trusted(lua)).line()).await?;
         if !Reply(&answer).is_ok() {
             tracing::warn!("cannot compile all scripts: {}", answer.trim_end_matches("; +OK"));
         }

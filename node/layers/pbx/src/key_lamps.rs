@@ -14,6 +14,7 @@ use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_model::FeatureKey;
 use fipple_protocol::esl::Event;
+use fipple_protocol::inert;
 use fipple_store::documents::{Documents, database_of};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -106,7 +107,7 @@ impl KeyLamps {
     async fn follow(&self, switch: &str, api: &SwitchApi, end: Instant) -> Result<(), Error> {
         let (mut changed, mut woken) = (self.documents.changed(), self.woken.subscribe());
         let (mut count, _) = self.documents.changed_since(None);
-        let command = Script::LAMPS.verb("keys").arg(FeatureKey::WORDS.join(" "));
+        let command = Script::LAMPS.verb("keys").args(FeatureKey::WORDS);
         let listed = api.send(command.line()).await?;
         let mut new =
             Vec::from_iter(Reply(&listed).lines().into_iter().flatten().map(String::from));
@@ -165,14 +166,14 @@ impl KeyLamps {
                 None => _ = unknown.insert(address.clone()),
             }
             if shown.replace(lamp) != Some(lamp) {
-                words.push(format!("{} {address}", dialog_state(lamp)));
+                words.push(inert!("{} {}", dialog_state(lamp), address));
             }
         }
         // So an account has no more keys than its documents allow.
         watched.shown.retain(|address, _| !unknown.contains(address));
         watched.due = spans.into_iter().min().map(|span| Instant::now() + span);
         for batch in words.chunks(BATCH_LAMPS) {
-            api.send(Script::LAMPS.verb("light").arg(batch.join(" ")).line()).await?;
+            api.send(Script::LAMPS.verb("light").args(batch).line()).await?;
         }
         Ok(())
     }

@@ -18,6 +18,7 @@ use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_model::{Account, Document, Folder, Mailbox, Message};
 use fipple_pbx::directory::{Directory, Subscriber, device_of_registration};
 use fipple_protocol::esl::{Event, names};
+use fipple_protocol::inert;
 use fipple_store::documents::{
     ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, TYPE_INDEX, database_of,
 };
@@ -310,7 +311,7 @@ impl Lamps {
         if !news.counts.is_empty() {
             let mut command = Script::LAMPS.command();
             for (name, (new, saved)) in &news.counts {
-                command = command.arg(format_args!("{new}/{saved} {name}"));
+                command = command.arg(inert!("{}/{} {}", new, saved, name));
             }
             let answer = api.send(command.line()).await?;
             if !Reply(&answer).is_ok() {
@@ -323,7 +324,7 @@ impl Lamps {
             }
         }
         if !news.lookups.is_empty() {
-            let command = Script::LAMPS.verb("subscriptions").arg(news.lookups.join(" "));
+            let command = Script::LAMPS.verb("subscriptions").args(&news.lookups);
             let answer = api.send(command.line()).await?;
             // An older script answers with its usage.
             let lines = Reply(&answer).lines().into_iter().flatten();

@@ -8,6 +8,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// Where `fipple_stream.lua` looks.
@@ -53,18 +55,19 @@ impl SwitchService for SoundNodes {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let Some(cluster) = self.0.get() else { return std::future::pending().await };
         // An empty list is only written over another one. Most clusters never have a stream.
-        let (mut members, mut told, mut due) = (cluster.members(), ";".to_owned(), Instant::now());
+        let (mut members, mut told, mut due) =
+            (cluster.members(), Inert::from(";"), Instant::now());
         loop {
-            let mut list = String::new();
+            let mut list = Inert::default();
             for (addresses, end) in
                 carriers_of(&members.borrow_and_update(), switch).iter().zip([";", ""])
             {
-                list.extend(addresses.iter().map(|address| format!("{address},")));
-                list.push_str(end);
+                let nodes = Inert::join(addresses.iter().map(|address| inert!("{},", address)), "");
+                list = inert!("{}{}{}", list, nodes, Inert::from(end));
             }
             if Instant::now() >= due || list != told {
                 let is_news = list != ";" || list != told;
-                if is_news && api.run(&format!("hash insert/{PLACE}/{list}")).await.is_err() {
+                if is_news && api.run(inert!("hash insert/{}/{}", PLACE, list)).await.is_err() {
                     sleep(RETRY_PAUSE).await;
                     continue;
                 }

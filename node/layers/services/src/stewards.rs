@@ -13,6 +13,7 @@ use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::calls::Calls;
 use fipple_control::switch::service::SwitchService;
 use fipple_pbx::catalog::Catalog;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::esl::{Event, names};
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
@@ -160,14 +161,14 @@ impl Stewards {
     pub(crate) async fn run(
         &self,
         switch: &str,
-        command: String,
+        command: Inert,
         patience: Duration,
     ) -> Result<String, String> {
         if !self.is_reachable(switch) {
             return Err(format!("no node is attached to switch {switch}"));
         }
         let (calls, name) = (self.calls.clone(), switch.to_owned());
-        let ask = async move { calls.switch_api(&name, &command).await };
+        let ask = async move { calls.ask_switch(&name, command).await };
         match timeout(patience, self.calls.on_control_thread(ask)).await {
             Ok(answer) => answer.map_err(|refusal| refusal.to_string()),
             Err(_) => Err(format!("switch {switch} did not answer in time")),

@@ -312,7 +312,7 @@ async fn switches(client: &Client) -> Result<Switches, Error> {
         let mut gateways =
             running(&ask(GATEWAYS.to_owned()).await?, &ask(FAILURES.to_owned()).await?);
         for (command, gateway) in reason_commands(&mut gateways) {
-            gateway.explain(&ask(command).await?);
+            gateway.explain(&ask(command.into()).await?);
         }
         switches.insert(name.to_owned(), gateways);
     }

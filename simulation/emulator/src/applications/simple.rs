@@ -34,6 +34,10 @@ impl Switch {
                 match argument.split_once('=') {
                     Some(("caller_id_name", name)) => profile.caller_id_name = name.into(),
                     Some(("caller_id_number", number)) => profile.caller_id_number = number.into(),
+                    Some(("destination_number", number)) => {
+                        profile.destination_number = number.into();
+                    }
+                    Some(("rdnis", number)) => profile.rdnis = number.into(),
                     _ => {}
                 }
             }),

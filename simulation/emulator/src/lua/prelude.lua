@@ -97,11 +97,18 @@ local freeswitch_ = {
     return setmetatable({ name = name, subclass = subclass or "", count = 0 }, event_of)
   end,
   EventConsumer = function() return consumer end,
-  -- No phone subscribes to anything at the emulated switch.
+  -- It has only registrations: no phone subscribes to anything at the emulated switch.
   Dbh = function()
     return {
       connected = function() return true end,
-      query = function() return true end,
+      query = function(_, sql, visit)
+        local phone = sql:match("network_port from sip_registrations where sip_user ='(.*)'$")
+        local contacts = phone and api:execute("sofia_contact", "*/" .. phone) or ""
+        for uri, ip, port in contacts:gmatch("(sip:[^,]*@([^,]+):(%d+))") do
+          visit({ contact = '"" <' .. uri .. ">", network_ip = ip, network_port = port })
+        end
+        return true
+      end,
       release = function() return true end,
     }
   end,

@@ -14,6 +14,8 @@ use fipple_model::{Fields, view};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::history::History;
 use fipple_pbx::records::Record;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use futures_util::future::try_join_all;
 use serde::Serialize;
@@ -66,10 +68,10 @@ pub(crate) struct Switch<'a> {
 
 #[async_trait]
 impl Link for Switch<'_> {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         let name = self.name.clone();
         self.state
-            .ask_calls(|calls: Calls| async move { calls.switch_api(&name, &line).await })
+            .ask_calls(|calls: Calls| async move { calls.ask_switch(&name, line).await })
             .await
     }
 }
@@ -78,7 +80,7 @@ impl Switch<'_> {
     /// A channel's headers and variables; none if the switch does not have it.
     pub(crate) async fn dump(&self, uuid: &str) -> Result<Option<Fields>, Refusal> {
         word("call", uuid)?;
-        let dump = patiently(|| self.api(format!("uuid_dump {uuid} json"))).await?;
+        let dump = patiently(|| self.api(inert!("uuid_dump {} json", uuid))).await?;
         Ok(serde_json::from_str(&dump).ok())
     }
 }

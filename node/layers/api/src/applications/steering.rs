@@ -9,6 +9,8 @@ use fipple_control::switch::scripts::Link;
 use fipple_pbx::accounts::Caller;
 use fipple_pbx::emergency_numbers::may_be_emergency;
 use fipple_pbx::routing::Staged;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, IdempotencyKey};
 
 use super::state::{CallState, Channel, Switch};
@@ -45,7 +47,7 @@ pub(crate) async fn pass_on_limits(
 ) -> Result<(), Failure> {
     if caller.is_limited() {
         let switch = Switch { state, name: switch.to_owned() };
-        switch.api(format!("uuid_setvar {uuid} {LIMITED} true")).await?;
+        switch.api(inert!("uuid_setvar {} {} true", uuid, LIMITED)).await?;
     }
     Ok(())
 }
@@ -93,8 +95,10 @@ pub(super) async fn redirect(
     staged.store(&switch).await?;
     staged.tie_to_call(&switch).await?;
     let (uuid, name) = (call.id.clone(), Staged::VARIABLE);
-    let forgotten = fipple_callflow::application::unreported(&uuid).join("=;");
-    switch.api(format!("uuid_setvar_multi {uuid} {forgotten}=;{name}={}", staged.place())).await?;
+    let forgotten = Inert::join(fipple_callflow::application::unreported(&uuid), "=;");
+    switch
+        .api(inert!("uuid_setvar_multi {} {}=;{}={}", uuid, forgotten, name, staged.place()))
+        .await?;
     // Lists show the extension, and the dialplan looks at it before it reads the variable.
     let is_plain = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
     let is_harmless = is_plain && !number.is_empty() && !may_be_emergency(&number, &country);
@@ -105,7 +109,7 @@ pub(super) async fn redirect(
     let moved = state.ask_calls(run).await;
     if !moved.as_ref().is_ok_and(|it| !it.repeated) {
         // Otherwise the next transfer would run the steps.
-        switch.api(format!("uuid_setvar {} {name}", call.id)).await?;
+        switch.api(inert!("uuid_setvar {} {}", call.id, name)).await?;
     }
     Ok(moved.map(drop)?)
 }

@@ -8,6 +8,8 @@ use fipple_control::calls::Calls;
 use fipple_model::Scope;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection};
+use fipple_protocol::inert;
+use fipple_protocol::inert::plain_name;
 use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -109,7 +111,7 @@ struct Flags {
 struct Participant<'a> {
     /// The UUID of the participant's channel.
     participant_id: &'a str,
-    caller_id_name: &'a str,
+    caller_id_name: String,
     caller_id_number: &'a str,
     is_moderator: bool,
     hear: bool,
@@ -122,7 +124,7 @@ impl Member {
     fn shown(&self) -> Participant<'_> {
         Participant {
             participant_id: &self.uuid,
-            caller_id_name: &self.caller_id_name,
+            caller_id_name: plain_name(&self.caller_id_name),
             caller_id_number: &self.caller_id_number,
             is_moderator: self.flags.is_moderator,
             hear: self.flags.can_hear,
@@ -171,7 +173,7 @@ async fn room(request: &AccountRequest) -> Result<String, Failure> {
 async fn people(request: &AccountRequest, room: &str) -> Result<Vec<(String, Member)>, Failure> {
     let mut people = Vec::new();
     for (switch, answer) in
-        ask_attached(&request.state, &format!("conference {room} json_list")).await?
+        ask_attached(&request.state, inert!("conference {} json_list", room)).await?
     {
         // Instead of a list, a switch without the room sends an error.
         let rooms: Vec<Room> = serde_json::from_str(&answer).unwrap_or_default();
@@ -221,7 +223,7 @@ async fn control_participants(request: AccountRequest) -> Result<Response, Failu
     let run = |calls: Calls| async move {
         try_join_all(people.iter().map(async |(switch, member)| {
             // If somebody has just left, the switch says so, and all is well.
-            calls.switch_api(switch, &format!("conference {room} {word} {}", member.id)).await
+            calls.ask_switch(switch, inert!("conference {} {} {}", room, word, member.id)).await
         }))
         .await
     };
@@ -236,7 +238,7 @@ async fn control_room(request: AccountRequest) -> Result<Response, Failure> {
         RoomAction::Lock => "lock",
         RoomAction::Unlock => "unlock",
     };
-    let command = format!("conference {} {word}", room(&request).await?);
+    let command = inert!("conference {} {}", room(&request).await?, word);
     let answers = ask_attached(&request.state, &command).await?;
     if !answers.iter().any(|(_, answer)| answer.starts_with("+OK")) {
         let message = "The conference is empty. You can lock it while someone is in it.";

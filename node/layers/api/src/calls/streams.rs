@@ -6,6 +6,8 @@ use fipple_control::calls::{Calls, Commanded};
 use fipple_control::switch::commands::{invalid, judge, word};
 use fipple_control::switch::scripts::{Command, Feature, Features};
 use fipple_pbx::stream_ticket::seal;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
 use fipple_services::sound_nodes::carriers_of;
 use serde_json::{Map, Value};
@@ -61,15 +63,15 @@ pub(crate) async fn start(
         Afterwards::Waits => "talk",
         Afterwards::Ends => "last",
     };
-    let argument = format!("{STREAM_SCRIPT} {verb} {ticket}");
+    let argument = inert!("{} {} {}", STREAM_SCRIPT, verb, ticket).into();
     let command = ChannelCommand::Execute { application: "lua".to_owned(), argument };
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, key.as_ref()).await };
     Ok(state.ask_calls(run).await?)
 }
 
-async fn ask(state: &ApiState, switch: &str, command: String) -> Result<String, Refusal> {
+async fn ask(state: &ApiState, switch: &str, command: Inert) -> Result<String, Refusal> {
     let switch = switch.to_owned();
-    state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await }).await
+    state.ask_calls(|calls| async move { calls.ask_switch(&switch, command).await }).await
 }
 
 /// Refuses a stream that could not begin, before the call leaves what it does.
@@ -78,7 +80,7 @@ async fn check_switch(state: &ApiState, switch: &str) -> Result<(), Failure> {
     if carriers_of(&state.cluster.members().borrow(), switch).iter().all(Vec::is_empty) {
         return refused("No node carries sound. Set `streams` in fipple.toml.".to_owned());
     }
-    let features = Features(ask(state, switch, Features::QUESTION.to_owned()).await?);
+    let features = Features(ask(state, switch, Features::QUESTION.into()).await?);
     if !features.has(Feature::STREAM) {
         return refused(format!("{switch} has older scripts. Run `fipple switch install` there."));
     }

@@ -6,6 +6,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
+use fipple_protocol::inert;
 use serde_json::json;
 
 use super::calls::calls_up;
@@ -57,7 +58,7 @@ async fn presence(request: AccountRequest) -> Result<Response, Failure> {
     if !calls.is_empty() {
         let place = Place::of_account(request.account());
         let account = request.state.accounts.stored(&Rights::All, place).await?;
-        let command = format!("valet_info park@{}", Account::new("", &account).realm());
+        let command = inert!("valet_info park@{}", Account::new("", &account).realm());
         let answers = ask_attached(&request.state, &command).await?;
         for (slot, uuid) in answers.iter().flat_map(|(_, answer)| places_in(answer)) {
             let leg = calls.iter().flat_map(|call| &call.legs).find(|leg| leg.id == uuid);

@@ -8,6 +8,8 @@ use fipple_base::message;
 use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Account, Device, Document, Queue, Supervision, Supervisor};
 use fipple_pbx::accounts::{Caller, Place, Problems, Rejection, Rights};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -145,12 +147,13 @@ async fn refuse_emergency(request: &AccountRequest, call: &Conversation) -> Resu
 
 /// The switch of the agent's phone, and the two legs of its bridge there. A leg between switches
 /// would outlast a transfer, and the supervisor would hear the next conversation begin.
-async fn at_the_phone(request: &AccountRequest, call: &Conversation) -> Option<(String, String)> {
+async fn at_the_phone(request: &AccountRequest, call: &Conversation) -> Option<(String, Inert)> {
     let Some(link) = &call.agent_link else {
-        let bridge = format!("{} {}", call.agent_leg, call.caller.call_id);
+        let bridge = inert!("{} {}", call.agent_leg, call.caller.call_id);
         return Some((call.caller.switch.clone(), bridge));
     };
-    let told = ask_able(request, &Script::EAVESDROP.verb("behind").arg(link).line()).await;
+    let told = ask_able(request, Script::EAVESDROP.verb("behind").arg(link).line()).await;
     let mut others = told.keys().filter(|switch| **switch != call.caller.switch);
-    others.find_map(|switch| Some((switch.clone(), lines(&told, switch).first()?.join(" "))))
+    others
+        .find_map(|switch| Some((switch.clone(), Inert::join(lines(&told, switch).first()?, " "))))
 }

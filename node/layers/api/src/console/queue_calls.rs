@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use fipple_base::hex::from_hex;
 use fipple_callflow::queue_name;
 use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
+use fipple_protocol::Inert;
+use fipple_protocol::inert::plain_name;
 use fipple_protocol::peer::ChannelInfo;
 use jiff::civil::DateTime;
 use serde::Serialize;
@@ -33,7 +35,7 @@ impl Caller {
     /// From `<uuid> <seconds> <name in hex>:<number in hex>`.
     fn read(switch: &str, words: &[&str]) -> Option<Self> {
         let [call_id, seconds, id, ..] = words else { return None };
-        let text = |hex: &str| Some(String::from_utf8_lossy(&from_hex(hex)?).into_owned());
+        let text = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
         let (name, number) = id.split_once(':')?;
         let (name, number, seconds) = (text(name)?, text(number)?, seconds.parse().ok()?);
         Some(Self { call_id: (*call_id).into(), name, number, seconds, switch: switch.into() })
@@ -117,7 +119,7 @@ fn seconds_between(since: &str, now: &str) -> Option<u64> {
 /// Those of the switches that answer, and whose scripts can tell.
 pub(super) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<Conversation> {
     let Some(name) = queue_name(request.account(), queue) else { return Vec::new() };
-    let told = ask_able(request, &Script::EAVESDROP.verb("calls").arg(name).line()).await;
+    let told = ask_able(request, Script::EAVESDROP.verb("calls").arg(name).line()).await;
     let link = |word: &str| (word != "-").then(|| word.to_owned());
     let mut all = Vec::new();
     for switch in told.keys() {
@@ -136,7 +138,7 @@ pub(super) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<
 }
 
 /// Asks the account's switches that have `fipple_eavesdrop.lua`. The others would log an error.
-pub(super) async fn ask_able(request: &AccountRequest, command: &str) -> Answers {
+pub(super) async fn ask_able(request: &AccountRequest, command: Inert) -> Answers {
     let state = &request.state;
     let serves = |switch: &str| state.catalog.may_serve(switch, request.account());
     let all = ask_some(state, Features::QUESTION, serves).await;

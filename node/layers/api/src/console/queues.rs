@@ -118,7 +118,7 @@ async fn activities(
     let switch = staff.lists.first()?.0.clone();
     let command = Script::QUEUE.verb("agents").arg(request.account()).line();
     let ask = |calls: fipple_control::calls::Calls| async move {
-        calls.switch_api(&switch, &command).await.ok()
+        calls.ask_switch(&switch, command).await.ok()
     };
     let answer = request.state.ask_calls(ask).await?;
     let lines = Reply(&answer).body()?.lines().filter_map(|line| line.split_once(' '));

@@ -6,6 +6,7 @@ use fipple_callflow::queue_name;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Fields, Queue};
 use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
+use fipple_protocol::inert::plain_name;
 use serde_json::{Value, json};
 
 use crate::accounts::request::AccountRequest;
@@ -29,7 +30,7 @@ fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<Value
     let [_leg, on_switch, call, caller] = words[..] else { return None };
     let (id, queue) =
         queues.iter().find(|(id, _)| queue_name(account, id).as_deref() == Some(on_switch))?;
-    let text = |hex: &str| Some(String::from_utf8_lossy(&from_hex(hex)?).into_owned());
+    let text = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
     let (name, number) = caller.split_once(':')?;
     let (name, number, queue) = (text(name)?, text(number)?, Queue(queue));
     let mut shown = json!({

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_callflow::queue_name;
 use fipple_model::{AgentLogin, AgentStatus, Device, Queue, User};
+use fipple_protocol::inert;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
@@ -21,7 +22,7 @@ pub(crate) struct Staff<'a> {
 impl<'a> Staff<'a> {
     pub(crate) async fn ask(request: &AccountRequest, queue: &'a str) -> Result<Self, Failure> {
         let mut lists = match queue_name(request.account(), queue) {
-            Some(name) => ask_attached(&request.state, &format!("fifo list {name}")).await?,
+            Some(name) => ask_attached(&request.state, inert!("fifo list {}", name)).await?,
             None => Vec::new(),
         };
         let preference = request.state.catalog.preference(request.account());

@@ -8,6 +8,8 @@ use fipple_model::{Fields, view};
 use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
 use crate::applications::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
@@ -83,7 +85,7 @@ pub(crate) async fn control_channel(
         "pause_recording" => return control_recording(state, account, uuid, true).await,
         "resume_recording" => return control_recording(state, account, uuid, false).await,
         "transfer" => ChannelCommand::Transfer {
-            extension: settings.target().to_owned(),
+            extension: Inert::token(settings.target()).into(),
             dialplan: None,
             context: Some(PHONE_CONTEXT.to_owned()),
         },
@@ -129,8 +131,8 @@ async fn prepare_transfer(
         return authorize_transfer(state, own, &leg.switch).await.map_err(|_| refusal);
     }
     word("uuid", &leg.uuid).and(word("device", &device))?;
-    let command = format!("uuid_setvar {} {TRANSFEROR_VARIABLE} {device}", leg.uuid);
-    let run = |calls: Calls| async move { calls.switch_api(&leg.switch, &command).await };
+    let command = inert!("uuid_setvar {} {} {}", leg.uuid, TRANSFEROR_VARIABLE, device);
+    let run = |calls: Calls| async move { calls.ask_switch(&leg.switch, command).await };
     state.ask_calls(run).await?;
     Ok(())
 }
@@ -151,7 +153,7 @@ async fn control_recording(
         let ChannelInfo { uuid, switch, .. } = channel(state, account, &leg).await?;
         word("uuid", &uuid)?;
         let command = command.clone().arg(uuid).line();
-        let run = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+        let run = |calls: Calls| async move { calls.ask_switch(&switch, command).await };
         // The answer names a leg on another switch if that one records the call.
         match Reply(&state.ask_calls(run).await?).text() {
             Some("") => return Ok(()),

@@ -7,6 +7,7 @@ use fipple_control::calls::Calls;
 use fipple_model::{Account, Device};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::routing::Trial;
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
 use fipple_store::documents::BROWSER_DEVICE;
 use serde_json::{Map, Value, json};
@@ -154,7 +155,7 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 async fn parked(request: AccountRequest) -> Result<Response, Failure> {
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
-    let command = format!("valet_info park@{}", Account::new("", &account).realm());
+    let command = inert!("valet_info park@{}", Account::new("", &account).realm());
     let answers = ask_attached(&request.state, &command).await?;
     let places = answers.iter().flat_map(|(_, answer)| places_in(answer));
     let mut slots = Map::new();
@@ -175,9 +176,9 @@ async fn parked(request: AccountRequest) -> Result<Response, Failure> {
 
 /// The device that has parked a caller: the one that has transferred him, or else his own.
 async fn parker(state: &ApiState, caller: &ChannelInfo) -> Option<String> {
-    let command = format!("uuid_getvar {} fipple_actor", caller.uuid);
+    let command = inert!("uuid_getvar {} fipple_actor", caller.uuid);
     let switch = caller.switch.clone();
-    let ask = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+    let ask = |calls: Calls| async move { calls.ask_switch(&switch, command).await };
     let actor = state.ask_calls(ask).await.unwrap_or_default();
     let is_device = !actor.is_empty() && !actor.starts_with(['-', '_']);
     is_device.then(|| actor.trim().to_owned()).or_else(|| caller.device.clone())

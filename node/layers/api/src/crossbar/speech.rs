@@ -32,7 +32,7 @@ pub(crate) async fn take_text(
 
 /// Without an engine on the node, each switch needs its own.
 async fn check_switches(state: &ApiState) -> Result<(), Failure> {
-    let switches_that_say = async |command: &str, words: &str| -> Vec<String> {
+    let switches_that_say = async |command: &'static str, words: &str| -> Vec<String> {
         let answers = ask_all(state, command).await.into_iter();
         let fits = |answer: &String| answer.trim() == words;
         answers.filter_map(|(switch, answer)| answer?.ok().filter(fits).map(|_| switch)).collect()

@@ -200,7 +200,7 @@ pub(crate) async fn check_idle(state: &ApiState, switch: &str) -> Result<(), Fai
     state.accounts.check_spare(switch, &state.catalog.now()).await?;
     let name = switch.to_owned();
     let has_calls = |calls: fipple_control::calls::Calls| async move {
-        let show = |what| calls.switch_api(&name, what);
+        let show = |what| calls.ask_switch(&name, what);
         let count = show("show channels count").await.unwrap_or_default();
         matches!(count.split_whitespace().next().map(str::parse::<u32>), Some(Ok(1..)))
             && !are_all_probes(&show("show channels as json").await.unwrap_or_default())

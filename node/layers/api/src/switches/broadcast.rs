@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fipple_control::calls::Calls;
+use fipple_protocol::Inert;
 use futures_util::future::join_all;
 
 use crate::http::outcome::Failure;
@@ -12,14 +13,14 @@ use crate::state::ApiState;
 pub(crate) type Answers = BTreeMap<String, Option<Result<String, Failure>>>;
 
 /// Runs a command on all switches at the same time; at an edge, on those of its zone.
-pub(crate) async fn ask_all(state: &ApiState, command: &str) -> Answers {
+pub(crate) async fn ask_all(state: &ApiState, command: impl Into<Inert>) -> Answers {
     ask_some(state, command, |_| true).await
 }
 
 /// The same for the switches whose names pass a test.
 pub(crate) async fn ask_some(
     state: &ApiState,
-    command: &str,
+    command: impl Into<Inert>,
     is_asked: impl Fn(&str) -> bool,
 ) -> Answers {
     let members = state.cluster.members().borrow().clone();
@@ -28,11 +29,11 @@ pub(crate) async fn ask_some(
     let own = all.iter().filter(|it| !it.is_foreign && is_asked(&it.switch.name));
     let switches: Vec<_> =
         own.map(|it| (it.switch.name.clone(), it.attached().is_some())).collect();
-    let command = command.to_owned();
+    let command = command.into();
     let run = |calls: Calls| async move {
         join_all(switches.into_iter().map(async |(switch, is_attached)| {
             let answer = match is_attached {
-                true => Some(calls.switch_api(&switch, &command).await.map_err(Failure::from)),
+                true => Some(calls.ask_switch(&switch, &command).await.map_err(Failure::from)),
                 false => None,
             };
             (switch, answer)
@@ -48,7 +49,7 @@ pub(crate) async fn ask_some(
 /// If one of them does not answer.
 pub(crate) async fn ask_attached(
     state: &ApiState,
-    command: &str,
+    command: impl Into<Inert>,
 ) -> Result<Vec<(String, String)>, Failure> {
     let answers = ask_all(state, command).await.into_iter();
     answers.filter_map(|(switch, answer)| Some(answer?.map(|answer| (switch, answer)))).collect()

@@ -8,6 +8,7 @@ use fipple_base::Error;
 use fipple_base::message::{Coded, Codes};
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::{Listed, Switches};
+use fipple_protocol::inert;
 use fipple_rest::operator::ManagedSwitch;
 use fipple_services::managed::LocalSwitch;
 use fipple_services::managed::document::{self, Place};
@@ -200,7 +201,7 @@ async fn gateway(
 
 /// None if the switch cannot be asked.
 async fn has_gateway(state: &ApiState, switch: &str, gateway: &str) -> Option<bool> {
-    let (switch, command) = (switch.to_owned(), format!("sofia status gateway {gateway}"));
-    let answer = state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
+    let (switch, command) = (switch.to_owned(), inert!("sofia status gateway {}", gateway));
+    let answer = state.ask_calls(|calls| async move { calls.ask_switch(&switch, command).await });
     Some(!answer.await.ok()?.starts_with("Invalid Gateway"))
 }

@@ -7,6 +7,8 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_pbx::catalog::Listed;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_services::reachability::Finding;
 use tokio::time::{sleep, timeout};
 
@@ -47,14 +49,14 @@ pub(super) async fn to_standby(state: &ApiState, name: &str, force: bool) -> Res
         return Err(refused("standby_blocked", message).for_commands(&hinted));
     }
     let is_tested = finding.is_some_and(|it| it.obstacle().is_none());
-    let run = async |command: String| {
+    let run = async |command: Inert| {
         let name = name.to_owned();
-        state.ask_calls(|calls| async move { calls.switch_api(&name, &command).await }).await
+        state.ask_calls(|calls| async move { calls.ask_switch(&name, command).await }).await
     };
-    run(format!("global_setvar {MOVE}=true")).await?;
+    run(inert!("global_setvar {}=true", MOVE)).await?;
     let moved = async {
         while state.catalog.now().get(name).and_then(Listed::home) != Some(standby) {
-            if run(format!("global_getvar {MOVE}")).await.is_ok_and(|it| it.trim() == MOVE_REFUSED)
+            if run(inert!("global_getvar {}", MOVE)).await.is_ok_and(|it| it.trim() == MOVE_REFUSED)
             {
                 let message =
                     message!("Switch {0} has an emergency call. Try again afterward.", name);
@@ -70,6 +72,6 @@ pub(super) async fn to_standby(state: &ApiState, name: &str, force: bool) -> Res
     if let Ok(outcome) = timeout(MOVE_TIMEOUT, moved).await {
         return outcome;
     }
-    run(format!("global_setvar {MOVE}=")).await?;
+    run(inert!("global_setvar {}=", MOVE)).await?;
     Err(refused("not_moved", message!("Switch {0} has not moved. The notices say why.", name)))
 }

@@ -3,6 +3,7 @@
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{CALLFLOW_FORMAT, Flow, Origin, Place, parse_step_application};
 use fipple_protocol::esl::{Event, names};
+use fipple_protocol::inert::plain_name;
 use fipple_protocol::peer::{CallEventKind, ChannelInfo, Refusal};
 use tokio::time::Instant;
 
@@ -147,7 +148,7 @@ impl Channel {
             call: call_of(uuid, data),
             direction: text(names::CALL_DIRECTION),
             state: text(names::CHANNEL_CALL_STATE).to_ascii_lowercase(),
-            caller_id_name: text(names::CALLER_CALLER_ID_NAME),
+            caller_id_name: bounded(plain_name(&text(names::CALLER_CALLER_ID_NAME)).into()),
             caller_id_number: text(names::CALLER_CALLER_ID_NUMBER),
             destination_number: text(names::CALLER_DESTINATION_NUMBER),
             created_at_ms: microseconds(CREATED_TIME).unwrap_or_default() / 1000,
@@ -335,7 +336,7 @@ impl Channel {
         ] {
             let is_open = self.claim.is_none() && direction == "inbound";
             if let Some(value) = event.get(header).filter(|value| is_open && !value.is(own)) {
-                *own = bounded(value.text());
+                *own = bounded(plain_name(&value.text()).into());
             }
         }
     }

@@ -91,8 +91,7 @@ impl Inventory {
         leases: &Leases,
     ) -> Result<bool, Refusal> {
         let (gate, separator) = (&self.gate, &self.separator);
-        let line =
-            Script::FENCE.verb("takeover").arg(gate).arg(separator).arg(HEADERS.join(" ")).line();
+        let line = Script::FENCE.verb("takeover").arg(gate).arg(separator).args(HEADERS).line();
         let deadline = job_timeout(SWITCH_JOB_TIMEOUT_MS);
         let mut script = Box::pin(attachment.connection().background(&line, deadline));
         let mut events = self.events.subscribe();

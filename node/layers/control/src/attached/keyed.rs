@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use fipple_protocol::inert;
 use fipple_protocol::peer::{
     ChannelCommand, OriginateCommand, Refusal, fingerprint, is_keyed, unkeyed_id,
 };
@@ -159,7 +160,7 @@ pub(crate) async fn originate(
     let channel = channel?;
     if rings_one_phone(&originate.endpoint) && channel != uuid {
         // The uuid is taken: another request won the race, and this call is a duplicate.
-        attachment.api(&format!("uuid_kill {channel}")).await?;
+        attachment.api(&inert!("uuid_kill {}", channel)).await?;
         return Err(Refusal::Repeated { id, started: None });
     }
     // If there was no reply, ask the switch whether the call exists.

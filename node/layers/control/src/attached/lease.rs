@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_cluster::{MemberState, Members};
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -134,7 +135,7 @@ impl Leases {
         }
     }
 
-    async fn run(&self, line: &str) -> Result<String, Loss> {
+    async fn run(&self, line: &Inert) -> Result<String, Loss> {
         let kept = self.connection.locked().take();
         let connection = match kept {
             Some(connection) => connection,
@@ -166,7 +167,7 @@ fn living(members: &Members, local: NodeId, owners: BTreeSet<NodeId>) -> BTreeSe
     up.map(|member| member.id).chain(unknown).chain([local]).collect()
 }
 
-fn renewal(fallback: &Fallback, seconds: u64, nodes: &[NodeId]) -> String {
+fn renewal(fallback: &Fallback, seconds: u64, nodes: &[NodeId]) -> Inert {
     let Fallback { extension, dialplan, context, .. } = fallback;
     let command =
         Script::WATCHDOG.verb("renew").arg(seconds).arg(extension).arg(dialplan).arg(context);

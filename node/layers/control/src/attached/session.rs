@@ -14,6 +14,7 @@ use fipple_protocol::esl::{Command, Event};
 use fipple_protocol::gate::{
     Cluster, Effect, Gate, GateKey, GateMessage, Holder, Input, Intent, Reply, Tenure, Why,
 };
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -121,7 +122,7 @@ pub(super) async fn open(supervisor: &Supervisor) -> Result<Opened, Loss> {
 /// a pair's standby.
 async fn wait_for_keeper(connection: &Connection) -> Result<(), Loss> {
     let is_set = async |name: &str| {
-        let asked = connection.send_for_gate(Command::Api(&format!("global_getvar {name}")))?;
+        let asked = connection.send_for_gate(Command::Api(&inert!("global_getvar {}", name)))?;
         Ok::<_, Loss>(asked.reply().await?.trim() == "true")
     };
     let deadline = Instant::now() + RESTORE_TIMEOUT;

@@ -9,9 +9,11 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_cluster::SwitchLink;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, Place};
 use fipple_protocol::esl::names;
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
 use serde_json::{Map, Value};
 
@@ -97,7 +99,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn put(&self, name: &str, text: &str) -> Result<(), Refusal> {
-        self.api(format!("hash insert/{}/{name}/{text}", Self::CALLFLOWS)).await.map(drop)
+        self.api(inert!("hash insert/{}/{}/{}", Self::CALLFLOWS, name, text)).await.map(drop)
     }
 
     /// Stores a text that is needed until this call ends.
@@ -105,7 +107,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn put_for_call(&self, name: &str, text: &str) -> Result<(), Refusal> {
-        self.api(format!("hash insert/{}/{name}/{}", Self::CALLS, self.call)).await?;
+        self.api(inert!("hash insert/{}/{}/{}", Self::CALLS, name, self.call)).await?;
         self.put(name, text).await
     }
 
@@ -114,7 +116,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn note_start(&self, name: &str, seconds: u64) -> Result<(), Refusal> {
-        self.api(format!("hash insert/{}/{name}/{seconds}", Self::STARTS)).await.map(drop)
+        self.api(inert!("hash insert/{}/{}/{}", Self::STARTS, name, seconds)).await.map(drop)
     }
 
     /// The text with this name; none if the switch has none.
@@ -122,7 +124,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn get(&self, name: &str) -> Result<Option<String>, Refusal> {
-        let text = self.api(format!("hash select/{}/{name}", Self::CALLFLOWS)).await?;
+        let text = self.api(inert!("hash select/{}/{}", Self::CALLFLOWS, name)).await?;
         Ok(Some(text.trim().to_owned()).filter(|text| !text.is_empty() && !text.starts_with('-')))
     }
 
@@ -140,7 +142,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn global(&self, name: &str) -> Result<String, Refusal> {
-        Ok(self.api(format!("global_getvar {name}")).await?.trim().to_owned())
+        Ok(self.api(inert!("global_getvar {}", name)).await?.trim().to_owned())
     }
 
     /// Whether the switch's scripts have a feature.
@@ -148,7 +150,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn has_feature(&self, wanted: Feature) -> Result<bool, Refusal> {
-        Ok(Features(self.api(Features::QUESTION.to_owned()).await?).has(wanted))
+        Ok(Features(self.api(Features::QUESTION.into()).await?).has(wanted))
     }
 
     /// Whether the switch has loaded a module.
@@ -156,7 +158,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn has_module(&self, name: &str) -> Result<bool, Refusal> {
-        Ok(self.api(format!("module_exists {name}")).await?.trim() == "true")
+        Ok(self.api(inert!("module_exists {}", name)).await?.trim() == "true")
     }
 
     /// Whether the switch has a file or folder.
@@ -164,7 +166,7 @@ impl SwitchStore<'_> {
     /// # Errors
     /// If the switch cannot be reached.
     pub async fn has_file(&self, path: &str) -> Result<bool, Refusal> {
-        Ok(self.api(format!("file_exists {path}")).await?.trim() == "true")
+        Ok(self.api(inert!("file_exists {}", Inert::value(path))).await?.trim() == "true")
     }
 
     /// The operator's fallback for this switch: an extension with its dialplan and context. The
@@ -174,7 +176,7 @@ impl SwitchStore<'_> {
     /// If the switch cannot be reached.
     pub async fn fallback(&self) -> Result<String, Refusal> {
         let node = self.owned.peers().local();
-        let task = self.api(format!("hash select/fipplewatchdog/{node}")).await?;
+        let task = self.api(inert!("hash select/fipplewatchdog/{}", node)).await?;
         Ok(fallback_of(&task))
     }
 
@@ -218,7 +220,7 @@ impl SwitchStore<'_> {
     }
 
     async fn dump(&self) -> Result<Map<String, Value>, Refusal> {
-        let dump = self.api(format!("uuid_dump {} json", self.call)).await?;
+        let dump = self.api(inert!("uuid_dump {} json", self.call)).await?;
         Ok(serde_json::from_str(&dump).unwrap_or_default())
     }
 }
@@ -233,11 +235,11 @@ fn variables_in(dump: &Map<String, Value>, prefix: &str) -> BTreeMap<String, Str
 
 #[async_trait]
 impl Link for SwitchStore<'_> {
-    async fn api(&self, command: String) -> Result<String, Refusal> {
+    async fn api(&self, command: Inert) -> Result<String, Refusal> {
         let gone = || Refusal::UnknownChannel { channel: self.call.to_owned() };
         let (switch, attached) = self.owned.way_to(self.call).ok_or_else(gone)?;
         let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
-        let request = Request::SwitchApi { switch, command };
+        let request = Request::SwitchApi { switch, command: command.into() };
         match self.owned.peers().request(attached, request, deadline).await {
             Response::Text(text) => Ok(text),
             Response::Refused(refusal) => Err(refusal),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_cluster::Handler;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::CallInput;
 use fipple_protocol::peer::{CallEvent, ChannelCommand, Refusal, Request, Response};
@@ -71,7 +72,8 @@ impl Calls {
             }
             Request::SwitchApi { switch, command } => {
                 let attachment = running.switch(&switch)?.attachment()?;
-                attachment.api(&command).await.map(Response::Text)
+                // A member has built it as inert text, or the operator has typed it.
+                attachment.api(&Inert::trusted(command)).await.map(Response::Text)
             }
             Request::CollectedDigits { switch, channel, id } => {
                 let switch = &running.switch(&switch)?;

@@ -9,8 +9,10 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{CallMachine, Flow, Place};
+use fipple_protocol::inert;
 use fipple_protocol::peer::{CallSnapshot, Request, Response};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
@@ -77,7 +79,7 @@ impl OwnedCalls {
         let call = snapshot.channel.uuid.clone();
         let lost = self.lost().calls.get(&call).cloned();
         let Some(known) = self.progress(&call).or(lost) else { return snapshot };
-        let named = format!("{call}:{}", snapshot.channel.epoch);
+        let named = inert!("{}:{}", call, snapshot.channel.epoch);
         let channel = &mut snapshot.channel;
         if known.is_parked && channel.flow.as_deref() != Some(Flow::PARK) {
             let command = Script::FENCE.verb("flow").arg(&named).arg(Flow::PARK).line();
@@ -86,7 +88,7 @@ impl OwnedCalls {
             }
         } else if known.done > channel.done {
             let (done, place) = (known.done, known.place);
-            let text = place.as_ref().map_or_else(|| "-".to_owned(), Place::to_string);
+            let text = place.as_ref().map_or_else(|| "-".into(), inert_place);
             let command = Script::FENCE.verb("progress").arg(&named).arg(done).arg(text).line();
             let fallback = progress_without_script(&call, channel.epoch, done, place.as_ref());
             if self.correct(attached, &channel.switch, command, Some(fallback)).await {
@@ -103,11 +105,11 @@ impl OwnedCalls {
         &self,
         attached: NodeId,
         switch: &str,
-        command: String,
-        fallback: Option<String>,
+        command: Inert,
+        fallback: Option<Inert>,
     ) -> bool {
-        let run = async |command: String| {
-            let request = Request::SwitchApi { switch: switch.to_owned(), command };
+        let run = async |command: Inert| {
+            let request = Request::SwitchApi { switch: switch.to_owned(), command: command.into() };
             let deadline = Duration::from_millis(STEP_REQUEST_TIMEOUT_MS);
             self.peers().request(attached, request, deadline).await
         };
@@ -132,12 +134,22 @@ impl OwnedCalls {
     }
 }
 
+/// Commas separate the parts of its outcome.
+fn inert_place(place: &Place) -> Inert {
+    Inert::join(place.to_string().split(','), ",")
+}
+
 /// What `progress` of `fipple_fence.lua` does, for the scripts of the first release. It cannot take
 /// the call's lock, but the switch compares the epoch just before it sets the variables.
-fn progress_without_script(call: &str, epoch: u64, done: u32, place: Option<&Place>) -> String {
-    let place = place.map(Place::to_string).unwrap_or_default();
-    format!(
-        "expand uuid:{call} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {epoch} ? \
-         {call} : stale)}} fipple_run=;fipple_place={place};fipple_done={done}"
+fn progress_without_script(call: &str, epoch: u64, done: u32, place: Option<&Place>) -> Inert {
+    let place = place.map(inert_place).unwrap_or_default();
+    inert!(
+        "expand uuid:{} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {} ? \
+         {} : stale)}} fipple_run=;fipple_place={};fipple_done={}",
+        call,
+        epoch,
+        call,
+        place,
+        done
     )
 }

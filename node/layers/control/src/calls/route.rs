@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_cluster::{Member, MemberState, Members, Role, SwitchLink, request_id};
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{
     ChannelCommand, ChannelInfo, IdempotencyKey, Refusal, Request, Response,
@@ -156,7 +157,19 @@ impl Calls {
         Err(Refusal::TimedOut { detail })
     }
 
-    /// Runs any API command of a switch; its whole result.
+    /// Runs one of fipple's own API commands on a switch; its whole result.
+    ///
+    /// # Errors
+    /// As [`Self::switch_api`].
+    pub async fn ask_switch(
+        &self,
+        switch: &str,
+        command: impl Into<Inert>,
+    ) -> Result<String, Refusal> {
+        self.switch_api(switch, &command.into()).await
+    }
+
+    /// Runs an operator's raw API command on a switch; its whole result. The API includes a shell.
     ///
     /// # Errors
     /// If it could not be run. An error in the switch's reply is not an error here.

@@ -5,8 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
+use fipple_protocol::Inert;
 use fipple_protocol::call::{Place, step_uuid};
 use fipple_protocol::esl::{Command, EventFormat, Execute};
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal};
 
 use super::SwitchConfig;
@@ -101,7 +103,7 @@ impl Attachment {
     async fn learn_applications(&self) -> Result<(), Refusal> {
         let deadline = self.connection.timeout();
         // `show application` would leave out those whose description is empty.
-        let list = self.connection.background("show interfaces as json", deadline).await?;
+        let list = self.connection.background(&"show interfaces as json".into(), deadline).await?;
         let applications: BTreeSet<_> = application_names(&list).collect();
         if applications.is_empty() {
             return Err(Refusal::SwitchRefused {
@@ -389,8 +391,14 @@ impl Attachment {
             return judge_run(call, 0, Some(epoch), &reply).map(|_| ());
         }
         // Set both, so that the dialplan can tell whether a flow was chosen if the call comes back.
-        let line =
-            format!("uuid_setvar_multi {call} {FLOW_VARIABLE}={flow};{LEFT_VARIABLE}={flow}");
+        let line = inert!(
+            "uuid_setvar_multi {} {}={};{}={}",
+            call,
+            FLOW_VARIABLE,
+            flow,
+            LEFT_VARIABLE,
+            flow
+        );
         let reply = self.connection.api(&line).await?;
         judge(call, &reply).map(|_| ())
     }
@@ -400,7 +408,7 @@ impl Attachment {
         word("call", call)?;
         let flow = judge(
             call,
-            &self.connection.api(&format!("uuid_getvar {call} {FLOW_VARIABLE}")).await?,
+            &self.connection.api(inert!("uuid_getvar {} {}", call, FLOW_VARIABLE)).await?,
         )?;
         Ok(if flow == UNDEFINED { String::new() } else { flow })
     }
@@ -414,14 +422,14 @@ impl Attachment {
             return judge_run(call, 0, Some(epoch), &reply).map(|_| ());
         }
         let reply =
-            self.connection.api(&format!("uuid_setvar {leg} {CALL_VARIABLE} {call}")).await?;
+            self.connection.api(inert!("uuid_setvar {} {} {}", leg, CALL_VARIABLE, call)).await?;
         judge(leg, &reply).map(|_| ())
     }
 
     /// Everything that the switch says of a channel; none if it knows no such channel.
     pub(crate) async fn dump(&self, channel: &str) -> Result<Option<ChannelDump>, Refusal> {
         word("channel", channel)?;
-        let reply = self.connection.api(&format!("uuid_dump {channel} json")).await?;
+        let reply = self.connection.api(inert!("uuid_dump {} json", channel)).await?;
         match judge(channel, &reply) {
             Ok(text) => Ok(ChannelDump::parse(&text)),
             Err(Refusal::UnknownChannel { .. }) => Ok(None),
@@ -434,8 +442,9 @@ impl Attachment {
         word("call", call)?;
         // Read the marker first: a step that ends meanwhile is then seen twice rather than missed.
         let questions = [RUN_VARIABLE, DONE_VARIABLE, EPOCH_VARIABLE];
-        let answers =
-            self.ask_all(questions.iter().map(|name| format!("uuid_getvar {call} {name}"))).await?;
+        let answers = self
+            .ask_all(questions.iter().map(|name| inert!("uuid_getvar {} {}", call, name)))
+            .await?;
         let mut values = Vec::with_capacity(answers.len());
         for answer in &answers {
             match judge(call, answer) {
@@ -453,7 +462,7 @@ impl Attachment {
     /// The call's position in its callflow, as read from its channel.
     pub(crate) async fn place(&self, call: &str) -> Result<Option<Place>, Refusal> {
         word("call", call)?;
-        let place = self.connection.api(&format!("uuid_getvar {call} {PLACE_VARIABLE}")).await?;
+        let place = self.connection.api(inert!("uuid_getvar {} {}", call, PLACE_VARIABLE)).await?;
         Ok(Place::read(&judge(call, &place)?))
     }
 
@@ -470,7 +479,7 @@ impl Attachment {
     }
 
     /// Runs any API command; its whole result, whatever it says.
-    pub(crate) async fn api(&self, command: &str) -> Result<String, Refusal> {
+    pub(crate) async fn api(&self, command: &Inert) -> Result<String, Refusal> {
         if let Some(answer) = self.features.answer_to(command) {
             return Ok(answer);
         }
@@ -489,14 +498,14 @@ impl Attachment {
     /// The uuids that `show channels` lists.
     pub(crate) async fn show_channels(&self) -> Result<BTreeSet<String>, Refusal> {
         let deadline = self.connection.timeout();
-        let list = self.connection.background("show channels as json", deadline).await?;
+        let list = self.connection.background(&"show channels as json".into(), deadline).await?;
         listed_uuids(&list)
     }
 
     /// Whether a channel exists at this very moment.
     pub(crate) async fn exists(&self, channel: &str) -> Result<bool, Refusal> {
         word("channel", channel)?;
-        Ok(self.connection.api(&format!("uuid_exists {channel}")).await?.trim() == "true")
+        Ok(self.connection.api(inert!("uuid_exists {}", channel)).await?.trim() == "true")
     }
 
     fn answers(&self) -> MutexGuard<'_, Answers> {

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Host;
 use fipple_protocol::esl::{Command, names};
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use serde::Serialize;
 use tokio::sync::Notify;
@@ -132,7 +133,7 @@ async fn ask(
     findings.push(hash(connection, config).await?);
     findings.push(fence(connection, config).await?);
     let context = &config.fallback.context;
-    let dialplan = connection.api(&format!("xml_locate dialplan context name {context}")).await?;
+    let dialplan = connection.api(inert!("xml_locate dialplan context name {}", context)).await?;
     findings.push(fallback(connection, config, &dialplan).await?);
     findings.extend(delay(connection, config, &dialplan).await?);
     let status = connection.api("status").await?;
@@ -289,7 +290,7 @@ async fn delay(
     const VARIABLE: &str = "default_password";
     let shipped = "1234";
     if !dialplan.contains(VARIABLE)
-        || connection.api(&format!("global_getvar {VARIABLE}")).await?.trim() != shipped
+        || connection.api(inert!("global_getvar {}", VARIABLE)).await?.trim() != shipped
     {
         return Ok(None);
     }
@@ -372,7 +373,7 @@ async fn directory(
     config: &SwitchConfig,
     variable: &str,
 ) -> Result<String, Refusal> {
-    let question = format!("global_getvar {variable}");
+    let question = inert!("global_getvar {}", variable);
     let told = connection.api(&question).await?;
     Ok(mend::path(told.trim())
         .unwrap_or_else(|| format!("\"$({})\"", mend::fs_cli(config, &question))))

@@ -1,7 +1,12 @@
 //! Translates channel commands into FreeSWITCH commands.
+//!
+//! Their files, dial strings and values are the operator's, and stay raw. A route of an account
+//! must make its own [`Inert`] first.
 
 use fipple_callflow::{STREAM_SCRIPT, is_cause};
+use fipple_protocol::Inert;
 use fipple_protocol::call::{Action, CollectDigits, RECORD_MAX_SECONDS};
+use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, DigitsWanted, Refusal};
 
 use super::fence::{Fence, InEpoch};
@@ -20,9 +25,9 @@ const DIGITS_VARIABLE: &str = "collected_digits";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SwitchCommand {
     /// A short API command.
-    Api(String),
+    Api(Inert),
     /// An API command that may take its time.
-    Job(String),
+    Job(Inert),
     /// A dialplan application in the channel's own thread, after those already queued. If it is
     /// `alone`, later ones wait for it to end.
     Execute { application: String, argument: String, alone: bool },
@@ -64,11 +69,11 @@ pub(crate) fn translate(
     command: &ChannelCommand,
     facts: &impl SwitchFacts,
 ) -> Result<SwitchCommand, Refusal> {
-    let api = |line: String| Ok(SwitchCommand::Api(line));
+    let api = |line: Inert| Ok(SwitchCommand::Api(line));
     word("channel", uuid)?;
     match command {
         // Unlike the application, this does not wait behind a playback.
-        ChannelCommand::Answer => api(format!("uuid_answer {uuid}")),
+        ChannelCommand::Answer => api(inert!("uuid_answer {}", uuid)),
         ChannelCommand::Hangup { cause } => {
             let cause = cause.as_deref().unwrap_or("NORMAL_CLEARING");
             // The switch replaces a cause that it does not know with NORMAL_CLEARING.
@@ -76,9 +81,9 @@ pub(crate) fn translate(
                 let detail = "must be a cause that FreeSWITCH knows, such as USER_BUSY";
                 return Err(invalid("cause", detail));
             }
-            api(format!("uuid_kill {uuid} {cause}"))
+            api(inert!("uuid_kill {} {}", uuid, cause))
         }
-        ChannelCommand::Park => api(format!("uuid_park {uuid}")),
+        ChannelCommand::Park => api(inert!("uuid_park {}", uuid)),
         ChannelCommand::Play { file } if facts.is_parked(uuid) => execute("playback", file, facts),
         ChannelCommand::Play { file } if facts.fence() == Fence::Strict => {
             // The channel is busy, perhaps for the rest of the call. The playback nests inside the
@@ -98,7 +103,7 @@ pub(crate) fn translate(
                     "must not contain '::', quotes or backslashes while the channel is busy";
                 return Err(invalid("file", detail));
             }
-            api(format!("uuid_broadcast {uuid} {file} aleg"))
+            api(inert!("uuid_broadcast {} {} aleg", uuid, Inert::trusted(file)))
         }
         ChannelCommand::Transfer { extension, dialplan, context } => {
             word("extension", extension)?;
@@ -106,14 +111,20 @@ pub(crate) fn translate(
             let context = context.as_deref().unwrap_or("default");
             name("dialplan", dialplan)?;
             name("context", context)?;
-            api(format!("uuid_transfer {uuid} {extension} {dialplan} {context}"))
+            api(inert!(
+                "uuid_transfer {} {} {} {}",
+                uuid,
+                Inert::trusted(extension),
+                dialplan,
+                context
+            ))
         }
         ChannelCommand::Bridge { to } if to == uuid => {
             Err(invalid("to", "a channel cannot be bridged to itself"))
         }
         ChannelCommand::Bridge { to } if facts.has_channel(to) => {
             word("to", to)?;
-            Ok(SwitchCommand::Job(format!("uuid_bridge {uuid} {to}")))
+            Ok(SwitchCommand::Job(inert!("uuid_bridge {} {}", uuid, to)))
         }
         ChannelCommand::Bridge { to } => execute("bridge", to, facts),
         ChannelCommand::Intercept { of } if of == uuid => {
@@ -133,42 +144,44 @@ pub(crate) fn translate(
         }
         ChannelCommand::Execute { application, argument } => execute(application, argument, facts),
         // With `all` it would also drop the queue, including a flow's steps and their markers.
-        ChannelCommand::Break => api(format!("uuid_break {uuid}")),
+        ChannelCommand::Break => api(inert!("uuid_break {}", uuid)),
         // Not uuid_hold: its music waits behind a flow's bridge, and ending it then takes 5 s.
         ChannelCommand::Hold if facts.is_bridged(uuid) => {
-            api(format!("uuid_displace {uuid} start {HOLD_MUSIC}"))
+            api(inert!("uuid_displace {} start {}", uuid, HOLD_MUSIC))
         }
         ChannelCommand::Hold => Err(invalid(
             "hold",
             "nobody else is on this call. To play music to the caller, use `play \
              local_stream://moh`",
         )),
-        ChannelCommand::Unhold => api(format!("uuid_displace {uuid} stop {HOLD_MUSIC}")),
-        ChannelCommand::Mute => api(format!("uuid_audio {uuid} start read mute 1")),
-        ChannelCommand::Unmute => api(format!("uuid_audio {uuid} stop")),
+        ChannelCommand::Unhold => api(inert!("uuid_displace {} stop {}", uuid, HOLD_MUSIC)),
+        ChannelCommand::Mute => api(inert!("uuid_audio {} start read mute 1", uuid)),
+        ChannelCommand::Unmute => api(inert!("uuid_audio {} stop", uuid)),
         ChannelCommand::Dtmf { digits } => {
             keys(digits)?;
-            api(format!("uuid_send_dtmf {uuid} {digits}"))
+            api(inert!("uuid_send_dtmf {} {}", uuid, digits))
         }
         ChannelCommand::Record { file, limit_seconds } => {
             path(file)?;
             let limit = match limit_seconds {
-                None => String::new(),
+                None => Inert::default(),
                 Some(seconds) if (1..=RECORD_MAX_SECONDS).contains(seconds) => {
-                    format!(" {seconds}")
+                    inert!(" {}", seconds)
                 }
                 Some(_) => {
                     let detail = format!("must be from 1 to {RECORD_MAX_SECONDS}");
                     return Err(invalid("limit_seconds", &detail));
                 }
             };
-            api(format!("uuid_record {uuid} start {file}{limit}"))
+            api(inert!("uuid_record {} start {}{}", uuid, Inert::trusted(file), limit))
         }
         ChannelCommand::StopRecording { file: Some(file) } => {
             path(file)?;
-            api(format!("uuid_record {uuid} stop {file}"))
+            api(inert!("uuid_record {} stop {}", uuid, Inert::trusted(file)))
         }
-        ChannelCommand::StopRecording { file: None } => api(format!("uuid_record {uuid} stop all")),
+        ChannelCommand::StopRecording { file: None } => {
+            api(inert!("uuid_record {} stop all", uuid))
+        }
         ChannelCommand::CollectDigits(_) if facts.fence() != Fence::Strict => Err(invalid(
             "collect_digits",
             "the switch needs fipple's scripts for this: `fipple switch install`",
@@ -329,7 +342,7 @@ fn execute(
     })
 }
 
-fn set(uuid: &str, variable: &str, value: &str) -> Result<String, Refusal> {
+fn set(uuid: &str, variable: &str, value: &str) -> Result<Inert, Refusal> {
     name("name", variable)?;
     if variable.starts_with("fipple_") {
         return Err(invalid("name", "variables that begin with fipple_ are reserved for fipple"));
@@ -340,7 +353,7 @@ fn set(uuid: &str, variable: &str, value: &str) -> Result<String, Refusal> {
                       begin or end with a space";
         return Err(invalid("value", detail));
     }
-    Ok(format!("uuid_setvar {uuid} {variable} {value}"))
+    Ok(inert!("uuid_setvar {} {} {}", uuid, variable, Inert::trusted(value)))
 }
 
 /// An argument that ends with the next space, and is no option.
@@ -409,7 +422,7 @@ mod tests {
 
     fn line(uuid: &str, command: ChannelCommand) -> String {
         match translate(uuid, &command, &Facts(Fence::None)).unwrap() {
-            SwitchCommand::Api(line) => line,
+            SwitchCommand::Api(line) => line.into(),
             SwitchCommand::Job(line) => format!("job {line}"),
             SwitchCommand::Execute { application, argument, alone } => {
                 format!("execute {application} {argument}{}", if alone { " alone" } else { "" })

@@ -14,6 +14,7 @@ use fipple_cluster::SwitchTrouble;
 use fipple_cluster::counters::Counter;
 use fipple_cluster::keeper::KeeperLink;
 use fipple_cluster::net::{BoxStream, Host, Locked};
+use fipple_protocol::Inert;
 use fipple_protocol::esl::{Command, Decoder, Event, EventFormat, Frame, FrameKind, names};
 use fipple_protocol::peer::Refusal;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
@@ -310,8 +311,8 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::command`].
-    pub async fn api(&self, line: &str) -> Result<String, Refusal> {
-        self.command(Command::Api(line)).await
+    pub async fn api(&self, line: impl Into<Inert>) -> Result<String, Refusal> {
+        self.command(Command::Api(&line.into())).await
     }
 
     /// Runs an API command of any length as a background job and waits for its whole result. The
@@ -319,7 +320,7 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::command`].
-    pub async fn background(&self, line: &str, deadline: Duration) -> Result<String, Refusal> {
+    pub async fn background(&self, line: &Inert, deadline: Duration) -> Result<String, Refusal> {
         let job_uuid = random_uuid(&self.shared.host)?;
         let (sender, result) = oneshot::channel();
         {

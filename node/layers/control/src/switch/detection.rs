@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::SwitchConfig;
@@ -91,7 +92,7 @@ pub(crate) async fn missing_script(connection: &Connection) -> Result<Option<Str
 /// Whether the switch has a watchdog, of any version. Its tasks keep running after the fence is
 /// downgraded, and would take calls from live owners.
 pub(crate) async fn has_watchdog(connection: &Connection) -> Result<bool, Refusal> {
-    let answer = connection.api(&Script::WATCHDOG.verb("version").line()).await?;
+    let answer = connection.api(Script::WATCHDOG.verb("version").line()).await?;
     Ok(version_of(Script::WATCHDOG.name(), &answer).is_some())
 }
 
@@ -102,7 +103,7 @@ fn version_of(script: &str, answer: &str) -> Option<u32> {
 
 /// Whether the switch has loaded a module.
 pub(crate) async fn has_module(connection: &Connection, module: &str) -> Result<bool, Refusal> {
-    Ok(connection.api(&format!("module_exists {module}")).await?.trim() == "true")
+    Ok(connection.api(inert!("module_exists {}", module)).await?.trim() == "true")
 }
 
 /// Whether the dialplan has the snippet that fences steps without scripts.

@@ -6,8 +6,10 @@
 
 use fipple_base::hex::to_hex;
 pub use fipple_protocol::Fence;
+use fipple_protocol::Inert;
 use fipple_protocol::call::StepExtras;
 use fipple_protocol::gate::Tenure;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::commands::{invalid, judge, name};
@@ -124,46 +126,45 @@ pub(super) fn command_script(
 
 /// The API command that runs a `uuid_*` command for these channels, if all of them are in their
 /// epochs: once for a key, which the first of them keeps.
-pub(super) fn run_script(channels: &[InEpoch], id: u64, command: &str) -> String {
+pub(super) fn run_script(channels: &[InEpoch], id: u64, command: &Inert) -> Inert {
     let (command, arguments) = command.split_once(' ').unwrap_or((command, ""));
-    let channels: Vec<_> =
-        channels.iter().map(|one| format!("{}:{}", one.channel, epoch_word(one.epoch))).collect();
-    let run = Script::FENCE.verb("run").arg(channels.join(",")).arg(key(id)).arg(command);
-    run.line() + &hex_argument(arguments)
+    let channels = channels.iter().map(|one| inert!("{}:{}", one.channel, epoch_word(one.epoch)));
+    let run = Script::FENCE.verb("run").arg(Inert::join(channels, ",")).arg(key(id)).arg(command);
+    if arguments.is_empty() { run.line() } else { run.hex(arguments).line() }
 }
 
 /// The API command that raises the epochs of calls and names their owner, if the gate names this
 /// tenure.
-pub(super) fn take_script(tenure: Tenure, owner: &str, calls: &[(&str, u64)]) -> String {
-    let calls: Vec<_> = calls.iter().map(|(call, epoch)| format!("{call}:{epoch}")).collect();
-    Script::FENCE.verb("take").arg(tenure).arg(owner).arg(calls.join(" ")).line()
+pub(super) fn take_script(tenure: Tenure, owner: &str, calls: &[(&str, u64)]) -> Inert {
+    let calls = calls.iter().map(|(call, epoch)| inert!("{}:{}", call, epoch));
+    Script::FENCE.verb("take").arg(tenure).arg(owner).args(calls).line()
 }
 
 /// The same for one new call, with a script that costs the switch less.
-pub(super) fn take_new_script(tenure: Tenure, owner: &str, call: &str) -> String {
-    Script::TAKE.command().arg(tenure).arg(owner).arg(format_args!("{call}:1")).line()
+pub(super) fn take_new_script(tenure: Tenure, owner: &str, call: &str) -> Inert {
+    Script::TAKE.command().arg(tenure).arg(owner).arg(inert!("{}:1", call)).line()
 }
 
 /// The API command that raises the epochs of calls that have an owner, and leaves it to them, if
 /// the gate names this tenure.
-pub(super) fn raise_script(tenure: Tenure, calls: &[&str]) -> String {
-    Script::FENCE.verb("raise").arg(tenure).arg(calls.join(" ")).line()
+pub(super) fn raise_script(tenure: Tenure, calls: &[&str]) -> Inert {
+    Script::FENCE.verb("raise").arg(tenure).args(calls).line()
 }
 
 /// The API command that makes a channel a leg of a call, if that is in its epoch.
-pub(super) fn join_script(leg: &str, call: &str, epoch: u64) -> String {
-    Script::FENCE.verb("join").arg(leg).arg(format_args!("{call}:{epoch}")).line()
+pub(super) fn join_script(leg: &str, call: &str, epoch: u64) -> Inert {
+    Script::FENCE.verb("join").arg(leg).arg(inert!("{}:{}", call, epoch)).line()
 }
 
 /// The API command that names the flow of a call, if that is in its epoch.
-pub(super) fn flow_script(call: &str, epoch: u64, flow: &str) -> String {
+pub(super) fn flow_script(call: &str, epoch: u64, flow: &str) -> Inert {
     let flow = if flow.is_empty() { "-" } else { flow };
-    Script::FENCE.verb("flow").arg(format_args!("{call}:{epoch}")).arg(flow).line()
+    Script::FENCE.verb("flow").arg(inert!("{}:{}", call, epoch)).arg(flow).line()
 }
 
 /// The API command that makes a call's script leave after its step, if the call is in its epoch.
-pub(super) fn cut_script(call: &str, epoch: u64) -> String {
-    Script::FENCE.verb("cut").arg(format_args!("{call}:{epoch}")).line()
+pub(super) fn cut_script(call: &str, epoch: u64) -> Inert {
+    Script::FENCE.verb("cut").arg(inert!("{}:{}", call, epoch)).line()
 }
 
 /// Whether a `take` or `raise` was refused because the gate names another tenure.

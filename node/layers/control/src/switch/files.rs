@@ -5,9 +5,12 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 67] = [
+pub const SCRIPTS: [(&str, Packed); 70] = [
+    ("fipple_inert.lua", packed!("fipple_inert.lua")),
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
+    ("fipple_contacts.lua", packed!("fipple_contacts.lua")),
+    ("fipple_entrance.lua", packed!("fipple_entrance.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),
     ("fipple_alert.lua", packed!("fipple_alert.lua")),
     ("fipple_pot.lua", packed!("fipple_pot.lua")),
@@ -76,7 +79,8 @@ pub const SCRIPTS: [(&str, Packed); 67] = [
 ];
 
 /// The XML that every switch has unchanged, by its path in the configuration directory.
-pub const FRAGMENTS: [(&str, Packed); 10] = [
+pub const FRAGMENTS: [(&str, Packed); 11] = [
+    ("dialplan/fipple/entrance.xml", packed!("entrance.xml")),
     ("dialplan/fipple/overload.xml", packed!("overload.xml")),
     ("dialplan/fipple/carrier_call.xml", packed!("carrier_call.xml")),
     ("dialplan/fipple_phones.xml", packed!("phones.xml")),
@@ -114,6 +118,13 @@ pub const SITE: &str = "dialplan/fipple/site.xml";
 pub fn site_number(text: &str) -> Result<String, String> {
     let is_number = (2..=15).contains(&text.len()) && text.bytes().all(|c| c.is_ascii_digit());
     is_number.then(|| text.into()).ok_or(format!("{text:?} is not 2 to 15 digits"))
+}
+
+/// Whether a file in the switch's storage folder has accounts' phones or trunks, which are part of
+/// its configuration.
+pub fn is_accounts_xml(name: &str) -> bool {
+    let is_of_accounts = name.starts_with("fipple_phones.") || name.starts_with("fipple_gateways.");
+    is_of_accounts && name.ends_with(".xml")
 }
 
 /// The dialplan for call buttons.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use fipple_cluster::net::Host;
+use fipple_protocol::inert;
 
 use super::SwitchConfig;
 use super::connection::{Connection, EventSink, Traffic};
@@ -45,7 +46,7 @@ impl Folders {
         let nobody: EventSink = Box::new(|_event| {});
         let connection = Connection::open(host, config, Traffic::default(), nobody).await.ok()?;
         let folder = async |name: &str| {
-            let told = connection.api(&format!("global_getvar {name}")).await.ok()?;
+            let told = connection.api(inert!("global_getvar {}", name)).await.ok()?;
             Some(PathBuf::from(told.trim())).filter(|path| path.is_absolute())
         };
         Some(Self {

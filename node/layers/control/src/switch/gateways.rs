@@ -8,7 +8,9 @@ use async_trait::async_trait;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_cluster::net::Locked;
+use fipple_protocol::Inert;
 use fipple_protocol::esl::Event;
+use fipple_protocol::inert;
 use tokio::sync::watch;
 
 use super::scripts::Script;
@@ -130,17 +132,17 @@ enum News {
     /// Where it is registered, if it is.
     Up(Option<SocketAddr>),
     /// Why it is down.
-    Down(String),
+    Down(Inert),
     /// Its probe has gone silent or recovered: only a new registration shows its state.
     Probed,
 }
 
 /// What the carrier has answered, such as `403 Forbidden`, in characters that the switch can store.
-fn reason(status: &str, phrase: &str) -> Option<String> {
+fn reason(status: &str, phrase: &str) -> Option<Inert> {
     let fits = |letter: &char| letter.is_ascii_alphanumeric() || " -".contains(*letter);
     let text = format!("{status} {phrase}");
     let text: String = text.chars().filter(fits).take(REASON_MAX).collect();
-    Some(text.trim().to_owned()).filter(|text| !text.is_empty())
+    Some(Inert::join(text.split_whitespace(), " ")).filter(|text| !text.is_empty())
 }
 
 impl GatewayWatch {
@@ -151,20 +153,20 @@ impl GatewayWatch {
     }
 
     /// The commands that apply the pending updates to a switch.
-    fn commands(&self, switch: &str) -> Vec<String> {
+    fn commands(&self, switch: &str) -> Vec<Inert> {
         let mut commands = Vec::new();
         self.news.locked().retain(|(of, gateway), news| {
             if of != switch {
                 return true;
             }
             if let News::Up(Some(registrar)) = news {
-                commands.push(format!("hash insert/{REGISTRARS}/{gateway}/{registrar}"));
+                commands.push(inert!("hash insert/{}/{}/{}", REGISTRARS, gateway, *registrar));
                 commands.push(Script::RESOLVER.verb("registered").arg(gateway).detached());
             }
             commands.push(match news {
-                News::Up(_) => format!("hash delete/{REASONS}/{gateway}"),
-                News::Down(reason) => format!("hash insert/{REASONS}/{gateway}/{reason}"),
-                News::Probed => format!("sofia profile {PROFILE} register {gateway}"),
+                News::Up(_) => inert!("hash delete/{}/{}", REASONS, gateway),
+                News::Down(reason) => inert!("hash insert/{}/{}/{}", REASONS, gateway, *reason),
+                News::Probed => inert!("sofia profile {} register {}", PROFILE, gateway),
             });
             false
         });
@@ -207,7 +209,7 @@ impl SwitchService for GatewayWatch {
                 tracing::warn!(
                     switch,
                     gateway,
-                    reason = reason.unwrap_or_default(),
+                    reason = reason.as_deref().unwrap_or_default(),
                     "the gateway is down: calls through it fail"
                 );
             }

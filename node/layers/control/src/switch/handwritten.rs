@@ -2,11 +2,12 @@
 
 use fipple_base::message;
 use fipple_base::message::Message;
+use fipple_protocol::Inert;
 
 use super::scripts::{Reply, Script};
 
 /// The command that reports them.
-pub fn flaws_command(gateway: &str) -> String {
+pub fn flaws_command(gateway: &str) -> Inert {
     Script::RESOLVER.verb("flaws").arg(gateway).line()
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use fipple_protocol::Inert;
 use fipple_protocol::gate::{GateKey, Holder, Tenure};
 use fipple_protocol::peer::Refusal;
 use tokio::sync::Notify;
@@ -28,7 +29,7 @@ impl HeldGate {
     }
 
     /// The API command that reads the gate.
-    pub(crate) fn read(&self) -> String {
+    pub(crate) fn read(&self) -> Inert {
         self.key.read()
     }
 

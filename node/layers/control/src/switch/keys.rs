@@ -1,5 +1,6 @@
 //! A channel's record of commands: their keys and results.
 
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::attachment::Attachment;
@@ -20,7 +21,7 @@ impl Attachment {
     pub(crate) async fn ran_before(&self, channel: &str, id: u64) -> Result<bool, Refusal> {
         word("channel", channel)?;
         let reply =
-            self.connection().api(&format!("uuid_getvar {channel} {KEYS_VARIABLE}")).await?;
+            self.connection().api(inert!("uuid_getvar {} {}", channel, KEYS_VARIABLE)).await?;
         let (keys, key) = (judge(channel, &reply)?, key(id));
         Ok(keys.split(' ').any(|kept| key.strip_prefix('k') == Some(kept)))
     }
@@ -47,7 +48,7 @@ impl Attachment {
         variable: &str,
     ) -> Result<Option<String>, Refusal> {
         word("channel", channel)?;
-        let reply = self.connection().api(&format!("uuid_getvar {channel} {variable}")).await?;
+        let reply = self.connection().api(inert!("uuid_getvar {} {}", channel, variable)).await?;
         let stored = judge(channel, &reply)?;
         let value = stored.strip_prefix(&key(id)).and_then(|rest| rest.strip_prefix(':'));
         Ok(value.map(str::to_owned))

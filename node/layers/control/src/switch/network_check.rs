@@ -4,6 +4,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use fipple_base::stun;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::check::{Checked, Verdict};
@@ -38,7 +39,7 @@ pub(super) async fn network(
 ) -> Result<Vec<Checked>, Refusal> {
     let (mut findings, mut addresses) = (Vec::new(), None);
     for (profile, peers) in [("internal", "phones"), ("external", "carriers")] {
-        let status = connection.api(&format!("sofia xmlstatus profile {profile}")).await?;
+        let status = connection.api(inert!("sofia xmlstatus profile {}", profile)).await?;
         if status.starts_with("Invalid Profile") {
             let detail = format!(
                 "{profile} is not running, so {peers} cannot connect. The switch's log says why"
@@ -54,7 +55,7 @@ pub(super) async fn network(
     if let Some(server) = stun::chosen_server(&server).filter(|_| addresses.public != addresses.own)
     {
         // The switch asks, because this machine may be behind another router.
-        let question = format!("stun {server} {}", addresses.own);
+        let question = inert!("stun {} {}", server, addresses.own);
         let answer = connection.background(&question, STUN_TIMEOUT).await.unwrap_or_default();
         seen = answer.trim().parse().ok().map(|mapped: SocketAddrV4| *mapped.ip());
     }

@@ -1,6 +1,9 @@
 //! Builds the `originate` command for a new call.
 
+use fipple_protocol::Inert;
 use fipple_protocol::call::Flow;
+use fipple_protocol::inert;
+use fipple_protocol::inert::Part;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials, Refusal};
 
 use super::commands::{invalid, name, word};
@@ -12,7 +15,7 @@ use super::variables::{
 const PHONE_CONTEXT: &str = "fipple_phones";
 
 /// What the second leg of a loopback channel gets from the first.
-const LOOPBACK_VARIABLES: &str = ",media_mix_inbound_outbound_codecs=true,\
+const LOOPBACK_VARIABLES: &str = "media_mix_inbound_outbound_codecs=true,\
      export_vars='media_mix_inbound_outbound_codecs\\,fipple_app_vars',\
      loopback_export='fipple_account\\,fipple_device\\,export_vars\\,\
      media_mix_inbound_outbound_codecs'";
@@ -29,68 +32,79 @@ pub const ORIGINATE_TIMEOUT_SECONDS: u32 = 60;
 pub(super) fn originate_line(
     request: Option<&str>,
     originate: &OriginateCommand,
-) -> Result<String, Refusal> {
+) -> Result<Inert, Refusal> {
     let flow = originate.flow.as_deref().unwrap_or(Flow::PARK);
     name("flow", flow)?;
-    endpoint(&originate.endpoint)?;
     let timeout_seconds = originate.timeout_seconds.unwrap_or(ORIGINATE_TIMEOUT_SECONDS);
+    let endpoint = endpoint(originate)?;
     if timeout_seconds == 0 {
         return Err(invalid("timeout_seconds", "must be at least 1"));
     }
-    let (kind, target) = match &originate.dials {
-        None => {
-            let kind = format!(
-                "{EPOCH_VARIABLE}=0,{DONE_VARIABLE}=0,{FLOW_VARIABLE}={flow},{LEFT_VARIABLE}={flow},\
-                 continue_on_fail=true"
-            );
-            (kind, "&park()".to_owned())
-        }
+    let (mut variables, target) = match &originate.dials {
+        None => (flow_variables(flow), "&park()".into()),
         // The dialplan treats it like any call from the phone.
-        Some(PhoneDials { account, device, number, variables }) => {
-            name("account", account)?;
-            dialled(number)?;
-            let mut kind = format!("fipple_account={account}");
-            if !device.is_empty() {
-                name("device", device)?;
-                kind.push_str(&format!(",fipple_device={device}"));
-            }
-            kind.push_str(&format!(",force_transfer_context={PHONE_CONTEXT}"));
-            for (variable, value) in variables.iter().filter(|(_, value)| !value.is_empty()) {
-                name("variable", variable)?;
-                kind.push_str(&format!(",{variable}='{}'", quoted("a variable", value)?));
-            }
-            if originate.endpoint.starts_with("loopback/") {
-                // The call to the first party belongs to the account, too. Without its own codecs,
-                // that party would be offered only the one between the two legs, which no phone
-                // has.
-                kind.push_str(LOOPBACK_VARIABLES);
-            }
-            (kind, format!("{number} XML {PHONE_CONTEXT}"))
+        Some(dials) => {
+            dialled(&dials.number)?;
+            let target = inert!("{} XML {}", dials.number, PHONE_CONTEXT);
+            (phone_variables(dials, &endpoint)?, target)
         }
     };
+    variables.push(assignment("originate_timeout", &timeout_seconds));
     // Otherwise, a carrier's ringing tone would count as an answer, and a phone that answers with
     // 302 could send the call to any server in the world: the switch has no caller to transfer.
-    let mut variables = format!(
-        "{kind},originate_timeout={timeout_seconds},ignore_early_media=true,\
-         outbound_redirect_fatal=true"
-    );
-    match request {
+    variables.push("ignore_early_media=true,outbound_redirect_fatal=true".into());
+    variables.extend(request.map(|uuid| match rings_one_phone(&endpoint) {
         // The switch itself then starts no second call.
-        Some(uuid) if rings_one_phone(&originate.endpoint) => {
-            variables.push_str(&format!(",origination_uuid={uuid}"));
+        true => assignment("origination_uuid", &uuid),
+        false => assignment(REQUEST_VARIABLE, &uuid),
+    }));
+    if let Some(name) = &originate.caller_id_name {
+        variables.push(inert!("origination_caller_id_name='{}'", Inert::name(name)));
+    }
+    if let Some(number) = &originate.caller_id_number {
+        variables.push(inert!("origination_caller_id_number='{}'", Inert::number(number)));
+    }
+    Ok(inert!("originate {{{}}}{} {}", Inert::join(variables, ","), endpoint, target))
+}
+
+fn assignment(variable: &str, value: &dyn Part) -> Inert {
+    inert!("{}={}", variable, value)
+}
+
+fn flow_variables(flow: &str) -> Vec<Inert> {
+    vec![
+        assignment(EPOCH_VARIABLE, &0),
+        assignment(DONE_VARIABLE, &0),
+        assignment(FLOW_VARIABLE, &flow),
+        assignment(LEFT_VARIABLE, &flow),
+        "continue_on_fail=true".into(),
+    ]
+}
+
+fn phone_variables(dials: &PhoneDials, endpoint: &str) -> Result<Vec<Inert>, Refusal> {
+    name("account", &dials.account)?;
+    let mut variables = vec![assignment("fipple_account", &dials.account)];
+    if !dials.device.is_empty() {
+        name("device", &dials.device)?;
+        variables.push(assignment("fipple_device", &dials.device));
+    }
+    variables.push(assignment("force_transfer_context", &PHONE_CONTEXT));
+    for (variable, value) in dials.variables.iter().filter(|(_, value)| !value.is_empty()) {
+        name("variable", variable)?;
+        variables.push(assignment(variable, value));
+        if !Inert::is_token(value) {
+            // The dial string can carry only a token, so the new leg corrects its value.
+            let value = Inert::hex(Inert::value(value).as_bytes());
+            let hook = inert!("lua fipple_legs.lua set {} {}", variable, value);
+            variables.push(inert!("execute_on_originate_{}='{}'", variable, hook));
         }
-        Some(uuid) => variables.push_str(&format!(",{REQUEST_VARIABLE}={uuid}")),
-        None => {}
     }
-    let caller_id = [
-        ("caller_id_name", "origination_caller_id_name", &originate.caller_id_name),
-        ("caller_id_number", "origination_caller_id_number", &originate.caller_id_number),
-    ];
-    for (field, variable, value) in caller_id {
-        let Some(value) = value else { continue };
-        variables.push_str(&format!(",{variable}='{}'", quoted(field, value)?));
+    if endpoint.starts_with("loopback/") {
+        // The call to the first party belongs to the account, too. Without its own codecs, that
+        // party would be offered only the one between the two legs, which no phone has.
+        variables.push(LOOPBACK_VARIABLES.into());
     }
-    Ok(format!("originate {{{variables}}}{} {target}", originate.endpoint))
+    Ok(variables)
 }
 
 /// Checks what a phone is to dial: the switch would read other characters as further arguments.
@@ -121,26 +135,19 @@ pub(super) fn originated(reply: &str) -> Result<String, Refusal> {
     }
 }
 
-/// A dial string is written as it is, and must stay one argument.
-fn endpoint(text: &str) -> Result<(), Refusal> {
+/// The operator's dial string is written as it is, and must stay one argument. That of an account's
+/// call names one party.
+fn endpoint(originate: &OriginateCommand) -> Result<Inert, Refusal> {
+    let text = originate.endpoint.as_str();
     let forbidden = |c: char| c.is_whitespace() || c.is_control() || "{}<>[]'\"\\&".contains(c);
-    if text.is_empty() || !text.contains('/') || text.contains(forbidden) {
+    let is_foreign = originate.dials.is_some() && !Inert::is_token(text);
+    if !text.contains('/') || text.contains(forbidden) || is_foreign {
         return Err(invalid(
             "endpoint",
             "must be a dial string such as user/1001, without spaces, quotes or brackets",
         ));
     }
-    Ok(())
-}
-
-/// Writes a value so that the switch reads the same between single quotes in the braces.
-fn quoted(field: &str, text: &str) -> Result<String, Refusal> {
-    // The switch counts braces, even those between quotes.
-    if text.contains(|c: char| c.is_control() || "{}".contains(c)) {
-        return Err(invalid(field, "must not contain control characters, { or }"));
-    }
-    // It takes escapes away twice: from the argument, and in the braces.
-    Ok(text.replace('\\', r"\\\\").replace('\'', r"\\\'").replace(',', r"\,"))
+    Ok(Inert::trusted(text))
 }
 
 #[cfg(test)]
@@ -195,12 +202,28 @@ mod tests {
     }
 
     #[test]
+    fn an_accounts_call_has_one_party_whatever_its_variables_contain() {
+        let [account, device, number] = ["a", "d", "102"].map(str::to_owned);
+        let variables = vec![("account_x".to_owned(), "a:_:b,c".to_owned())];
+        let dials = Some(PhoneDials { account, device, number, variables });
+        let originate = OriginateCommand { dials, ..command("user/1@r") };
+        let line = originate_line(None, &originate).unwrap();
+        let expected = ",account_x=a:%5F:b%2Cc,\
+                        execute_on_originate_account_x='lua fipple_legs.lua set account_x \
+                        613a5f3a622c63',";
+        assert!(line.contains(expected), "{line}");
+        let endpoint = "user/1@r,sofia/external/1@b".to_owned();
+        assert!(originate_line(None, &OriginateCommand { endpoint, ..originate }).is_err());
+    }
+
+    #[test]
     fn names_are_written_as_people_have_them() {
         for (name, written) in [
-            ("Miller, Ann", r"'Miller\, Ann'"),
-            ("Sean O'Brien", r"'Sean O\\\'Brien'"),
+            ("Miller, Ann", "'Miller%2C Ann'"),
+            ("Sean O'Brien", "'Sean O%27Brien'"),
             ("Smith & Sons", "'Smith & Sons'"),
-            (r"a\b", r"'a\\\\b'"),
+            ("a:_:sofia/external/1@b", "'a%3A_%3Asofia%2Fexternal%2F1%40b'"),
+            ("a\n${b}", "'a %24(b)'"),
         ] {
             let mut originate = command("user/1");
             originate.caller_id_name = Some(name.to_owned());
@@ -231,11 +254,6 @@ mod tests {
             ["", "1001", "user/1 &hangup()", "{a=b}user/1", "user/1\n\napi x", "user/1'"]
         {
             assert!(originate_line(None, &command(endpoint)).is_err(), "{endpoint}");
-        }
-        for name in ["a\nb", "a}b", "${a}"] {
-            let mut originate = command("user/1");
-            originate.caller_id_name = Some(name.to_owned());
-            assert!(originate_line(None, &originate).is_err(), "{name}");
         }
         let mut originate = command("user/1");
         originate.flow = Some("a,b".to_owned());

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::check::{Checked, Verdict};
@@ -60,9 +62,9 @@ pub(super) async fn phones(
     config: &SwitchConfig,
     is_managed: bool,
 ) -> Result<Vec<Checked>, Refusal> {
-    let ask = async |command: &str| connection.api(command).await;
+    let ask = async |command: Inert| connection.api(command).await;
     let mut told = Told {
-        dialplan: ask("xml_locate dialplan context name fipple_phones").await?,
+        dialplan: ask("xml_locate dialplan context name fipple_phones".into()).await?,
         ..Told::default()
     };
     if !told.dialplan.contains("fipple_account") {
@@ -83,32 +85,33 @@ pub(super) async fn phones(
         }
     }
     let configuration =
-        |name: &str| format!("xml_locate configuration configuration name {name}.conf");
-    told.profiles = ask(&configuration("sofia")).await?;
-    let bindings = ask(&configuration(directory.trim_start_matches("mod_"))).await?;
+        |name: &str| inert!("xml_locate configuration configuration name {}.conf", name);
+    told.profiles = ask(configuration("sofia")).await?;
+    let bindings = ask(configuration(directory.trim_start_matches("mod_"))).await?;
     told.asks_node = bindings.contains(if is_managed { "directory" } else { "/fetch" });
     for variable in EMERGENCY_GATEWAYS {
-        let name = ask(&format!("global_getvar {variable}")).await?.trim().to_owned();
+        let name = ask(inert!("global_getvar {}", variable)).await?.trim().to_owned();
         // Without a value, the switch says "-ERR no reply".
         if !name.is_empty() && !name.starts_with('-') {
-            let status = ask(&format!("sofia xmlstatus gateway {name}")).await?;
+            let status = ask(inert!("sofia xmlstatus gateway {}", name)).await?;
             told.gateways.extend(states_of_gateways(&status));
-            let found = flaws(&config.name, &name, &ask(&flaws_command(&name)).await?);
+            let found = flaws(&config.name, &name, &ask(flaws_command(&name)).await?);
             told.flaws.extend(found.into_iter().map(|flaw| flaw.value));
             told.emergency.push(name);
         }
     }
-    told.down = ask("sofia profile external gwlist down").await?;
-    let sounds = ask("global_getvar sound_prefix").await?;
+    told.down = ask("sofia profile external gwlist down".into()).await?;
+    let sounds = ask("global_getvar sound_prefix".into()).await?;
     for (place, folder) in ["voicemail", "ivr"].into_iter().enumerate() {
-        told.sounds[place] = ask(&format!("file_exists {}/{folder}", sounds.trim())).await?;
+        told.sounds[place] =
+            ask(inert!("file_exists {}/{}", Inert::trusted(sounds.trim()), folder)).await?;
     }
-    told.hold_music = ask("global_getvar hold_music").await?;
-    told.music = ask("local_stream show").await?;
-    told.features = Features(ask(Features::QUESTION).await?);
+    told.hold_music = ask("global_getvar hold_music".into()).await?;
+    told.music = ask("local_stream show".into()).await?;
+    told.features = Features(ask(Features::QUESTION.into()).await?);
     // The first answers before it loads anything. The second needs both libraries.
-    told.lacks_libraries = Reply(&ask(&Script::EMERGENCY.verb("version").line()).await?).is_ok()
-        && !Reply(&ask(&Script::RESOLVER.verb("version").line()).await?).is_ok();
+    told.lacks_libraries = Reply(&ask(Script::EMERGENCY.verb("version").line()).await?).is_ok()
+        && !Reply(&ask(Script::RESOLVER.verb("version").line()).await?).is_ok();
     // Older scripts, or none, have a finding of their own.
     if told.features.has(Feature::PLAN) {
         findings.push(steps(connection, config).await?);

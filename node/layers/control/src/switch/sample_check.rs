@@ -1,6 +1,7 @@
 //! Names what is still open of FreeSWITCH's sample configuration. `fipple switch install` leaves
 //! whatever the operator may be using.
 
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::check::{Checked, Verdict};
@@ -29,7 +30,7 @@ pub(super) async fn samples(
     let mut open = Vec::new();
     let domain = connection.api("global_getvar domain").await?;
     for (user, file) in USERS {
-        let entry = connection.api(&format!("find_user_xml id {user} {}", domain.trim())).await?;
+        let entry = connection.api(inert!("find_user_xml id {} {}", user, domain.trim())).await?;
         let has_secret =
             ["name=\"password\"", "name=\"a1-hash\""].iter().any(|it| entry.contains(it))
                 && !entry.contains("value=\"password\"");

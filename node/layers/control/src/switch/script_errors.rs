@@ -5,6 +5,7 @@
 
 use fipple_base::hex::{from_hex, to_hex};
 use fipple_protocol::esl::{Command, Frame, LogLevel};
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::connection::Connection;
@@ -38,7 +39,7 @@ pub async fn listen(connection: &Connection) -> Result<(), Refusal> {
 /// Stores the latest error that this connection has heard of since the last time.
 pub async fn store(connection: &Connection) -> Result<(), Refusal> {
     if let Some(ScriptError { at_ms, text }) = connection.take_script_error() {
-        connection.api(&format!("hash insert/{KEY}/{at_ms}:{}", to_hex(text.as_bytes()))).await?;
+        connection.api(inert!("hash insert/{}/{}:{}", KEY, at_ms, to_hex(text.as_bytes()))).await?;
     }
     Ok(())
 }
@@ -46,7 +47,7 @@ pub async fn store(connection: &Connection) -> Result<(), Refusal> {
 /// The latest error since the switch started.
 pub async fn latest(connection: &Connection) -> Result<Option<ScriptError>, Refusal> {
     store(connection).await?;
-    let stored = connection.api(&format!("hash select/{KEY}")).await?;
+    let stored = connection.api(inert!("hash select/{}", KEY)).await?;
     Ok(stored.trim().split_once(':').and_then(|(at_ms, hex)| {
         let text = String::from_utf8(from_hex(hex)?).ok()?;
         Some(ScriptError { at_ms: at_ms.parse().ok()?, text })
@@ -55,7 +56,7 @@ pub async fn latest(connection: &Connection) -> Result<Option<ScriptError>, Refu
 
 /// Forgets the latest error, because its cause is gone.
 pub async fn forget(connection: &Connection) -> Result<(), Refusal> {
-    connection.api(&format!("hash delete/{KEY}")).await.map(drop)
+    connection.api(inert!("hash delete/{}", KEY)).await.map(drop)
 }
 
 /// The error in a `log/data` frame, if it is one of fipple's scripts.

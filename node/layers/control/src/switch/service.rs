@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use fipple_protocol::Inert;
 use fipple_protocol::esl::{Event, names};
 use fipple_protocol::peer::{ChannelInfo, Refusal};
 
@@ -49,13 +50,13 @@ pub struct SwitchApi(pub Arc<Attachment>);
 
 impl SwitchApi {
     /// The whole result of a command, whatever it says.
-    pub async fn run(&self, command: &str) -> Result<String, Refusal> {
-        self.0.api(command).await
+    pub async fn run(&self, command: impl Into<Inert>) -> Result<String, Refusal> {
+        self.0.api(&command.into()).await
     }
 
     /// [`Self::run`], for a closure that is handed its command.
-    pub async fn send(&self, command: String) -> Result<String, Refusal> {
-        self.run(&command).await
+    pub async fn send(&self, command: Inert) -> Result<String, Refusal> {
+        self.0.api(&command).await
     }
 
     /// Whether its scripts had a feature when they were last asked.
@@ -71,8 +72,8 @@ impl SwitchApi {
 
 #[async_trait]
 impl Link for SwitchApi {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
-        self.run(&line).await
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
+        self.0.api(&line).await
     }
 }
 

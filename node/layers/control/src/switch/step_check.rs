@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::time::sleep;
 
@@ -32,7 +33,7 @@ pub(super) async fn steps(
             ("not tested: that needs mod_loopback", mend::load(config, "mod_loopback"));
         return Ok(Checked::lacking(SUBJECT, Verdict::Advice, detail, lines));
     }
-    let answer = connection.background(CALL, connection.timeout()).await?;
+    let answer = connection.background(&CALL.into(), connection.timeout()).await?;
     let Some(uuid) = answer.trim().strip_prefix("+OK ") else {
         let detail = format!("not tested: the switch refuses a test call ({})", answer.trim());
         let lines = [mend::fs_cli(config, "status")];
@@ -45,12 +46,12 @@ pub(super) async fn steps(
         [mend::INSTALL.to_owned()],
     );
     for _ in 0..POLLS {
-        if connection.api(&format!("uuid_getvar {uuid} fipple_done")).await?.trim() == "2" {
+        if connection.api(inert!("uuid_getvar {} fipple_done", uuid)).await?.trim() == "2" {
             finding = Checked::ok(SUBJECT, "the scripts ran the steps of a test call");
             break;
         }
         sleep(POLL_PAUSE).await;
     }
-    connection.api(&format!("uuid_kill {uuid}")).await?;
+    connection.api(inert!("uuid_kill {}", uuid)).await?;
     Ok(finding)
 }

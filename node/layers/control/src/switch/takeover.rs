@@ -2,7 +2,9 @@
 
 use std::iter::once;
 
+use fipple_protocol::Inert;
 use fipple_protocol::esl::Command;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::attachment::Attachment;
@@ -73,7 +75,7 @@ impl Attachment {
 
     /// Runs a script for this many calls: directly for one, which is fastest, and as a background
     /// job for more.
-    async fn script(&self, line: &str, calls: usize) -> Result<String, Refusal> {
+    async fn script(&self, line: &Inert, calls: usize) -> Result<String, Refusal> {
         let answer = match calls {
             1 => self.connection().api(line).await?,
             _ => self.connection().background(line, self.connection().timeout()).await?,
@@ -91,7 +93,7 @@ impl Attachment {
         let mut all = Vec::with_capacity(calls.len());
         for calls in calls.chunks(SNAPSHOT_CONCURRENCY) {
             let questions =
-                calls.iter().map(|(call, _)| format!("uuid_getvar {call} {EPOCH_VARIABLE}"));
+                calls.iter().map(|(call, _)| inert!("uuid_getvar {} {}", call, EPOCH_VARIABLE));
             let present = self.ask_as_holder(questions).await?;
             let mut verdicts: Vec<_> = calls
                 .iter()
@@ -107,9 +109,18 @@ impl Attachment {
             let core = self.core_uuid();
             let writes = chosen.iter().map(|index| {
                 let (call, epoch) = calls[*index];
-                format!(
-                    "uuid_setvar_multi {call} {OWNER_VARIABLE}={owner};{EPOCH_VARIABLE}={epoch};\
-                     {CORE_VARIABLE}={core};{FORMAT_VARIABLE}={FORMAT}"
+                inert!(
+                    "uuid_setvar_multi {} {}={};{}={};\
+                     {}={};{}={}",
+                    call,
+                    OWNER_VARIABLE,
+                    owner,
+                    EPOCH_VARIABLE,
+                    epoch,
+                    CORE_VARIABLE,
+                    core,
+                    FORMAT_VARIABLE,
+                    FORMAT
                 )
             });
             for (index, reply) in chosen.iter().zip(self.ask_as_holder(writes).await?) {
@@ -128,7 +139,7 @@ impl Attachment {
         let mut all = Vec::with_capacity(calls.len());
         for calls in calls.chunks(SNAPSHOT_CONCURRENCY) {
             let questions = calls.iter().flat_map(|call| {
-                [EPOCH_VARIABLE, OWNER_VARIABLE].map(|name| format!("uuid_getvar {call} {name}"))
+                [EPOCH_VARIABLE, OWNER_VARIABLE].map(|name| inert!("uuid_getvar {} {}", call, name))
             });
             let answers = self.ask_all(questions).await?;
             for (call, answers) in calls.iter().zip(answers.chunks(2)) {
@@ -154,7 +165,7 @@ impl Attachment {
     /// along with them.
     async fn ask_as_holder(
         &self,
-        lines: impl Iterator<Item = String>,
+        lines: impl Iterator<Item = Inert>,
     ) -> Result<Vec<String>, Refusal> {
         let mut answers = self.ask_all(once(self.gate().read()).chain(lines)).await?.into_iter();
         self.gate().check(&answers.next().unwrap_or_default())?;
@@ -164,7 +175,7 @@ impl Attachment {
     /// The answers to short commands, which go out together.
     pub(crate) async fn ask_all(
         &self,
-        lines: impl Iterator<Item = String>,
+        lines: impl Iterator<Item = Inert>,
     ) -> Result<Vec<String>, Refusal> {
         let lines: Vec<_> = lines.collect();
         let commands: Vec<_> = lines.iter().map(|line| Command::Api(line)).collect();

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fipple_base::{Error, udp};
 use fipple_cluster::net::Host;
+use fipple_protocol::inert;
 use fipple_services::managed::report::Listener;
 use tokio::time::timeout;
 
@@ -29,7 +30,7 @@ pub(crate) async fn is_harmless(
     let pings =
         async { Some(keeps_vias(host, socket, 1).await? & keeps_vias(host, socket, 2).await?) };
     let verdict = timeout(TIMEOUT, pings).await.ok().flatten();
-    control.profile(profile, &format!("capture {is_on}")).await.map(|()| verdict)
+    control.profile(profile, inert!("capture {}", is_on)).await.map(|()| verdict)
 }
 
 async fn keeps_vias(host: &Host, socket: SocketAddr, number: u8) -> Option<bool> {

@@ -8,6 +8,8 @@ use std::time::Duration;
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Reply, Script};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::pair::{Overruled, Taken};
 use fipple_services::managed::pair::Corrections;
 use fipple_store::retention::Replaced;
@@ -126,14 +128,14 @@ impl Bookings {
             (new.cloned().collect(), freed.cloned().collect(), shared.agreed_at)
         };
         for leg in new {
-            control.api(&format!("hash insert/{MARKED}/{leg}/1")).await?;
+            control.api(inert!("hash insert/{}/{}/1", MARKED, leg)).await?;
             self.marked.insert(leg);
         }
         for leg in freed {
             let ago = agreed_at.filter(|_| !has_old_balances(keeper)).map(|at| at.elapsed());
             let now = Duration::from_millis(keeper.host.clock.unix_ms());
             let agreed_s = ago.map_or(0, |ago| now.saturating_sub(ago).as_secs());
-            control.api(&Script::CREDIT.verb("release").arg(&leg).arg(agreed_s).line()).await?;
+            control.api(Script::CREDIT.verb("release").arg(&leg).arg(agreed_s).line()).await?;
             self.marked.remove(&leg);
         }
         Some(())
@@ -169,7 +171,11 @@ async fn inherit_balances(keeper: &Keeper<'_>, control: &Control) -> Option<()> 
             folder.put_bytes(&own, &folder.bytes(&old).ok()??).ok()?;
         }
         let file = folder.path().join(&old);
-        let command = Script::CREDIT.verb("inherit").arg(account).arg(file.display()).line();
+        let command = Script::CREDIT
+            .verb("inherit")
+            .arg(account)
+            .arg(Inert::trusted(file.to_string_lossy()))
+            .line();
         let answer = control.api(&command).await?;
         let void = Reply(&answer).body()?.lines().filter_map(|line| {
             let (leg, term) = line.split_once(' ')?;

@@ -26,6 +26,7 @@ use std::time::Duration;
 use copy::Copy;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::variables::{RESTORED, TERM};
+use fipple_protocol::inert;
 use fipple_services::managed::folder::Process;
 use fipple_services::managed::pair::Datagram;
 use fipple_services::managed::report::Profile;
@@ -129,12 +130,12 @@ async fn attend(keeper: &Keeper<'_>, control: &Arc<Control>, news: &News) -> Opt
         recovery.state.send_replace(State::Down);
         let plan = wait_until_ready(keeper, control).await?;
         let term = if keeper.is_paired(&plan) { stand_by(keeper, control).await? } else { 0 };
-        control.api(&format!("global_setvar {TERM}={term}")).await?;
+        control.api(inert!("global_setvar {}={}", TERM, term)).await?;
         recovery.state.send_replace(State::Serving(term));
         let jobs = Control::open_for_changes(&keeper.host, &keeper.machine).await?;
         stand_in = restoring::restore(keeper, &jobs, &plan, term).await?.zip(Some(jobs));
     }
-    control.api(&format!("global_setvar {RESTORED}=true")).await?;
+    control.api(inert!("global_setvar {}=true", RESTORED)).await?;
     *recovery.control.locked() = Some(control.clone());
     let answering = async {
         if let Some((stand_in, jobs)) = stand_in {

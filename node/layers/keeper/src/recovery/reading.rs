@@ -9,6 +9,7 @@ use fipple_control::switch::connection::EventSink;
 use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_protocol::esl::Event;
+use fipple_protocol::inert;
 use tokio::time::{Instant, sleep};
 
 use super::copy::Lines;
@@ -223,7 +224,7 @@ impl Reader<'_> {
         // Its UUID can be a SIP Call-ID, which the caller chooses.
         let is_plain = !uuid.contains(|it: char| it.is_whitespace() || "/\\".contains(it));
         let leg = match is_plain {
-            true => Leg::read(&self.control.api(&format!("uuid_dump {uuid} json")).await?),
+            true => Leg::read(&self.control.api(inert!("uuid_dump {} json", uuid)).await?),
             false => None,
         };
         let (mut pending, mut copy) = (self.news.0.locked(), self.keeper.recovery.copy.locked());
@@ -253,11 +254,11 @@ impl Reader<'_> {
         if copy.locked().legs.values().any(|leg| leg.is_emergency()) {
             return self
                 .control
-                .api(&format!("global_setvar {MOVE}={MOVE_REFUSED}"))
+                .api(inert!("global_setvar {}={}", MOVE, MOVE_REFUSED))
                 .await
                 .map(drop);
         }
-        self.control.api(&format!("global_setvar {MOVE}=")).await?;
+        self.control.api(inert!("global_setvar {}=", MOVE)).await?;
         let legs: Vec<_> = self.news.0.locked().legs.keys().cloned().collect();
         for uuid in legs {
             self.read_leg(uuid).await?;

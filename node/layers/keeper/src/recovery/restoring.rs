@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::{Disk, Locked};
 use fipple_control::switch::scripts::{Command, Reply, Script};
+use fipple_protocol::Inert;
 use fipple_services::managed::report::Profile;
 use tokio::time::{Instant, sleep};
 
@@ -158,7 +159,8 @@ impl<'k> Restoring<'k> {
         let answer = match folder.put(FILE, &lines) {
             Ok(()) => {
                 let path = folder.path().join(FILE);
-                let command = command.clone().arg(path.display()).arg(option).line();
+                let command =
+                    command.clone().arg(Inert::trusted(path.to_string_lossy())).arg(option).line();
                 self.control.run(&command).await.ok()
             }
             Err(error) => Some(error.to_string()),
@@ -209,7 +211,7 @@ impl<'k> Restoring<'k> {
         for command in ["sched_del fipple-credit", "hash delete/fipple_sweeps/since"] {
             self.control.api(command).await?;
         }
-        self.control.api(&Script::CREDIT.verb("start").detached()).await.map(drop)
+        self.control.api(Script::CREDIT.verb("start").detached()).await.map(drop)
     }
 
     /// Returns the calls for which a route is missing.
@@ -228,7 +230,7 @@ impl<'k> Restoring<'k> {
             self.run(Script::RECOVERY.verb("restore"), legs.clone().filter_map(line).collect(), "")
                 .await?;
             let uuids: Vec<_> = legs.map(|(leg, _)| leg.uuid()).collect();
-            let attend = Script::RECOVERY.verb("attend").arg(uuids.join(" ")).detached();
+            let attend = Script::RECOVERY.verb("attend").args(uuids).detached();
             self.control.api(&attend).await?;
         }
         Some(waiting)

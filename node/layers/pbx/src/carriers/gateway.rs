@@ -11,6 +11,7 @@ use fipple_base::{message, percent};
 use fipple_callflow::gateway_name;
 use fipple_control::switch::{LIFELINE, PROBE};
 use fipple_model::{Transport, Trunk};
+use fipple_protocol::Inert;
 use percent_encoding::{AsciiSet, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
 use serde_json::{Map, Value};
@@ -172,18 +173,6 @@ fn user_part(username: &str) -> String {
     utf8_percent_encode(username, ESCAPED).collect()
 }
 
-/// A value of an XML attribute. FreeSWITCH also looks for its own commands and variables in the
-/// text, so everything unusual is written by its number.
-fn attribute(value: &str) -> String {
-    value.chars().fold(String::new(), |mut text, letter| {
-        let _ = match letter.is_ascii_alphanumeric() || "+-_.:".contains(letter) {
-            true => write!(text, "{letter}"),
-            false => write!(text, "&#{};", u32::from(letter)),
-        };
-        text
-    })
-}
-
 /// The networks from which a carrier may send calls without a registration.
 pub(super) fn networks(carrier: &Map<String, Value>) -> impl Iterator<Item = Network> {
     Trunk::new("", carrier).trusted_addresses().filter_map(|one| one.parse().ok())
@@ -329,7 +318,7 @@ fn written(
     (sealed, secret): (&Value, &str),
 ) -> Gateway {
     let line = |tag: &str, name: &str, value: &str| {
-        format!("<{tag} name=\"{name}\" value=\"{}\"/>\n", attribute(value))
+        format!("<{tag} name=\"{name}\" value=\"{}\"/>\n", Inert::xml(value))
     };
     let (mut params, mut variables, mut marked) = (String::new(), String::new(), String::new());
     for setting in settings {
@@ -342,7 +331,7 @@ fn written(
             Note(name, value) => params += &line("param", name, &value),
             Variable(name, value) => variables += &line("variable", name, &value),
             Outbound(name, value) => {
-                let value = attribute(&value);
+                let value = Inert::xml(&value);
                 let _ = writeln!(
                     variables,
                     "<variable name=\"{name}\" value=\"{value}\" direction=\"outbound\"/>"
@@ -359,7 +348,7 @@ fn written(
          <variable name=\"sip_cid_type\" value=\"pid\" direction=\"outbound\"/>\n\
          <variable name=\"{MARK}\" value=\"{mark}\" direction=\"inbound\"/>\n\
          {variables}</variables>\n</gateway>\n",
-        attribute(secret)
+        Inert::xml(secret)
     );
     Gateway { name: name.to_owned(), mark, xml, ..Gateway::default() }
 }
@@ -466,7 +455,7 @@ mod tests {
         assert_eq!(found.server, "edge.telco.example");
         let lifeline = found.lifeline("192.0.2.1/32", (&Value::Null, "x"));
         for xml in [&found.xml, &found.probe.as_ref().unwrap().xml, &lifeline.xml] {
-            let proxy = attribute("sip:edge.telco.example:@edge.telco.example;transport=tls");
+            let proxy = Inert::xml("sip:edge.telco.example:@edge.telco.example;transport=tls");
             for expected in [
                 ("proxy", "sip.telco.example"),
                 ("register-transport", "tls"),
@@ -486,7 +475,7 @@ mod tests {
     fn a_proxy_with_an_address_needs_no_dns_for_its_challenges() {
         let carrier = with_login(json!({ "outbound_proxy": "192.0.2.9:5070" }));
         let found = gateway(&carrier, PLACE, Some("x"), false).unwrap();
-        assert!(params(&found.xml).contains(&("gw-auth-acl", &attribute("192.0.2.9/32"))));
+        assert!(params(&found.xml).contains(&("gw-auth-acl", &Inert::xml("192.0.2.9/32"))));
     }
 
     #[test]

@@ -6,6 +6,8 @@
 use fipple_base::message::{Coded, Message};
 use fipple_control::switch::scripts::Link;
 use fipple_model::words;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_rest::account::RefusedCall;
 
 /// The realm of mod_hash. A value has a word for each call: `TIME,REASON,SOURCE,NUMBER`.
@@ -61,33 +63,30 @@ impl Refused {
     /// Only for diagnosis: a failure is ignored, and of two simultaneous calls one may be lost.
     pub(crate) async fn note(&self, switch: &impl Link, source: &str, at_ms: u64) {
         let key = key(&self.account, &self.trunk);
-        if let Ok(list) = switch.api(format!("hash select/{key}")).await {
+        if let Ok(list) = switch.api(inert!("hash select/{}", key)).await {
             let list = self.added_to(&list, source, at_ms);
-            let _ = switch.api(format!("hash insert/{key}/{list}")).await;
+            let _ = switch.api(inert!("hash insert/{}/{}", key, list)).await;
         }
     }
 
     /// A list has each number once, or each unknown source.
-    fn added_to(&self, list: &str, source: &str, at_ms: u64) -> String {
-        let (source, number) = (plain(source), plain(&self.number));
+    fn added_to(&self, list: &str, source: &str, at_ms: u64) -> Inert {
+        let (source, number) = (Inert::token(source), Inert::number(&self.number));
         let is_unknown = self.reason == Reason::UnknownSource;
-        let new = format!("{at_ms},{},{source},{number}", self.reason.word());
+        let new = inert!("{},{},{},{}", at_ms, self.reason.word(), source, number);
         let older = list.split_whitespace().filter(|word| {
             entry(word).is_some_and(|it| {
-                if is_unknown { it.source != source } else { it.number != number }
+                if is_unknown { it.source != *source } else { it.number != *number }
             })
         });
         let most = if is_unknown { UNKNOWN_SOURCES_MAX } else { CALLS_MAX };
-        std::iter::once(new.as_str()).chain(older).take(most).collect::<Vec<_>>().join(" ")
+        let older = older.map(|word| Inert::join(word.split(','), ","));
+        Inert::join(std::iter::once(new).chain(older).take(most), " ")
     }
 }
 
-fn plain(text: &str) -> String {
-    text.replace(|it: char| !it.is_ascii_alphanumeric() && !"+*#.:_-".contains(it), "")
-}
-
-fn key(account: &str, trunk: &str) -> String {
-    format!("{REALM}/{}:{}", plain(account), plain(trunk))
+fn key(account: &str, trunk: &str) -> Inert {
+    inert!("{}/{}:{}", REALM, account, trunk)
 }
 
 fn entry(word: &str) -> Option<Coded<RefusedCall>> {
@@ -100,8 +99,8 @@ fn entry(word: &str) -> Option<Coded<RefusedCall>> {
 }
 
 /// The commands that ask a switch for both of a trunk's lists.
-pub fn questions(account: &str, trunk: &str) -> [String; 2] {
-    [trunk, ""].map(|trunk| format!("hash select/{}", key(account, trunk)))
+pub fn questions(account: &str, trunk: &str) -> [Inert; 2] {
+    [trunk, ""].map(|trunk| inert!("hash select/{}", key(account, trunk)))
 }
 
 /// The calls in an answer.

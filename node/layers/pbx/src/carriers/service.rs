@@ -14,6 +14,8 @@ use fipple_control::switch::scripts::{FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE};
 use fipple_model::Trunk;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;
 use serde_json::{Map, Value};
@@ -113,7 +115,7 @@ impl Carriers {
     /// Keeps a switch up to date until it is canceled, which is possible at any time.
     async fn keep<A, R>(&self, switch: &str, api: A)
     where
-        A: Fn(String) -> R + Send + Sync,
+        A: Fn(Inert) -> R + Send + Sync,
         R: Future<Output = Result<String, Refusal>> + Send,
     {
         let (mut changed, mut duties) = (self.documents.changed(), self.duties.subscribe());
@@ -252,7 +254,7 @@ fn id_of_gateway(name: &str) -> Option<Id> {
 
 impl<'a, A, R> Keeper<'a, A>
 where
-    A: Fn(String) -> R + Send + Sync,
+    A: Fn(Inert) -> R + Send + Sync,
     R: Future<Output = Result<String, Refusal>> + Send,
 {
     pub(super) fn new(carriers: &'a Carriers, switch: &'a str, api: A) -> Self {
@@ -285,7 +287,7 @@ where
         self.done = None;
     }
 
-    async fn run(&self, command: impl Into<String>) -> Result<String, Error> {
+    async fn run(&self, command: impl Into<Inert>) -> Result<String, Error> {
         Ok((self.api)(command.into()).await?)
     }
 
@@ -341,10 +343,10 @@ where
     async fn emergency(&self) -> Result<Emergency, Error> {
         let mut found = Emergency::default();
         for variable in EMERGENCY_GATEWAYS {
-            let answer = self.run(format!("global_getvar {variable}")).await?;
+            let answer = self.run(inert!("global_getvar {}", variable)).await?;
             found.gateways.push(answer.trim().to_owned());
         }
-        if self.run(format!("global_getvar {HAS_SCRIPT}")).await?.trim() == "true" {
+        if self.run(inert!("global_getvar {}", HAS_SCRIPT)).await?.trim() == "true" {
             found.resolved = Resolved::read(&self.run(Script::RESOLVER.verb("list").line()).await?);
         }
         Ok(found)
@@ -378,7 +380,7 @@ where
     async fn gateways_there(&self) -> Result<BTreeSet<String>, Error> {
         let mut names = BTreeSet::new();
         for state in ["up", "down"] {
-            let list = self.run(format!("sofia profile {PROFILE} gwlist {state}")).await?;
+            let list = self.run(inert!("sofia profile {} gwlist {}", PROFILE, state)).await?;
             let all = list.split_whitespace().filter(|name| id_of_gateway(name).is_some());
             names.extend(all.map(str::to_owned));
         }
@@ -387,7 +389,7 @@ where
 
     /// The mark of a gateway; empty if fipple has not written it, or it does not exist.
     async fn mark(&self, name: &str) -> Result<String, Error> {
-        let mark = self.run(format!("sofia_gateway_data {name} ivar {MARK}")).await?;
+        let mark = self.run(inert!("sofia_gateway_data {} ivar {}", name, MARK)).await?;
         let mark = mark.trim();
         let is_mark = mark.bytes().all(|byte| byte.is_ascii_hexdigit());
         Ok(if is_mark { mark.to_owned() } else { String::new() })
@@ -432,7 +434,7 @@ where
             stale.extend(is_stale.then(|| name.clone()));
         }
         for name in &stale {
-            self.run(format!("sofia profile {PROFILE} killgw {name}")).await?;
+            self.run(inert!("sofia profile {} killgw {}", PROFILE, name)).await?;
         }
         // A new gateway would register before the old one has unregistered, and be unregistered.
         for _ in 0..GONE_LOOKS {
@@ -457,15 +459,15 @@ where
             // Only its duty has changed. Just one of the two registers, so there is no need to
             // wait for the old one to go, while calls would fail.
             if self.running.remove(name).is_some() {
-                self.run(format!("sofia profile {PROFILE} killgw {name}")).await?;
+                self.run(inert!("sofia profile {} killgw {}", PROFILE, name)).await?;
             }
             if !is_batch {
-                self.run(format!("sofia profile {PROFILE} startgw {name}")).await?;
+                self.run(inert!("sofia profile {} startgw {}", PROFILE, name)).await?;
             }
         }
         if is_batch {
             // `startgw _all_` would add the gateways of other profiles too.
-            self.run(format!("sofia profile {PROFILE} rescan")).await?;
+            self.run(inert!("sofia profile {} rescan", PROFILE)).await?;
         }
         for Gateway { name, mark, .. } in new {
             let list = if self.mark(name).await? == *mark {

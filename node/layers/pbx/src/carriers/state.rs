@@ -6,6 +6,8 @@ use fipple_base::message;
 use fipple_base::message::{Coded, Message};
 use fipple_control::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 use fipple_model::{Document, Transport, Trunk};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_rest::account as rest;
 use serde_json::{Map, Value};
 
@@ -61,9 +63,9 @@ pub fn resting(failures: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The gateways that are down, each with the command that asks its switch why.
-pub fn reason_commands(gateways: &mut BTreeMap<String, Running>) -> Vec<(String, &mut Running)> {
+pub fn reason_commands(gateways: &mut BTreeMap<String, Running>) -> Vec<(Inert, &mut Running)> {
     let down = gateways.iter_mut().filter(|(name, one)| !one.state.is_up && !name.ends_with(PROBE));
-    down.map(|(name, running)| (format!("hash select/{REASONS}/{name}"), running)).collect()
+    down.map(|(name, running)| (inert!("hash select/{}/{}", REASONS, name), running)).collect()
 }
 
 /// A row for each gateway of a carrier on each switch.

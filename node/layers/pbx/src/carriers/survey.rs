@@ -7,6 +7,8 @@ use std::time::Duration;
 use fipple_cluster::Members;
 use fipple_control::calls::Calls;
 use fipple_control::switch::{PROBE, REGISTRARS, states_of_gateways};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use tokio::time::timeout;
 
 use super::gateway::MARK;
@@ -33,9 +35,9 @@ impl<'a> Survey<'a> {
         Self { calls, reachable, lists: BTreeMap::new(), registrars: BTreeMap::new() }
     }
 
-    async fn run(&mut self, switch: &str, command: String) -> Option<String> {
+    async fn run(&mut self, switch: &str, command: Inert) -> Option<String> {
         let (calls, name) = (self.calls.clone(), self.reachable.get(switch)?.clone());
-        let ask = async move { calls.switch_api(&name, &command).await.ok() };
+        let ask = async move { calls.ask_switch(&name, command).await.ok() };
         let reply = timeout(REPLY_TIMEOUT, self.calls.on_control_thread(ask)).await.ok().flatten();
         if reply.is_none() {
             self.reachable.remove(switch);
@@ -48,7 +50,7 @@ impl<'a> Survey<'a> {
         if !self.lists.contains_key(switch) {
             let mut all = BTreeMap::new();
             for (state, is_up) in [("down", false), ("up", true)] {
-                let list = self.run(switch, format!("sofia profile {PROFILE} gwlist {state}"));
+                let list = self.run(switch, inert!("sofia profile {} gwlist {}", PROFILE, state));
                 all.extend(list.await?.split_whitespace().map(|name| (name.to_owned(), is_up)));
             }
             self.lists.insert(switch.to_owned(), all);
@@ -74,15 +76,15 @@ impl<'a> Survey<'a> {
 
     /// Whether a switch is set to register a gateway; none if it does not reply.
     pub(super) async fn is_registering(&mut self, switch: &str, gateway: &str) -> Option<bool> {
-        let xml = self.run(switch, format!("sofia xmlstatus gateway {gateway}")).await?;
+        let xml = self.run(switch, inert!("sofia xmlstatus gateway {}", gateway)).await?;
         Some(states_of_gateways(&xml).get(gateway).is_some_and(|state| state.registers()))
     }
 
     /// Whether a switch is registered with the trunk's current settings, and not earlier ones.
     pub(super) async fn is_registered(&mut self, switch: &str, trunk: &Trunk) -> bool {
         let Trunk { gateway, mark, .. } = trunk;
-        let settings = format!("sofia_gateway_data {gateway} ivar {MARK}");
-        let status = format!("sofia xmlstatus gateway {gateway}");
+        let settings = inert!("sofia_gateway_data {} ivar {}", gateway, MARK);
+        let status = inert!("sofia xmlstatus gateway {}", gateway);
         self.is_up(switch, gateway).await == Some(true)
             && self.run(switch, settings).await.is_some_and(|running| running.trim() == mark)
             && self.run(switch, status).await.is_some_and(|xml| xml.contains("<state>REGED<"))
@@ -91,7 +93,7 @@ impl<'a> Survey<'a> {
     /// The address that has last accepted a switch's registration.
     pub(super) async fn registrar(&mut self, switch: &str, gateway: &str) -> Option<SocketAddr> {
         if !self.registrars.contains_key(switch) {
-            let dump = self.run(switch, format!("hash_dump db {REGISTRARS}")).await?;
+            let dump = self.run(switch, inert!("hash_dump db {}", REGISTRARS)).await?;
             let prefix = format!("D/{REGISTRARS}_");
             let all = dump.lines().filter_map(|line| {
                 let (gateway, address) = line.strip_prefix(&prefix)?.split_once('/')?;
@@ -104,6 +106,6 @@ impl<'a> Survey<'a> {
 
     /// Makes a switch register now. If this gets lost, it does so within two minutes.
     pub(super) async fn register(&mut self, switch: &str, gateway: &str) {
-        self.run(switch, format!("sofia profile {PROFILE} register {gateway}")).await;
+        self.run(switch, inert!("sofia profile {} register {}", PROFILE, gateway)).await;
     }
 }

@@ -62,9 +62,9 @@ impl Lab {
     fn keeper<'a>(
         &'a self,
         switch: &'a Switch,
-    ) -> Keeper<'a, impl Fn(String) -> std::future::Ready<Result<String, Refusal>> + Send + Sync>
+    ) -> Keeper<'a, impl Fn(Inert) -> std::future::Ready<Result<String, Refusal>> + Send + Sync>
     {
-        let run = |command: String| std::future::ready(Ok(switch.run(&command)));
+        let run = |command: Inert| std::future::ready(Ok(switch.run(&command)));
         let mut keeper = Keeper::new(&self.carriers, "fs1", run);
         let gateways = ["a-telco-1", "b-telco-1", "a-trunk-1", "b-trunk-1", "a-other-1"];
         keeper.assign(gateways.map(|name| (name.to_owned(), Duty::Active)).into());
@@ -337,11 +337,11 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
     let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let lab = Lab::new("carriers-real").await;
     let host = lab._data.host();
-    let run = |command: String| {
+    let run = |command: Inert| {
         let (host, switch) = (host.clone(), switch.clone());
         async move { api(&host, &switch, &command).await }
     };
-    let ask = async |command: &str| run(command.to_owned()).await.unwrap();
+    let ask = async |command: &str| run(Inert::trusted(command)).await.unwrap();
     let version = ask("lua fipple_carriers.lua version").await;
     assert!(version.starts_with("+OK"), "the switch lacks fipple_carriers.lua: {version}");
     // Nobody listens there.

@@ -7,6 +7,7 @@ use fipple_callflow::Privacy;
 use fipple_callflow::engine::Facts;
 use fipple_callflow::number::{account_country, calling_code, is_possible, normalized};
 use fipple_model::{CdrVariables, Contact};
+use fipple_protocol::Inert;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX};
 pub(crate) use names::CallerNames;
 
@@ -27,7 +28,7 @@ pub(crate) const SMALLEST_DIRECTORY: usize = 500;
 const VARIABLE: &str = "fipple_party_contact";
 
 pub(crate) fn variable(facts: &Facts) -> Option<(String, String)> {
-    let name = facts.contact_name.as_ref()?;
+    let name = Inert::name(facts.contact_name.as_ref()?);
     Some((VARIABLE.to_owned(), format!("{} {name}", facts.caller_as_received())))
 }
 

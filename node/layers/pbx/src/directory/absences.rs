@@ -12,7 +12,9 @@ use fipple_base::hex::to_hex;
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::is_tie_line;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::Inert;
 use fipple_protocol::esl::{Event, names};
+use fipple_protocol::inert;
 use fipple_rest::account::RefusedLogin;
 use tokio::sync::Notify;
 use tokio::time::sleep;
@@ -114,9 +116,9 @@ impl Absences {
                     let slot = md5::compute(format!("{user}@{realm}"))[0] % UNKNOWN_LOGIN_SLOTS;
                     let (place, text) = (
                         realm_of_unknown_logins(account.as_deref()),
-                        format!("{at_ms} {user} {realm} {address}"),
+                        inert!("{} {} {} {}", at_ms, user, realm, address),
                     );
-                    api.run(&format!("hash insert/{place}/{slot}/{text}")).await?;
+                    api.run(inert!("hash insert/{}/{}/{}", place, slot, text)).await?;
                     return Ok(());
                 }
                 _ => return Ok(()),
@@ -124,10 +126,10 @@ impl Absences {
         };
         if let (Reason::Refused, Some(name)) = (reason, registered_name(&account, &device)) {
             let key = to_hex(name.as_bytes());
-            api.run(&format!("hash insert/{REFUSED_PHONES}/{key}/{at_ms}")).await?;
+            api.run(inert!("hash insert/{}/{}/{}", REFUSED_PHONES, key, at_ms)).await?;
         }
-        let text = format!("{} {at_ms} {address}", reason.word());
-        api.run(&format!("hash insert/{REALM}{account}/{device}/{text}")).await?;
+        let text = inert!("{} {} {}", reason.word(), at_ms, address);
+        api.run(inert!("hash insert/{}{}/{}/{}", REALM, account, device, text)).await?;
         Ok(())
     }
 }
@@ -184,8 +186,8 @@ impl SwitchService for Absences {
 }
 
 /// The command with which a switch tells the notes about an account.
-pub fn notes_command(account: &str) -> String {
-    format!("hash_dump db {REALM}{account}")
+pub fn notes_command(account: &str) -> Inert {
+    inert!("hash_dump db {}{}", REALM, account)
 }
 
 /// The notes in its answer, by device.
@@ -209,8 +211,8 @@ fn realm_of_unknown_logins(account: Option<&str>) -> String {
 
 /// The command with which a switch tells the unknown logins in an account's realm, or in the realms
 /// that no account has.
-pub fn unknown_logins_command(account: Option<&str>) -> String {
-    format!("hash_dump db {}", realm_of_unknown_logins(account))
+pub fn unknown_logins_command(account: Option<&str>) -> Inert {
+    inert!("hash_dump db {}", realm_of_unknown_logins(account))
 }
 
 /// The logins in its answer.

@@ -49,9 +49,10 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set" data="fipple_of=fipple_called_account=$2" inline="true"/>
 <action application="set" data="force_transfer_context=fipple_switches" inline="true"/>
 <action application="set" data="hangup_after_bridge=true" inline="true"/>
-<action application="set" data="fipple_contacts=${sofia_contact(*/$1*$2)}" inline="true"/>
+<action application="set" inline="true"
+  data="fipple_contacts=${expand(${fipple_contacts_prefix}sofia_contact */$1*$2)}"/>
 </condition>
-<condition field="${sip_h_X-fipple-leg}" break="never"
+ALERT_INFO<condition field="${sip_h_X-fipple-leg}" break="never"
   expression="^([\w.-]{1,64}) ([\w.-]{1,64}) ?(recorded|)$">
 <action application="multiset" inline="true"
   data="^^;fipple_remote_leg=$1;fipple_origin=$2;sip_info_h_X-fipple-recorded=$3;sip_h_X-fipple-leg="/>
@@ -96,7 +97,7 @@ TICKET<condition field="destination_number" expression="^([\w.-]+)\*([\w.-]+)$">
 <action application="set"
   data="fipple_leg=presence_id=${fipple_lamp},sip_auto_answer=${sip_auto_answer_detected}"/>
 <action application="set"
-  data="fipple_leg=${fipple_leg},alert_info=${alert_info},${fipple_of},${fipple_link}"/>
+  data="fipple_leg=${fipple_leg},alert_info=${fipple_alert_info},${fipple_of},${fipple_link}"/>
 <action application="bridge"
   data="{${fipple_leg},sip_sticky_contact=false,rtp_secure_media=${fipple_srtp}}${fipple_contacts}"/>
 </condition>
@@ -126,14 +127,20 @@ const TIES: &str = r#"<extension name="fipple_ties">
 <condition field="destination_number" expression="^(?:[\w.-]+\*[\w.-]+|fipple~[a-z.0-9]+)$">
 <action application="lua" data="fipple_ties.lua admit" inline="true"/>
 </condition>
-<condition field="${fipple_onward}" expression=".">
+ALERT_INFO<condition field="${fipple_onward}" expression=".">
 <action application="multiset" data="process_cdr=false hangup_after_bridge=true call_timeout=3600"/>
 <action application="set"
-  data="fipple_leg=sip_auto_answer=${sip_auto_answer_detected},alert_info=${alert_info}"/>
+  data="fipple_leg=sip_auto_answer=${sip_auto_answer_detected},alert_info=${fipple_alert_info}"/>
 <action application="bridge"
   data="{${fipple_leg},sip_auto_answer_suppress_notify=true}${fipple_onward}"/>
 </condition>
 </extension>
+"#;
+
+/// Copies the Alert-Info of the other switch, unless a dial string would read part of it as syntax.
+const ALERT_INFO: &str = r#"<condition field="${alert_info}" expression="^([a-zA-Z0-9 .:/;=&lt;>@-]+)$" break="never">
+<action application="set" data="fipple_alert_info=$1" inline="true"/>
+</condition>
 "#;
 
 /// None while the switch has nobody to take calls from, and never had tie lines.
@@ -152,7 +159,9 @@ fn dialplan(switch: &str, all: &Switches, asks_for_tickets: bool) -> Option<Stri
         .replace("SOURCES", &String::from_iter(sources))
         .replace("TICKET", if asks_for_tickets { tickets::CONDITIONS } else { "" });
     let ties = if has_ties { TIES } else { "" };
-    is_needed.then(|| format!("<include>\n{ties}{extensions}</include>\n"))
+    is_needed.then(|| {
+        format!("<include>\n{ties}{extensions}</include>\n").replace("ALERT_INFO", ALERT_INFO)
+    })
 }
 
 /// The variables of a leg to a phone at another switch. `login` is the phone's username and realm.

@@ -2,6 +2,8 @@
 
 use std::fmt::Write;
 
+use fipple_protocol::Inert;
+
 /// What FreeSWITCH gets for a question that this node cannot answer. It then asks the next node,
 /// and at last reads its own files.
 pub const NOT_FOUND: &str = "<document type=\"freeswitch/xml\"><section name=\"result\">\
@@ -15,30 +17,14 @@ pub(super) struct User<'a> {
     pub(super) variables: &'a [(&'static str, String)],
 }
 
-/// Text as a value of an XML attribute. Other control characters than these cannot be in XML.
-fn escaped(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for letter in text.chars() {
-        match letter {
-            '&' => escaped.push_str("&amp;"),
-            '<' => escaped.push_str("&lt;"),
-            '>' => escaped.push_str("&gt;"),
-            '"' => escaped.push_str("&quot;"),
-            letter if letter.is_control() => {}
-            letter => escaped.push(letter),
-        }
-    }
-    escaped
-}
-
 /// A realm with some of its users.
 pub(super) fn domain<'a>(realm: &str, users: impl Iterator<Item = User<'a>>) -> String {
-    let mut xml = format!("<domain name=\"{}\">\n", escaped(realm));
+    let mut xml = format!("<domain name=\"{}\">\n", Inert::xml(realm));
     for User { name, is_cacheable, parameters, variables } in users {
         // Not a duration: above 2,147,483 ms, the entry would expire at once (`switch_xml.c:2216`).
         let cacheable = if is_cacheable { " cacheable=\"true\"" } else { "" };
         // Writing to a string cannot fail.
-        let _ = writeln!(xml, "<user id=\"{}\"{cacheable}>", escaped(name));
+        let _ = writeln!(xml, "<user id=\"{}\"{cacheable}>", Inert::xml(name));
         // A user without `<params>` would need no password (`sofia_reg.c:3230`), although
         // FreeSWITCH adds the element itself if it is missing.
         for (list, item, values) in
@@ -46,7 +32,7 @@ pub(super) fn domain<'a>(realm: &str, users: impl Iterator<Item = User<'a>>) -> 
         {
             let _ = writeln!(xml, "<{list}>");
             for (name, value) in values {
-                let _ = writeln!(xml, "<{item} name=\"{name}\" value=\"{}\"/>", escaped(value));
+                let _ = writeln!(xml, "<{item} name=\"{name}\" value=\"{}\"/>", Inert::xml(value));
             }
             let _ = writeln!(xml, "</{list}>");
         }
@@ -77,6 +63,6 @@ mod tests {
         let xml = document(&domain(hostile, std::iter::once(user)));
         assert_eq!(xml.matches("<param ").count(), 1);
         assert!(!xml.contains("<!--") && !xml.contains('\0') && !xml.contains('\r'), "{xml}");
-        assert_eq!(xml.matches("&lt;param name=&quot;a1-hash&quot;").count(), 4);
+        assert_eq!(xml.matches("&#60;param&#32;name&#61;&#34;a1-hash&#34;").count(), 4);
     }
 }

@@ -6,6 +6,7 @@
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_model::{Account, CallButton, Document, Principal, is_enabled};
+use fipple_protocol::Inert;
 use fipple_store::documents::{BROWSER_DEVICE, database_of};
 use ring::hmac;
 use serde::Serialize;
@@ -13,7 +14,7 @@ use serde_json::Value;
 
 use super::answer::{document, domain};
 use super::emergency::NUMBER_INDEX;
-use super::phone::{a1_hash, shown};
+use super::phone::a1_hash;
 use super::{Directory, Entry, Found};
 use crate::emergency_numbers::{country, is_emergency};
 
@@ -191,7 +192,7 @@ impl Directory {
         }
         Ok((!numbers.is_empty()).then(|| Button {
             realm: account.realm().to_owned(),
-            name: shown(button.name()),
+            name: Inert::name(button.name()).into(),
             calls: button.concurrent_calls(),
             numbers,
         }))

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_model::Device;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
@@ -33,13 +35,13 @@ pub(crate) struct Follower {
     count: Option<u64>,
     changed: watch::Receiver<u64>,
     /// What to repeat, and when.
-    again: VecDeque<(Instant, Vec<String>)>,
+    again: VecDeque<(Instant, Vec<Inert>)>,
 }
 
 impl Follower {
     /// Has the switch look up all phones again, although no document has changed.
     pub(super) fn flush_all(&mut self) {
-        let flush = |after| (Instant::now() + after, vec![FLUSH_ALL.to_owned()]);
+        let flush = |after| (Instant::now() + after, vec![FLUSH_ALL.into()]);
         self.again = [Duration::ZERO, FLUSH_AGAIN_AFTER].map(flush).into();
     }
 }
@@ -48,7 +50,7 @@ impl Follower {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stale {
     /// API commands for the switch, to be run in this order.
-    pub(crate) commands: Vec<String>,
+    pub(crate) commands: Vec<Inert>,
     /// Phones may have been disabled that this node does not know of. Run the commands of
     /// [`Directory::logouts`] for all registrations of the switch too.
     pub(crate) check_registrations: bool,
@@ -113,7 +115,7 @@ impl Directory {
         &self,
         switch: &str,
         registered: impl Iterator<Item = &str>,
-    ) -> Result<Vec<String>, Error> {
+    ) -> Result<Vec<Inert>, Error> {
         let mut commands = Vec::new();
         for name in registered {
             if let Some((account, device)) = super::device_of_registration(name)
@@ -190,12 +192,12 @@ impl Directory {
                 }
             }
         }
-        let mut commands: Vec<String> = match is_all || logins.len() > FLUSHED_SINGLY {
+        let mut commands: Vec<Inert> = match is_all || logins.len() > FLUSHED_SINGLY {
             true => vec![FLUSH_ALL.into()],
             false => logins
                 .into_iter()
                 .filter(|(name, realm)| is_name(name) && is_name(realm))
-                .map(|(name, realm)| format!("{FLUSH_ALL} id {name} {realm}"))
+                .map(|(name, realm)| inert!("{} id {} {}", FLUSH_ALL, name, realm))
                 .collect(),
         };
         commands.extend(logouts);
@@ -239,19 +241,19 @@ impl Directory {
 }
 
 /// Tells a phone to read its configuration again, if it can have registered.
-pub fn read_configuration(account: &str, device: &str) -> Vec<String> {
+pub fn read_configuration(account: &str, device: &str) -> Vec<Inert> {
     in_each_profile("check_sync", account, device)
 }
 
 /// Removes the registrations of a device, if it can have any.
-pub fn log_out(account: &str, device: &str) -> Vec<String> {
+pub fn log_out(account: &str, device: &str) -> Vec<Inert> {
     in_each_profile("flush_inbound_reg", account, device)
 }
 
 /// The switch itself fills in its domain.
-fn in_each_profile(action: &str, account: &str, device: &str) -> Vec<String> {
+fn in_each_profile(action: &str, account: &str, device: &str) -> Vec<Inert> {
     let Some(name) = registered_name(account, device) else { return Vec::new() };
     phone_profiles::ALL
-        .map(|profile| format!("expand sofia profile {profile} {action} {name}@${{domain}}"))
+        .map(|profile| inert!("expand sofia profile {} {} {}@${{domain}}", profile, action, name))
         .into()
 }

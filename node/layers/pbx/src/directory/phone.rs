@@ -2,6 +2,8 @@
 
 use fipple_callflow::{lamp, queue_recording};
 use fipple_model::{Account, Device, Fields, InviteFormat, Party, User};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 
 use super::admission::leg_variables;
 use super::routes::Route;
@@ -15,9 +17,6 @@ pub(super) const DIAL_STRING: &str = "dial-string";
 
 /// The variable with which the switch insists on SRTP.
 const SECURE_MEDIA: &str = "rtp_secure_media";
-
-/// The longest text that a call gets from a document, in characters. What phones show is shorter.
-const TEXT_MAX_CHARACTERS: usize = 128;
 
 /// A device and the documents that it inherits settings from.
 pub(super) struct Phone<'a> {
@@ -51,10 +50,10 @@ pub(super) fn is_name(text: &str) -> bool {
     !text.is_empty() && text.len() <= 253 && text.bytes().all(fits)
 }
 
-/// A text that people have written, as a value for a channel variable. FreeSWITCH refuses values
-/// that contain a variable, and control characters could end a header.
-pub(super) fn shown(text: &str) -> String {
-    text.chars().filter(|c| !c.is_control() && *c != '$').take(TEXT_MAX_CHARACTERS).collect()
+/// What the switch expands to the dial strings of a phone's registrations. `phones.xml` sets the
+/// prefix, with which `fipple_contacts.lua` checks them.
+fn contacts(name: &str) -> Inert {
+    inert!("${{expand(${{fipple_contacts_prefix}}sofia_contact */{})}}", name)
 }
 
 /// What the switch gets in place of a password.
@@ -86,31 +85,36 @@ impl Phone<'_> {
     /// phone's own.
     fn lamp(&self) -> Option<String> {
         self.party().presence_id()?;
-        lamp(self.device.fields, self.user.map(|user| user.fields), self.account.realm())
+        let lamp =
+            lamp(self.device.fields, self.user.map(|user| user.fields), self.account.realm());
+        lamp.map(|address| Inert::token(&address).into())
     }
 
     /// The variables that the phone's calls carry.
     pub(super) fn variables(&self) -> Vec<(&'static str, String)> {
         let (party, user) = (self.party(), self.user.map(|user| user.fields));
-        let set = |text: &str| Some(shown(text)).filter(|text| !text.is_empty());
-        let name = set(&party.internal_name());
+        let set = |text: Inert| Some(String::from(text)).filter(|text| !text.is_empty());
+        let name = set(Inert::name(&party.internal_name()));
         // A phone could write any number into its From header.
-        let username = || name_of_device(self.device.fields).map(str::to_owned);
-        let number = set(party.caller_id("internal").number).or_else(username);
+        let username = || set(Inert::number(name_of_device(self.device.fields)?));
+        let number = set(Inert::number(party.caller_id("internal").number)).or_else(username);
         let optional = [
             ("effective_caller_id_name", name.clone()),
             ("effective_caller_id_number", number.clone()),
             // Each step that dials overwrites the two above.
             ("fipple_party_name", name),
             ("fipple_party_number", number),
-            ("fipple_user", self.user.and_then(|user| set(user.id))),
-            ("emergency_caller_id_name", set(party.emergency_caller_name())),
-            ("emergency_caller_id_number", party.callback_number().map(shown)),
+            ("fipple_user", self.user.and_then(|user| set(Inert::token(user.id)))),
+            ("emergency_caller_id_name", set(Inert::name(party.emergency_caller_name()))),
+            (
+                "emergency_caller_id_number",
+                party.callback_number().map(Inert::number).and_then(set),
+            ),
             (
                 "fipple_emergency_gateway",
-                party.emergency_gateway().map(shown).filter(|name| is_name(name)),
+                party.emergency_gateway().filter(|name| is_name(name)).map(str::to_owned),
             ),
-            ("timezone", party.timezone().map(shown)),
+            ("timezone", party.timezone().map(Inert::token).and_then(set)),
             ("presence_id", self.lamp()),
             ("fipple_own_hold", self.device.has_own_hold_music().then(|| "true".to_owned())),
             ("fipple_prefers_opus", self.device.prefers_opus().then(|| "true".to_owned())),
@@ -143,7 +147,7 @@ impl Phone<'_> {
         let variables = lamp.iter().cloned().chain(srtp).collect::<Vec<_>>().join(",");
         let here = if variables.is_empty() { variables } else { format!("{{{variables}}}") };
         let Some(route) = elsewhere else {
-            return Some(here + &self.addressed(format!("${{sofia_contact(*/{name})}}")));
+            return Some(here + &self.addressed(contacts(&name).into()));
         };
         let realm = Some(self.account.realm()).filter(|realm| is_name(realm));
         let mut variables = Vec::from_iter(lamp);
@@ -259,7 +263,7 @@ mod tests {
             variables.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str())
         };
         assert_eq!(value("timezone"), Some("Europe/Berlin"));
-        assert_eq!(value("effective_caller_id_name"), Some("Ada O'Brien {x}"));
+        assert_eq!(value("effective_caller_id_name"), Some("Ada O%27Brien %24(x)"));
         assert_eq!(value("effective_caller_id_number"), Some("101"));
         assert_eq!(value("emergency_caller_id_name"), Some("Acme"));
         assert_eq!(value("emergency_caller_id_number"), Some("+13125550100"));
@@ -304,7 +308,7 @@ mod tests {
         assert!(!parameters.iter().any(|(_, value)| value.contains("secret")));
         let system = fields(json!({ "sip": { "invite_format": "e164" } }));
         let phone = Phone { device: Device::new("d", &system), ..phone };
-        let expected = r"${regex(${sofia_contact(*/d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
+        let expected = r"${regex(${expand(${fipple_contacts_prefix}sofia_contact */d*a)}|^(.*):[^:@]+(@.*)$|%1:${regex(${destination_number}|^(\+?[0-9*#]{1,36})$|%1|n)}%2)}";
         assert_eq!(phone.dial_string(None, "").as_deref(), Some(expected));
         let far = phone.dial_string("192.0.2.2:5080".parse().ok().map(Route::Direct), "").unwrap();
         assert!(far.contains(",sip_h_X-fipple-number=${regex(${destination_number}|"), "{far}");

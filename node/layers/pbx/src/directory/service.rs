@@ -228,7 +228,7 @@ impl Directory {
         }
         let names: Vec<_> = registered.into_iter().map(|row| row.reg_user).collect();
         for command in self.logouts(switch, names.iter().map(String::as_str)).await? {
-            api.run(&command).await?;
+            api.run(command).await?;
         }
         Ok(())
     }

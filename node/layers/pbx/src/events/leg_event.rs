@@ -2,6 +2,7 @@
 
 use fipple_callflow::application_vars;
 use fipple_protocol::esl::{Event, names};
+use fipple_protocol::inert::plain_name;
 
 use crate::carriers::caller_forms::in_event;
 
@@ -108,9 +109,9 @@ impl LegEvent {
             a_leg: header(names::CHANNEL_CALL_UUID).filter(|it| !it.is_empty()),
             other_leg: header(names::OTHER_LEG_UNIQUE_ID),
             direction,
-            caller_name: header(names::CALLER_CALLER_ID_NAME),
+            caller_name: header(names::CALLER_CALLER_ID_NAME).as_deref().map(plain_name),
             caller_number: header(names::CALLER_CALLER_ID_NUMBER).map(as_received),
-            callee_name: own("effective_caller_id_name"),
+            callee_name: own("effective_caller_id_name").as_deref().map(plain_name),
             callee_number: own_number.or_else(|| destination.clone()).unwrap_or_default(),
             destination,
             digit: header(names::DTMF_DIGIT),

@@ -222,7 +222,7 @@ impl Sounds {
             false => script::take(&file, &copy),
         });
         if let Some(command) = command
-            && let Err(refusal) = api.run(&command).await
+            && let Err(refusal) = api.run(command).await
         {
             tracing::warn!(switch, path, %refusal, "a recording stays on the switch");
         }
@@ -257,7 +257,7 @@ pub(super) async fn read_file(
 ) -> Result<(Vec<u8>, usize), CollectError> {
     let (mut bytes, mut is_slow) = (Vec::new(), false);
     loop {
-        let answer = api.run(&script::read(name, range.start + bytes.len(), is_slow)).await;
+        let answer = api.run(script::read(name, range.start + bytes.len(), is_slow)).await;
         let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
         if !is_slow && Reply(&answer).is_usage() {
             is_slow = true;

@@ -86,7 +86,7 @@ impl Sounds {
             }
         }
         for name in names {
-            let answer = api.run(&script::remove(&name)).await.map_err(|why| why.to_string())?;
+            let answer = api.run(script::remove(&name)).await.map_err(|why| why.to_string())?;
             if Reply(&answer).is_usage() {
                 return Err("its scripts are outdated: run `fipple switch install`".to_owned());
             }

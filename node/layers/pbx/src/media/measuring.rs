@@ -1,5 +1,7 @@
 //! How long a recording is that is still on its switch.
 
+use fipple_protocol::Inert;
+
 use super::script::{self, Read};
 use super::wav;
 
@@ -16,14 +18,14 @@ pub(crate) enum Length {
 
 impl Length {
     /// The command that reads the beginning of a file; none if the path cannot be part of one.
-    pub(crate) fn question(path: &str) -> Option<String> {
+    pub(crate) fn question(path: &str) -> Option<Inert> {
         // The beginning is enough, and the slow way sends less of it.
         script::name_of(path).map(|name| script::read(&name, 0, true))
     }
 
     /// The command that removes a file in which nobody speaks: it becomes a copy that the switch
     /// deletes within days.
-    pub(crate) fn removal(path: &str) -> Option<String> {
+    pub(crate) fn removal(path: &str) -> Option<Inert> {
         let name = script::name_of(path)?;
         Some(script::take(&name, &script::copy_of("empty")))
     }

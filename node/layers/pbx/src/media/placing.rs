@@ -9,6 +9,7 @@ use fipple_base::peer_requests::ANSWER_TIMEOUT;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{FileSet, Link, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
@@ -49,7 +50,7 @@ struct Paced<'a>(&'a SwitchApi, &'a (dyn Fn() -> Pace + Sync));
 
 #[async_trait]
 impl Link for Paced<'_> {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         let begun = Instant::now();
         let answer = self.0.run(&line).await?;
         if !self.is_urgent() {

@@ -4,26 +4,27 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::hex::from_hex;
 use fipple_control::switch::scripts::{Reply, Script};
+use fipple_protocol::Inert;
 
 /// The command that reads a file below the folder of fipple's recordings. A script of the previous
 /// release only reads slowly, and answers with its usage otherwise.
-pub(super) fn read(name: &str, offset: usize, is_slow: bool) -> String {
+pub(super) fn read(name: &str, offset: usize, is_slow: bool) -> Inert {
     let read = Script::SOUNDS.verb("read").arg(name).arg(offset);
     if is_slow { read.line() } else { read.arg("hex").line() }
 }
 
 /// The command that makes a recording of the switch the copy with this name.
-pub(super) fn take(name: &str, copy: &str) -> String {
+pub(super) fn take(name: &str, copy: &str) -> Inert {
     Script::SOUNDS.verb("take").arg(name).arg(copy).line()
 }
 
 /// The command that deletes a copy, or a file below `fipple/`.
-pub(super) fn remove(name: &str) -> String {
+pub(super) fn remove(name: &str) -> Inert {
     Script::SOUNDS.verb("remove").arg(name).line()
 }
 
 /// The command that deletes copies that are hardly played.
-pub(super) fn clean() -> String {
+pub(super) fn clean() -> Inert {
     Script::SOUNDS.verb("clean").line()
 }
 

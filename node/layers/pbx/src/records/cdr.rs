@@ -4,6 +4,7 @@ use fipple_callflow::application_vars;
 use fipple_cluster::EARLIEST_UNIX_MS;
 use fipple_control::switch::LIFELINE;
 use fipple_model::{CdrVariables, SwitchCdr};
+use fipple_protocol::inert::plain_name;
 use serde_json::Value;
 
 use super::record::{Record, source};
@@ -114,6 +115,8 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         let Record { caller_id_name, callee_id_name, .. } = &mut record;
         name.clone_into(if is_outbound { callee_id_name } else { caller_id_name });
     }
+    record.caller_id_name = plain_name(&record.caller_id_name);
+    record.callee_id_name = plain_name(&record.callee_id_name);
     record.ack_timeout = record.answered_at_ms.is_some() && is_ack_timeout(variables);
     if record.ack_timeout {
         record.hung_up_by = "system".to_owned();

@@ -8,6 +8,7 @@ use fipple_callflow::application::Callback;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Reply, Script, Spool, SpoolError};
 use fipple_model::SwitchCdr;
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -100,7 +101,7 @@ impl Records {
     /// Collects the records of a switch until it is canceled, which is possible at any time.
     pub(crate) async fn collect<A, R>(&self, switch: &str, api: A)
     where
-        A: Fn(String) -> R + Send + Sync,
+        A: Fn(Inert) -> R + Send + Sync,
         R: Future<Output = Result<String, Refusal>> + Send,
     {
         let mut collector = Collector { records: self, switch, api, unfinished: BTreeMap::new() };
@@ -231,7 +232,7 @@ impl<A: Link + Send> Collector<'_, A> {
 
 #[async_trait]
 impl<A: Link> Link for Collector<'_, A> {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         let late = |_| Refusal::TimedOut { detail: "the switch did not answer in time".to_owned() };
         timeout(COMMAND_TIMEOUT, self.api.api(line)).await.map_err(late)?
     }

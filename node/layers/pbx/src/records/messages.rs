@@ -9,6 +9,7 @@ use fipple_base::hex::from_hex;
 use fipple_callflow::{GREGORIAN_1970_S, MESSAGE, Privacy, RECORDING};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Folder, SwitchCdr};
+use fipple_protocol::inert::plain_name;
 use fipple_store::documents::voicemail::{NewMessage, Notification};
 use fipple_store::documents::{UNCOLLECTED_INDEX, database_of};
 use serde_json::json;
@@ -35,7 +36,7 @@ struct Speaker<'a> {
 
 impl<'a> Speaker<'a> {
     fn read(text: &'a str) -> Option<Self> {
-        let decoded = |hex: &str| Some(String::from_utf8_lossy(&from_hex(hex)?).into_owned());
+        let decoded = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
         let [user, number, name] = text.split(':').collect::<Vec<_>>()[..] else { return None };
         Some(Self { user, number: decoded(number)?, name: decoded(name)? })
     }

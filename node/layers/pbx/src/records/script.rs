@@ -2,6 +2,7 @@
 
 use fipple_base::percent;
 use fipple_control::switch::scripts::Script;
+use fipple_protocol::Inert;
 
 /// The end of each file's name. The leg's UUID comes before it.
 const SUFFIXES: [&str; 2] = [".cdr.json", ".cdr.xml"];
@@ -20,12 +21,12 @@ pub(super) enum Content<'a> {
 }
 
 /// The command that returns the content of files.
-pub(super) fn read(names: &[String]) -> String {
-    Script::RECORDS.verb("read").arg(names.join(" ")).line()
+pub(super) fn read(names: &[String]) -> Inert {
+    Script::RECORDS.verb("read").args(names).line()
 }
 
 /// The command that lists the legs whose files may still come. Older scripts refuse it.
-pub(super) fn pending() -> String {
+pub(super) fn pending() -> Inert {
     Script::RECORDS.verb("pending").line()
 }
 

@@ -2,6 +2,7 @@
 
 use async_trait::async_trait;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::Inert;
 use fipple_protocol::peer::ChannelInfo;
 
 use super::Records;
@@ -17,9 +18,9 @@ impl SwitchService for Records {
     }
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        let run = |command: String| {
+        let run = |command: Inert| {
             let api = api.clone();
-            async move { api.run(&command).await }
+            async move { api.run(command).await }
         };
         self.collect(switch, run).await;
     }

@@ -10,6 +10,7 @@ use fipple_callflow::number::normalized;
 use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Link;
 use fipple_protocol::call::DecidedStep;
+use fipple_protocol::inert;
 
 use super::did::{Arrival, Invite, Verdict, refused};
 use super::origin::is_listed;
@@ -132,7 +133,7 @@ impl Router {
         if address.is_some() && !is_operators {
             // See `fipple_resolver.lua`.
             let noted =
-                call.switch.api(format!("hash select/fipple_servers/{}", origin.carrier)).await?;
+                call.switch.api(inert!("hash select/fipple_servers/{}", origin.carrier)).await?;
             let servers: Vec<_> =
                 noted.split(' ').filter_map(|it| Some(it.split_once('=')?.0.to_owned())).collect();
             senders = self.carriers.senders(&origin.carrier, &servers).await?;

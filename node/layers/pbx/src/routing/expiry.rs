@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use fipple_cluster::net::Locked;
 use fipple_control::calls::SwitchStore;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::Documents;
 use tokio::time::{Instant, interval, interval_at};
@@ -84,7 +85,7 @@ impl SwitchService for Expiry {
 }
 
 async fn expire(api: &SwitchApi, now: u64) -> Result<(), Refusal> {
-    let starts = api.run(&format!("hash_dump db {}", SwitchStore::STARTS)).await?;
+    let starts = api.run(inert!("hash_dump db {}", SwitchStore::STARTS)).await?;
     for name in old(&starts, now) {
         delete(api, name, SwitchStore::STARTS).await?;
     }
@@ -92,9 +93,9 @@ async fn expire(api: &SwitchApi, now: u64) -> Result<(), Refusal> {
 }
 
 async fn sweep(api: &SwitchApi) -> Result<(), Refusal> {
-    let calls = api.run(&format!("hash_dump db {}", SwitchStore::CALLS)).await?;
+    let calls = api.run(inert!("hash_dump db {}", SwitchStore::CALLS)).await?;
     for (name, call) in entries(&calls, SwitchStore::CALLS) {
-        if api.run(&format!("uuid_exists {call}")).await?.trim() == "false" {
+        if api.run(inert!("uuid_exists {}", call)).await?.trim() == "false" {
             delete(api, name, SwitchStore::CALLS).await?;
         }
     }
@@ -104,7 +105,7 @@ async fn sweep(api: &SwitchApi) -> Result<(), Refusal> {
 /// Deletes a callflow, and then its entry in the realm that lists it.
 async fn delete(api: &SwitchApi, name: &str, list: &str) -> Result<(), Refusal> {
     for realm in [SwitchStore::CALLFLOWS, list] {
-        api.run(&format!("hash delete/{realm}/{name}")).await?;
+        api.run(inert!("hash delete/{}/{}", realm, name)).await?;
     }
     Ok(())
 }

@@ -169,7 +169,7 @@ impl KeyStates {
             return logouts;
         }
         let calls = self.calls.locked().upgrade()?;
-        let reply = calls.switch_api(switch, "hash_dump db fipple_logged_out");
+        let reply = calls.ask_switch(switch, "hash_dump db fipple_logged_out");
         let logouts = timeout(LOGOUT_TIMEOUT, reply).await.ok().and_then(Result::ok).map(Arc::from);
         self.logouts.locked().insert(switch.to_owned(), (Instant::now(), logouts.clone()));
         logouts

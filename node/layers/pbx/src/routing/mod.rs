@@ -52,6 +52,7 @@ use fipple_crdt::Error::{Storage, WritesRefused};
 use fipple_model::{Device, Party};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
+use fipple_protocol::inert::{plain_name, plain_value};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
 pub use placing::{Staged, note_attempt, was_attempted};
@@ -392,7 +393,7 @@ impl Router {
         let variables = all
             .iter()
             .filter_map(|(name, value)| {
-                Some((name.strip_prefix(PREFIX)?.to_owned(), value.clone()))
+                Some((name.strip_prefix(PREFIX)?.to_owned(), plain_value(value)))
             })
             .collect();
         Ok(Facts {
@@ -444,7 +445,7 @@ impl Router {
         let number = party.remove("number").filter(|it| !is_inbound || it != "anonymous");
         let Some(number) = number else { return Ok(own()) };
         // Without a name, the switch would send the one in the leg's swapped caller profile.
-        let name = party.remove("name").unwrap_or_else(|| number.clone());
+        let name = party.get("name").map_or_else(|| number.clone(), |name| plain_name(name));
         Ok((number, name))
     }
 

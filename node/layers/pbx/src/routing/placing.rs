@@ -9,6 +9,7 @@ use fipple_callflow::{placed_call, placed_cursor};
 use fipple_control::calls::SwitchStore;
 use fipple_control::switch::scripts::Link;
 use fipple_protocol::call::Place;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use super::expiry::KEPT_SECONDS;
@@ -25,7 +26,7 @@ const ATTEMPT_KEPT_SECONDS: u64 = 3_600;
 /// If the switch cannot be reached.
 pub async fn note_attempt(switch: &impl Link, call: &str, now_ms: u64) -> Result<(), Refusal> {
     let started = (now_ms / 1_000 + ATTEMPT_KEPT_SECONDS).saturating_sub(KEPT_SECONDS);
-    switch.api(format!("hash insert/{}/{call}/{started}", SwitchStore::STARTS)).await.map(drop)
+    switch.api(inert!("hash insert/{}/{}/{}", SwitchStore::STARTS, call, started)).await.map(drop)
 }
 
 /// Whether the switch has such a note.
@@ -33,7 +34,7 @@ pub async fn note_attempt(switch: &impl Link, call: &str, now_ms: u64) -> Result
 /// # Errors
 /// If the switch cannot be reached.
 pub async fn was_attempted(switch: &impl Link, call: &str) -> Result<bool, Refusal> {
-    let started = switch.api(format!("hash select/{}/{call}", SwitchStore::STARTS)).await?;
+    let started = switch.api(inert!("hash select/{}/{}", SwitchStore::STARTS, call)).await?;
     Ok(started.trim().parse::<u64>().is_ok())
 }
 
@@ -59,7 +60,7 @@ impl Staged {
     /// If the switch cannot be reached.
     pub async fn store(&self, switch: &impl Link) -> Result<(), Refusal> {
         let (realm, name, text) = (SwitchStore::CALLFLOWS, &self.cursor.program, &self.text);
-        switch.api(format!("hash insert/{realm}/{name}/{text}")).await.map(drop)
+        switch.api(inert!("hash insert/{}/{}/{}", realm, name, text)).await.map(drop)
     }
 
     /// Has them deleted once the call has ended. Before it has begun, that could be at once.
@@ -68,7 +69,7 @@ impl Staged {
     /// If the switch cannot be reached.
     pub async fn tie_to_call(&self, switch: &impl Link) -> Result<(), Refusal> {
         let (realm, name, call) = (SwitchStore::CALLS, &self.cursor.program, &self.call);
-        switch.api(format!("hash insert/{realm}/{name}/{call}")).await.map(drop)
+        switch.api(inert!("hash insert/{}/{}/{}", realm, name, call)).await.map(drop)
     }
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use fipple_base::stun;
 use fipple_control::switch::service::SwitchApi;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -38,7 +39,7 @@ async fn check(api: &SwitchApi, last: Option<Ipv4Addr>) -> Result<Option<StaleAd
         return Ok(None);
     }
     // The switch sends the request, because this node may be on another network.
-    let reply = api.run(&format!("stun {server} {local}")).await?;
+    let reply = api.run(inert!("stun {} {}", server, local)).await?;
     let actual = reply.trim().parse::<SocketAddrV4>().ok().map(|mapped| *mapped.ip()).or(last);
     let changed = actual.filter(|actual| *actual != advertised);
     Ok(changed.map(|actual| StaleAddress { advertised, actual }))

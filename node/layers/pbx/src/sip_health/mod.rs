@@ -19,6 +19,7 @@ use std::time::Duration;
 use fipple_cluster::Cluster;
 use fipple_cluster::net::Locked;
 use fipple_control::calls::Calls;
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 pub(crate) use monitor::Monitor;
@@ -113,9 +114,9 @@ impl Health {
     }
 
     /// Runs a command on a switch; none if it does not reply.
-    pub async fn run(&self, switch: &str, command: String) -> Option<String> {
+    pub async fn run(&self, switch: &str, command: Inert) -> Option<String> {
         let (calls, switch) = (self.calls.clone(), switch.to_owned());
-        let work = async move { calls.switch_api(&switch, &command).await };
+        let work = async move { calls.ask_switch(&switch, command).await };
         timeout(REPLY_TIMEOUT, self.calls.on_control_thread(work)).await.ok()?.ok()
     }
 }

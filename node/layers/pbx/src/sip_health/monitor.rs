@@ -41,7 +41,7 @@ impl Monitor {
         loop {
             let report = reports.borrow_and_update().clone();
             if stored.as_ref() != Some(&report) {
-                api.run(&report.store_command(self.node)).await?;
+                api.run(report.store_command(self.node)).await?;
                 stored = Some(report);
             }
             if reports.changed().await.is_err() {

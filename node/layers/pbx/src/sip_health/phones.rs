@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use fipple_cluster::net::Clock;
 use fipple_control::switch::service::SwitchApi;
+use fipple_protocol::Inert;
 use fipple_protocol::esl::{Event, names};
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -69,8 +71,8 @@ pub(super) fn note(changes: &mut Changes, event: Event<'_>) {
     }
 }
 
-pub(super) fn list_command() -> String {
-    format!("hash_dump db {REALM}")
+pub(super) fn list_command() -> Inert {
+    inert!("hash_dump db {}", REALM)
 }
 
 pub(super) fn parse_list(reply: &str) -> Unreachable {
@@ -107,7 +109,7 @@ impl Ping {
     async fn look_up(api: &SwitchApi, name: &str) -> Result<Self, Refusal> {
         let mut best = Self::ProfileDown;
         for profile in phone_profiles::ALL {
-            let xml = api.run(&format!("sofia xmlstatus profile {profile} user {name}@")).await?;
+            let xml = api.run(inert!("sofia xmlstatus profile {} user {}@", profile, name)).await?;
             best = best.max(Self::parse(&xml));
             // Without the main profile, another one's "not registered" says nothing.
             if matches!(best, Self::Answered | Self::ProfileDown) {
@@ -136,7 +138,7 @@ pub(super) async fn watch(
     report: &watch::Sender<Report>,
     take_changes: impl Fn() -> Changes,
 ) -> Result<(), Refusal> {
-    let mut unreachable = parse_list(&api.run(&list_command()).await?);
+    let mut unreachable = parse_list(&api.run(list_command()).await?);
     let mut sweep = Directory::registrations(api).await?;
     sweep.extend(unreachable.keys().cloned());
     loop {
@@ -163,11 +165,11 @@ pub(super) async fn watch(
         for (name, change) in changes {
             match Ping::look_up(api, &name).await?.is_unreachable(change) {
                 Some(true) if !unreachable.contains_key(&name) => {
-                    api.run(&format!("hash insert/{REALM}/{name}/{now_ms}")).await?;
+                    api.run(inert!("hash insert/{}/{}/{}", REALM, name, now_ms)).await?;
                     unreachable.insert(name, now_ms);
                 }
                 Some(false) if unreachable.contains_key(&name) => {
-                    api.run(&format!("hash delete/{REALM}/{name}")).await?;
+                    api.run(inert!("hash delete/{}/{}", REALM, name)).await?;
                     unreachable.remove(&name);
                 }
                 _ => {}

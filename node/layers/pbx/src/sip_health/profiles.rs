@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use fipple_control::switch::service::SwitchApi;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -62,7 +64,7 @@ pub(super) async fn watch(api: &SwitchApi, report: &watch::Sender<Report>) -> Re
             if !setup.profiles.contains(&name) {
                 continue;
             }
-            let state = state(&api.run(&format!("sofia status profile {name}")).await?);
+            let state = state(&api.run(inert!("sofia status profile {}", name)).await?);
             has_ipv6 |= name == IPV6 && state == State::Running;
             is_sofia_missing |= state == State::SofiaMissing;
             if state != State::Running && (name != IPV6 || has_ipv6) {
@@ -92,13 +94,13 @@ pub(super) async fn watch(api: &SwitchApi, report: &watch::Sender<Report>) -> Re
 }
 
 /// The commands that start what is down. On a managed switch, the keeper does that.
-fn start_commands(report: &Report) -> Vec<String> {
+fn start_commands(report: &Report) -> Vec<Inert> {
     if report.is_managed {
         Vec::new()
     } else if report.is_sofia_missing {
-        vec!["load mod_sofia".to_owned()]
+        vec!["load mod_sofia".into()]
     } else {
-        report.profiles_down.iter().map(|name| format!("sofia profile {name} start")).collect()
+        report.profiles_down.iter().map(|name| inert!("sofia profile {} start", name)).collect()
     }
 }
 
@@ -107,7 +109,7 @@ fn start_commands(report: &Report) -> Vec<String> {
 async fn next_start(
     reports: &mut watch::Receiver<Report>,
     attempts: &mut u32,
-) -> Option<Vec<String>> {
+) -> Option<Vec<Inert>> {
     let is_well = |report: &Report| start_commands(report).is_empty();
     loop {
         if is_well(&reports.borrow()) {
@@ -134,7 +136,7 @@ pub(super) async fn revive(switch: &str, api: &SwitchApi, mut reports: watch::Re
         }
         for command in commands {
             let reply = api.run(&command).await.unwrap_or_else(|error| error.to_string());
-            tracing::warn!(switch, command, reply, attempts, "SIP is down: tried to start it");
+            tracing::warn!(switch, %command, reply, attempts, "SIP is down: tried to start it");
         }
     }
 }

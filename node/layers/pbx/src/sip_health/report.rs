@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use fipple_base::hex::{from_hex, to_hex};
+use fipple_protocol::Inert;
 use fipple_protocol::NodeId;
+use fipple_protocol::inert;
 use serde::{Deserialize, Serialize};
 
 use crate::directory::LoginSettings;
@@ -55,13 +57,13 @@ impl Report {
     }
 
     /// The value is in hex, because the switch interprets quotes, slashes and backslashes.
-    pub(super) fn store_command(&self, node: NodeId) -> String {
+    pub(super) fn store_command(&self, node: NodeId) -> Inert {
         let json = serde_json::to_vec(self).unwrap_or_default();
-        format!("hash insert/{REALM}/{node}/{}", to_hex(&json))
+        inert!("hash insert/{}/{}/{}", REALM, node, to_hex(&json))
     }
 
-    pub(super) fn read_command(node: NodeId) -> String {
-        format!("hash select/{REALM}/{node}")
+    pub(super) fn read_command(node: NodeId) -> Inert {
+        inert!("hash select/{}/{}", REALM, node)
     }
 
     pub(super) fn parse(reply: &str) -> Option<Self> {

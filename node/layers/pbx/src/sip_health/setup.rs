@@ -2,6 +2,7 @@
 
 use fipple_control::switch::service::SwitchApi;
 use fipple_control::switch::version::insecure_version;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 
 use crate::directory::LoginSettings;
@@ -33,7 +34,7 @@ impl Setup {
 
 /// The value of a global variable. For one that is not set, the switch replies "-ERR no reply".
 pub(super) async fn global(api: &SwitchApi, name: &str) -> Result<Option<String>, Refusal> {
-    let value = api.run(&format!("global_getvar {name}")).await?.trim().to_owned();
+    let value = api.run(inert!("global_getvar {}", name)).await?.trim().to_owned();
     Ok(Some(value).filter(|value| !value.is_empty() && !value.starts_with('-')))
 }
 

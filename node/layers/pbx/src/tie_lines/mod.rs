@@ -15,7 +15,6 @@ use std::time::Duration;
 
 pub use certificate::PORT_OFFSET;
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_cluster::net::Random;
 use fipple_control::switch::scripts::{Command, Feature, FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
@@ -107,9 +106,9 @@ impl Ties {
             };
             if !files.has("peers", &list) {
                 if let Some((key, certificate)) = &tls {
-                    let own = to_hex(format!("{key}{certificate}").as_bytes());
-                    let trusted: String = peers.iter().filter_map(Peer::trust).collect();
-                    run(api, Script::TIE_TLS.command().arg(own + &trusted)).await?;
+                    let own = Script::TIE_TLS.command().hex(format!("{key}{certificate}"));
+                    let trusted = peers.iter().filter_map(Peer::trust);
+                    run(api, trusted.fold(own, Command::arg)).await?;
                 }
                 files.put(api, "peers", &list).await?;
             }

@@ -9,6 +9,8 @@ use std::net::SocketAddr;
 
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use fipple_base::hex::{from_hex, to_hex};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use ring::hmac;
 
 use super::certificate::{self, PEM_MAX_BYTES, subject_hash};
@@ -68,9 +70,9 @@ impl fmt::Display for Peer<'_> {
 
 impl Peer<'_> {
     /// An argument of `fipple_tie_tls.lua`. Only a switch that registers there has to trust it.
-    pub(super) fn trust(&self) -> Option<String> {
+    pub(super) fn trust(&self) -> Option<Inert> {
         let (hash, pem) = self.certificate.as_ref().filter(|_| !self.addresses.is_empty())?;
-        Some(format!(" {hash}:{}", to_hex(pem.as_bytes())))
+        Some(inert!("{}:{}", hash, Inert::hex(pem)))
     }
 }
 

@@ -49,7 +49,7 @@ impl super::Credit {
             return Ok(Freshness::Current);
         }
         let (pot, at_ms, freshness) = if self.stewards.is_reachable(&switch)
-            && let Some(pot) = self.change(place, Script::CREDIT.verb("read"), "").await
+            && let Some(pot) = self.change(place, Script::CREDIT.verb("read"), &[]).await
         {
             // Its latest bookings belong in the ledger, but a full disk must not prevent a backup.
             if let Err(error) = self.store(place, &pot).await {

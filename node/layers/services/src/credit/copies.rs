@@ -74,7 +74,7 @@ impl Credit {
             new.map(|it| Entry { revision: pot.term_of(it), ..entry_of(account, it, now_ms) });
         self.log.append(&bookings.chain([copy]).collect::<Vec<_>>()).await?;
         // Otherwise the switch asks again.
-        self.ask(place, Script::CREDIT.verb("stored"), &format!("{life} {serial}")).await;
+        self.ask(place, Script::CREDIT.verb("stored"), &[&life, &serial]).await;
         Ok(())
     }
 

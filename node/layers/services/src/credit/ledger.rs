@@ -161,7 +161,7 @@ impl Credit {
             return Ok((lost.pot(), SwitchBalance { switch, state, free, reserved, as_of_ms }));
         }
         let (mut pot, state, as_of_ms) =
-            match self.change((account, &switch), Script::CREDIT.verb("read"), "").await {
+            match self.change((account, &switch), Script::CREDIT.verb("read"), &[]).await {
                 Some(pot) => (pot, "open", self.log.now_ms()),
                 None => {
                     let copy = self.copy((account, &switch), books).await?;

@@ -6,6 +6,7 @@ use fipple_cluster::planted::Planted;
 use fipple_control::switch::scripts::Script;
 use fipple_crdt::{Edit, Write};
 use fipple_model::CreditEntry;
+use fipple_protocol::inert;
 use fipple_rates::Money;
 use fipple_store::documents::database_of;
 use fipple_store::journal::Kind;
@@ -130,8 +131,7 @@ impl Credit {
         let taken = pot.booking(id).map(|booking| Money(booking.amount));
         if self.bugs.has(Planted::ForgetsDebits) {
             let (life, serial) = pot.version;
-            self.ask((account, seat), Script::CREDIT.verb("stored"), &format!("{life} {serial}"))
-                .await;
+            self.ask((account, seat), Script::CREDIT.verb("stored"), &[&life, &serial]).await;
             return taken.ok_or(Refused::NoCredit);
         }
         self.store((account, seat), &pot).await?;
@@ -179,8 +179,8 @@ impl Credit {
             attempts += 1;
             let found = self.gather(place, (id, kind), amount).await?;
             let least = if attempts < GATHER_ATTEMPTS { found } else { 0 };
-            let arguments = format!("{id} {kind} {number} {amount} {least}");
-            let charged = self.change(place, Script::CREDIT.verb("charge"), &arguments).await;
+            let arguments = inert!("{} {} {} {} {}", id, kind, number, amount, least);
+            let charged = self.change(place, Script::CREDIT.verb("charge"), &[&arguments]).await;
             let pot = charged.ok_or_else(|| out_of_reach(place.1))?;
             if least == 0 || pot.booking(id).is_some() {
                 return Ok(pot);
@@ -197,7 +197,7 @@ impl Credit {
     ) -> Result<u64, Refused> {
         let (account, switch) = place;
         let is_enough = |pot: Pot| pot.free() >= amount || pot.booking(id).is_some();
-        if self.change(place, Script::CREDIT.verb("read"), "").await.is_some_and(is_enough) {
+        if self.change(place, Script::CREDIT.verb("read"), &[]).await.is_some_and(is_enough) {
             return Ok(amount);
         }
         let mut round = self.reconcile(account, Some(switch)).await?;

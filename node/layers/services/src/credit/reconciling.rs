@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use fipple_base::Error;
 use fipple_cluster::planted::Planted;
 use fipple_control::switch::scripts::{Command, Script};
+use fipple_protocol::inert::Part;
 use futures_util::future::join_all;
 
 use super::Credit;
@@ -115,11 +116,11 @@ impl Round<'_> {
             let may_open = known.contains(&switch) || credit.stewards.may_serve(&switch, account);
             if may_open && !books.is_written_off(&switch) {
                 return Some((
-                    credit.ask((account, &switch), Script::CREDIT.verb("read"), "").await?,
+                    credit.ask((account, &switch), Script::CREDIT.verb("read"), &[]).await?,
                     switch,
                 ));
             }
-            if credit.ask((account, &switch), Script::CREDIT.verb("close"), "").await.is_some() {
+            if credit.ask((account, &switch), Script::CREDIT.verb("close"), &[]).await.is_some() {
                 tracing::warn!(
                     switch,
                     account,
@@ -170,7 +171,12 @@ impl Round<'_> {
     }
 
     /// Changes an open pot. One that does not answer is left out from then on.
-    pub(super) async fn change(&mut self, switch: &str, command: Command, arguments: &str) {
+    pub(super) async fn change(
+        &mut self,
+        switch: &str,
+        command: Command,
+        arguments: &[&(dyn Part + Sync)],
+    ) {
         match self.credit.change((self.account, switch), command, arguments).await {
             Some(pot) => self.pots.insert(switch.to_owned(), pot),
             None => self.pots.remove(switch),
@@ -185,7 +191,7 @@ impl Round<'_> {
                 self.books.paid_to(&switch)
             };
             if total > pot.paid {
-                self.change(&switch, Script::CREDIT.verb("pay"), &total.to_string()).await;
+                self.change(&switch, Script::CREDIT.verb("pay"), &[&total]).await;
             }
         }
     }
@@ -216,7 +222,7 @@ impl Round<'_> {
                     && self.pots.contains_key(from)
                     && !self.credit.stewards.is_of_edge(to)
                 {
-                    self.change(from, Script::CREDIT.verb("owe"), &format!("{to} {taken}")).await;
+                    self.change(from, Script::CREDIT.verb("owe"), &[&to, &taken]).await;
                 }
             }
         }
@@ -235,8 +241,7 @@ impl Round<'_> {
                 pot.stored = pot.stored.max(giver.version.1);
             });
         }
-        self.change(to, Script::CREDIT.verb("take"), &format!("{from} {}", giver.given_to(to)))
-            .await;
+        self.change(to, Script::CREDIT.verb("take"), &[&from, &giver.given_to(to)]).await;
         Ok(())
     }
 
@@ -281,8 +286,7 @@ impl Round<'_> {
     async fn carry(&mut self, moves: Vec<Move>) -> Result<(), Error> {
         for Move { from, to, amount } in moves {
             let Some(had) = self.pots.get(&from).map(|pot| pot.given_to(&to)) else { continue };
-            self.change(&from, Script::CREDIT.verb("give"), &format!("{to} {}", had + amount))
-                .await;
+            self.change(&from, Script::CREDIT.verb("give"), &[&to, &(had + amount)]).await;
             if let Some(giver) = self.pots.get(&from).cloned() {
                 self.believes_edges = None;
                 self.deliver(&from, &to, &giver).await?;

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use fipple_control::switch::scripts::{Command, Reply, Script};
+use fipple_protocol::Inert;
+use fipple_protocol::inert::Part;
 
 use super::Credit;
 use super::pot::Pot;
@@ -33,10 +35,10 @@ impl Credit {
         &self,
         (account, switch): (&str, &str),
         command: Command,
-        arguments: &str,
+        arguments: &[&(dyn Part + Sync)],
     ) -> Option<State> {
-        let line = command.arg(account).arg(arguments).line();
-        let answer = self.stewards.run(switch, line.trim_end().to_owned(), PATIENCE).await.ok()?;
+        let line = arguments.iter().fold(command.arg(account), Command::arg).line();
+        let answer = self.stewards.run(switch, line, PATIENCE).await.ok()?;
         let (verdict, text) = answer.split_once('\n').unwrap_or((&answer, ""));
         match (verdict, Pot::read(text)) {
             (Reply::OK, Some(pot)) => Some(State::Open(pot)),
@@ -53,7 +55,7 @@ impl Credit {
         &self,
         place: (&str, &str),
         command: Command,
-        arguments: &str,
+        arguments: &[&(dyn Part + Sync)],
     ) -> Option<Pot> {
         match self.ask(place, command, arguments).await? {
             State::Open(pot) => Some(pot),
@@ -63,17 +65,14 @@ impl Credit {
 
     /// Opens a pot with this copy, or with its file if that is later.
     pub(super) async fn confirm(&self, place: (&str, &str), copy: &Pot) -> Option<Pot> {
-        self.change(
-            place,
-            Script::CREDIT.verb("confirm"),
-            &copy.text().replace(' ', ",").replace('\n', ";"),
-        )
-        .await
+        let text = copy.text();
+        let lines = text.split('\n').map(|line| Inert::join(line.split(' '), ","));
+        self.change(place, Script::CREDIT.verb("confirm"), &[&Inert::join(lines, ";")]).await
     }
 
     /// The accounts whose pots on a switch need a node; none if the switch does not answer.
     pub(super) async fn attention(&self, switch: &str) -> Option<Vec<(String, Attention)>> {
-        let command = "hash_dump db fipple_attention".to_owned();
+        let command = "hash_dump db fipple_attention".into();
         let dump = self.stewards.run(switch, command, PATIENCE).await.ok()?;
         let entries = dump.lines().filter_map(|line| {
             let (account, reason) = line.strip_prefix("D/fipple_attention_")?.split_once('/')?;

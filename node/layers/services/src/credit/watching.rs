@@ -108,7 +108,8 @@ impl Credit {
         {
             return self.reconcile(account, Some(switch)).await.map(|_| ASK_INTERVAL);
         }
-        let Some(pot) = self.change((account, switch), Script::CREDIT.verb("read"), "copy").await
+        let Some(pot) =
+            self.change((account, switch), Script::CREDIT.verb("read"), &[&"copy"]).await
         else {
             return Ok(ASK_INTERVAL);
         };

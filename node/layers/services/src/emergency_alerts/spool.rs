@@ -8,6 +8,7 @@ use fipple_cluster::is_dated;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Consumer, Fate, Feature, Link, Spool, SpoolError};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::Inert;
 use fipple_protocol::esl::Event;
 use fipple_protocol::peer::Refusal;
 use tokio::time::timeout;
@@ -81,7 +82,7 @@ struct Collector<'a> {
 
 #[async_trait]
 impl Link for Collector<'_> {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         self.api.run(&line).await
     }
 }

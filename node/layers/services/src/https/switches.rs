@@ -54,7 +54,7 @@ impl HealthCheck for SwitchCertificates {
 
 impl SwitchCertificates {
     async fn web_certificate(&self, switch: &str) -> Option<Notice> {
-        let question = "global_getvar fipple_web_name".to_owned();
+        let question = "global_getvar fipple_web_name".into();
         let answer = self.stewards.run(switch, question, PATIENCE).await.ok()?;
         let name =
             Some(answer.trim()).filter(|name| is_web_name(name) && !name.starts_with('-'))?;

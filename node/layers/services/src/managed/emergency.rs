@@ -9,6 +9,7 @@ use fipple_base::Error;
 use fipple_control::calls::Calls;
 use fipple_control::switch::NO_EMERGENCY_GATEWAY;
 use fipple_pbx::catalog::{Catalog, Listed};
+use fipple_protocol::inert;
 use fipple_store::documents::Documents;
 use serde_json::{Map, Value};
 use tokio::time::{sleep, timeout};
@@ -99,7 +100,7 @@ async fn variables(calls: Calls, switch: String) -> Option<Map<String, Value>> {
     let mut settings = Map::new();
     for name in SETTINGS {
         let reply =
-            calls.switch_api(&switch, &format!("global_getvar fipple_{name}")).await.ok()?;
+            calls.ask_switch(&switch, inert!("global_getvar fipple_{}", name)).await.ok()?;
         let value = reply.trim().replace('|', ",");
         if !value.is_empty() && !value.starts_with('-') && value != NO_EMERGENCY_GATEWAY {
             settings.insert(name.to_owned(), value.into());

@@ -7,6 +7,7 @@ use fipple_base::hex::from_hex;
 use fipple_base::message;
 use fipple_model::{Document, User};
 use fipple_pbx::accounts::reviews::Named;
+use fipple_protocol::inert;
 use fipple_store::documents::database_of;
 
 use super::{Notice, Notices};
@@ -42,7 +43,7 @@ impl Notices {
 
     /// A realm of the switch's hash whose keys are in hex.
     pub(super) async fn noted(&self, switch: &str, realm: &str) -> BTreeMap<String, String> {
-        let reply = self.health.run(switch, format!("hash_dump db {realm}")).await;
+        let reply = self.health.run(switch, inert!("hash_dump db {}", realm)).await;
         let prefix = format!("D/{realm}_");
         let entry = |line: &str| {
             let (key, value) = line.strip_prefix(&prefix)?.split_once('/')?;

@@ -122,10 +122,7 @@ impl Notices {
     async fn waiting(&self, switch: &str) -> Option<Vec<Alert>> {
         let late = || Refusal::TimedOut { detail: String::new() };
         let run = |command| async move { self.health.run(switch, command).await.ok_or_else(late) };
-        if run(Features::QUESTION.to_owned())
-            .await
-            .is_ok_and(|it| !Features(it).has(Feature::ALERT))
-        {
+        if run(Features::QUESTION.into()).await.is_ok_and(|it| !Features(it).has(Feature::ALERT)) {
             return None;
         }
         match Spool::ALERTS.list(&run).await {

@@ -18,6 +18,7 @@ use fipple_control::switch::scripts::Script;
 use fipple_model::{Account, FraudAlarm, FraudLimits, Limits, Stop};
 use fipple_pbx::records::{Record, Records};
 use fipple_pbx::routing::Router;
+use fipple_protocol::inert;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
 use fipple_store::journal::{Log, Search, Term};
 use futures_util::future::join_all;
@@ -217,7 +218,7 @@ impl Fraud {
         // Only legs abroad are ended: another one may be an emergency call.
         for leg in legs.iter().filter(|leg| stops.is_some() && leg.is_running) {
             if leg.abroad.is_some() {
-                let command = format!("uuid_kill {} OUTGOING_CALL_BARRED", leg.uuid);
+                let command = inert!("uuid_kill {} OUTGOING_CALL_BARRED", leg.uuid);
                 // The next round tries again.
                 let _ = self.stewards.run(&leg.switch, command, SWITCH_MAX).await;
             }

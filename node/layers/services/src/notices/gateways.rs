@@ -11,6 +11,8 @@ use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, is_trunk, states_
 use fipple_pbx::accounts::reviews::NAMED;
 use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_pbx::sip_health::Report;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use futures_util::future::{join, join_all};
 use tokio::time::timeout;
 
@@ -84,7 +86,7 @@ impl Notices {
             found.states.entry(gateway.clone()).and_modify(|state| fault.apply(state));
         }
         if faults.values().any(|fault| *fault != Fault::Down) {
-            let up = self.health.run(switch, GATEWAYS_UP.to_owned()).await.unwrap_or_default();
+            let up = self.health.run(switch, GATEWAYS_UP.into()).await.unwrap_or_default();
             let mut trunks = up.split_whitespace().filter(|it| is_trunk(it)).peekable();
             found.do_all_fail = trunks.peek().is_some() && trunks.all(|it| faults.contains_key(it));
         }
@@ -113,8 +115,8 @@ impl Notices {
 }
 
 async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Gateways> {
-    let ask = async |command: String| {
-        let answer = calls.switch_api(switch, &command).await.ok()?;
+    let ask = async |command: Inert| {
+        let answer = calls.ask_switch(switch, command).await.ok()?;
         // The switch says "-ERR no reply" instead of nothing.
         Some(
             Some(answer.trim().to_owned())
@@ -122,10 +124,10 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
                 .unwrap_or_default(),
         )
     };
-    let is_managed = ask("global_getvar fipple_managed".to_owned()).await? == "true";
+    let is_managed = ask("global_getvar fipple_managed".into()).await? == "true";
     let mut found = Gateways { is_managed, ..Gateways::default() };
     for variable in EMERGENCY_GATEWAYS {
-        let name = ask(format!("global_getvar {variable}")).await?;
+        let name = ask(inert!("global_getvar {}", variable)).await?;
         found.emergency.extend(Some(name).filter(|name| !name.is_empty()));
     }
     // Other characters could begin another argument.
@@ -133,16 +135,16 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
         name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+@.-_".contains(&byte))
     };
     for gateway in found.emergency.iter().chain(sites).filter(is_name) {
-        let xml = ask(format!("sofia xmlstatus gateway {gateway}")).await?;
+        let xml = ask(inert!("sofia xmlstatus gateway {}", gateway)).await?;
         found.states.extend(states_of_gateways(&xml));
         if found.states.contains_key(gateway) {
             found.flaws.extend(flaws(switch, gateway, &ask(flaws_command(gateway)).await?));
         }
     }
-    let failures = ask(FAILURES.to_owned()).await?;
+    let failures = ask(FAILURES.into()).await?;
     if resting(&failures).next().is_some() {
         // The switch keeps the failures of a gateway that has been removed.
-        let up = ask(GATEWAYS_UP.to_owned()).await?;
+        let up = ask(GATEWAYS_UP.into()).await?;
         let is_up = |name: &&str| up.split_whitespace().any(|one| one == *name);
         found.resting = resting(&failures).filter(is_up).map(str::to_owned).collect();
     }

@@ -7,6 +7,7 @@ use fipple_base::message;
 use fipple_model::Device;
 use fipple_pbx::accounts::reviews::Named;
 use fipple_pbx::directory::{REFUSED_PHONES, device_of_registration, registered_name};
+use fipple_protocol::inert;
 use fipple_store::documents::{BROWSER_DEVICE, database_of};
 
 use super::{Notice, Notices};
@@ -73,14 +74,14 @@ impl Notices {
         {
             let checked = device_of_registration(&name).and_then(|it| registered_name(it.0, it.1));
             let Some(name) = checked else { continue };
-            let contact = ask(format!("sofia_contact */{name}")).await;
+            let contact = ask(inert!("sofia_contact */{}", name)).await;
             let Some(contact) = contact else { break };
             let age_ms = self.log.now_ms().abs_diff(at_ms.parse().unwrap_or_default());
             if contact.starts_with("error/") && age_ms < REFUSAL_REPORTED_MS {
                 refused.push(name);
             } else {
                 let key = to_hex(name.as_bytes());
-                ask(format!("hash delete/{REFUSED_PHONES}/{key}")).await;
+                ask(inert!("hash delete/{}/{}", REFUSED_PHONES, key)).await;
             }
         }
         refused
@@ -88,12 +89,12 @@ impl Notices {
 
     async fn has_other_phones(&self, switch: &str, lost: &BTreeMap<String, u64>) -> Option<bool> {
         let ask = |command| self.health.run(switch, command);
-        let count = ask("show registrations count".to_owned()).await?;
+        let count = ask("show registrations count".into()).await?;
         let count: usize = count.split_whitespace().next()?.parse().ok()?;
         if count > REGISTRATIONS_PER_PHONE * lost.len() {
             return Some(true);
         }
-        let rows = ask("show registrations".to_owned()).await?;
+        let rows = ask("show registrations".into()).await?;
         let mut names = rows.lines().filter_map(|row| row.split(',').next());
         Some(names.any(|it| device_of_registration(it).is_some() && !lost.contains_key(it)))
     }

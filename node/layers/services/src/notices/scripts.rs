@@ -1,5 +1,5 @@
-//! Switches that fail their self-test, or whose scripts have had a Lua error. No call waits for
-//! these checks, or depends on them.
+//! Switches that fail their self-test, or whose scripts are unsafe or have had a Lua error. No call
+//! waits for these checks, or depends on them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
@@ -13,6 +13,7 @@ use fipple_control::switch::script_errors::{self, ScriptError, summary};
 use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::Fence;
+use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
 use tokio::time::sleep;
 
@@ -36,6 +37,7 @@ pub(crate) struct ScriptWatch {
 #[derive(Clone, Default)]
 struct Found {
     self_test: Option<Notice>,
+    exposed: Option<Notice>,
     error: Option<ScriptError>,
     /// The scripts' sizes when they last passed.
     sizes: String,
@@ -75,6 +77,7 @@ impl HealthCheck for ScriptWatch {
             let Some(found) = found.upgrade() else { return false };
             let found = found.locked();
             notices.extend(found.self_test.clone());
+            notices.extend(found.exposed.clone());
             let recent = found.error.as_ref().filter(|it| now_ms.abs_diff(it.at_ms) < SHOWN_MS);
             notices.extend(recent.map(|error| lua_error(switch, &error.text)));
             true
@@ -89,17 +92,37 @@ async fn examine(switch: &str, api: &SwitchApi, before: Found) -> Result<Found, 
     let mut error = script_errors::latest(api.0.connection()).await?;
     if error != before.error {
         // A new test may find the cause, such as a full disk.
-        api.run(&format!("hash delete/{PASSED}")).await?;
+        api.run(inert!("hash delete/{}", PASSED)).await?;
     }
     let self_test = self_test(switch, api).await?;
-    let passed = api.run(&format!("hash select/{PASSED}")).await?;
+    let passed = api.run(inert!("hash select/{}", PASSED)).await?;
     let sizes = passed.split_once(':').unwrap_or_default().1.to_owned();
     let was_edited = before.error.is_some() && sizes != before.sizes;
     if self_test.is_none() && (before.self_test.is_some() || was_edited) {
         script_errors::forget(api.0.connection()).await?;
         error = None;
     }
-    Ok(Found { self_test, error, sizes })
+    Ok(Found { self_test, exposed: exposed(switch, api).await?, error, sizes })
+}
+
+/// A switch for accounts whose scripts or dialplan are from before 0.3.1.
+async fn exposed(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refusal> {
+    // `phones.xml` sets both. Without its scripts, a switch has a notice already.
+    let serves_accounts = api.has(Feature::CALLFLOW)
+        && api.run("global_getvar fipple_emergency_script").await?.trim() == "true";
+    if !serves_accounts {
+        return Ok(None);
+    }
+    let has_dialplan = api.run("global_getvar fipple_contacts_prefix").await?.starts_with("lua ");
+    let notice = Notice::new(
+        format!("switch_exposed/{switch}"),
+        message!("Switch {0} needs the security fixes of fipple 0.3.1", switch),
+        "A caller's name or a phone's Contact can run commands on its machine, or dial barred \
+         numbers for free.",
+        "Upgrade fipple on its machine. Then run `fipple up` there, or `fipple switch install` \
+         and `fs_cli -x reloadxml`.",
+    );
+    Ok((!has_dialplan || !api.has(Feature::INERT)).then(|| notice.critical()))
 }
 
 async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refusal> {
@@ -119,7 +142,7 @@ async fn self_test(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refu
         )));
     }
     let names = SCRIPTS.map(|(it, _)| it.trim_start_matches("fipple_").trim_end_matches(".lua"));
-    let answer = api.run(&Script::SELFTEST.verb("run").arg(names.join(" ")).line()).await?;
+    let answer = api.run(Script::SELFTEST.verb("run").args(names).line()).await?;
     let problem = summary(Reply(&answer).error().unwrap_or(&answer));
     let failed = Notice::new(
         key,

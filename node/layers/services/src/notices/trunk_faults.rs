@@ -10,7 +10,9 @@ use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::{GatewayState, PROBE, REASONS, is_trunk, states_of_gateways};
 use fipple_model::{Transport, Trunk};
 use fipple_pbx::carriers::Server;
-use fipple_pbx::carriers::state::{GATEWAYS, may_be_unanswered, why_down};
+use fipple_pbx::carriers::state::{may_be_unanswered, why_down};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_store::documents::database_of;
 use futures_util::future::join_all;
 use tokio::time::sleep;
@@ -67,13 +69,12 @@ impl Notices {
     /// None if the switch does not reply. While all is well, this takes two cheap commands.
     pub(super) async fn trunk_faults(&self, switch: &str) -> Option<Faults> {
         let mut faults = Faults::new();
-        if self.health.run(switch, "hash_dump db fipple_outcomes".to_owned()).await?.contains("D/")
-        {
+        if self.health.run(switch, "hash_dump db fipple_outcomes".into()).await?.contains("D/") {
             let list = self.health.run(switch, Script::OUTCOMES.verb("list").line()).await?;
             faults.extend(list.lines().filter_map(failing));
         }
         let is_cut_off = !self.cluster.members().borrow().has_live_full_member();
-        let down = self.value(switch, "sofia profile external gwlist down".to_owned()).await?;
+        let down = self.value(switch, "sofia profile external gwlist down".into()).await?;
         for name in down.split_whitespace() {
             if is_trunk(name) {
                 faults.insert(name.to_owned(), Fault::Down);
@@ -113,7 +114,7 @@ impl Notices {
             && self.state_of(switch, &gateway).await.is_some_and(|it| it.word == "FAIL_WAIT")
             && self.state_of(switch, &format!("{gateway}{PROBE}")).await.is_some_and(|it| it.is_up)
         {
-            self.health.run(switch, format!("sofia profile external register {gateway}")).await;
+            self.health.run(switch, inert!("sofia profile external register {}", gateway)).await;
         }
     }
 
@@ -187,16 +188,16 @@ impl Notices {
     }
 
     async fn reason(&self, switch: &str, gateway: &str) -> String {
-        self.value(switch, format!("hash select/{REASONS}/{gateway}")).await.unwrap_or_default()
+        self.value(switch, inert!("hash select/{}/{}", REASONS, gateway)).await.unwrap_or_default()
     }
 
     async fn state_of(&self, switch: &str, gateway: &str) -> Option<GatewayState> {
-        let xml = self.health.run(switch, format!("{GATEWAYS} {gateway}")).await?;
+        let xml = self.health.run(switch, inert!("sofia xmlstatus gateway {}", gateway)).await?;
         states_of_gateways(&xml).remove(gateway)
     }
 
     /// The switch replies with an error instead of nothing.
-    async fn value(&self, switch: &str, command: String) -> Option<String> {
+    async fn value(&self, switch: &str, command: Inert) -> Option<String> {
         let reply = self.health.run(switch, command).await?;
         let is_error = reply.starts_with('-') || reply.starts_with("Invalid");
         Some(if is_error { String::new() } else { reply.trim().to_owned() })

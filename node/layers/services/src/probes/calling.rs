@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_base::hex::to_hex;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_pbx::catalog::choices::{DRAINED_PREFIX, drained_switches};
 use fipple_pbx::routing::outside::limit_argument;
 use fipple_pbx::tie_lines::ECHO;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -190,7 +191,7 @@ impl Probes {
     }
 
     /// The arguments of `fipple_probe.lua call` after the attempt, or why there is no call.
-    async fn arguments(&self, path: &Path, from: &str) -> Result<Result<String, String>, Error> {
+    async fn arguments(&self, path: &Path, from: &str) -> Result<Result<Inert, String>, Error> {
         let Stored { account, probe, .. } = &path.of;
         if let Some((field, why)) = probe.problem(account) {
             return Ok(Err(format!("`{field}` {why}")));
@@ -199,14 +200,14 @@ impl Probes {
             let far =
                 both.iter().find(|it| *it != from).and_then(|it| self.routes.between(from, it));
             let leg = far.map(|route| route.dial_string(ECHO, "process_cdr=false", ""));
-            return Ok(Ok(format!("- - {}", to_hex(leg.unwrap_or_default().as_bytes()))));
+            return Ok(Ok(inert!("- - {}", Inert::hex(leg.unwrap_or_default()))));
         }
         let legs = match self.router.authorize(&probe.call(account)).await? {
             Ok(legs) => legs,
             Err(denial) => return Ok(Err(denial.to_string())),
         };
-        let hex: Vec<_> = legs.dial_strings.iter().map(|leg| to_hex(leg.as_bytes())).collect();
-        Ok(Ok(format!("{account} {} {}", limit_argument(&legs), hex.join(" "))))
+        let hex = Inert::join(legs.dial_strings.iter().map(Inert::hex), " ");
+        Ok(Ok(inert!("{} {} {}", account, limit_argument(&legs), hex)))
     }
 
     /// None if the switch stops answering: the node's way to it is not the path.

@@ -4,6 +4,7 @@ use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
 use fipple_control::switch::service::SwitchApi;
 use fipple_pbx::accounts::is_id;
 use fipple_pbx::media::Sounds;
+use fipple_protocol::Inert;
 use fipple_store::retention::{Rules, Subject};
 
 use super::Purge;
@@ -56,17 +57,18 @@ async fn erase_accounts(api: &SwitchApi, accounts: &[&str]) -> Result<(), String
     if accounts.is_empty() {
         return Ok(());
     }
-    let features = Features(run(api, Features::QUESTION).await?);
+    let features = Features(run(api, Features::QUESTION.into()).await?);
     // Only scripts write such files, so a switch without any has none.
     if Reply(&features.0).error().is_some()
-        && Reply(&run(api, &Script::PHONES.verb("version").line()).await?).error().is_some()
+        && Reply(&run(api, Script::PHONES.verb("version").line()).await?).error().is_some()
     {
         return Ok(());
     } else if !features.has(Feature::ERASE) {
         return Err("its scripts are outdated: run `fipple switch install`".to_owned());
     }
     for some in accounts.chunks(ACCOUNTS_AT_ONCE) {
-        let answer = run(api, &Script::ERASE.verb("accounts").arg(some.join(",")).line()).await?;
+        let answer =
+            run(api, Script::ERASE.verb("accounts").arg(Inert::join(some, ",")).line()).await?;
         if !Reply(&answer).is_ok() {
             return Err(answer.trim().to_owned());
         }
@@ -74,6 +76,6 @@ async fn erase_accounts(api: &SwitchApi, accounts: &[&str]) -> Result<(), String
     Ok(())
 }
 
-async fn run(api: &SwitchApi, command: &str) -> Result<String, String> {
+async fn run(api: &SwitchApi, command: Inert) -> Result<String, String> {
     api.run(command).await.map_err(|why| why.to_string())
 }

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use fipple_base::hex::from_hex;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;
 use tokio::time::sleep;
@@ -49,7 +50,7 @@ struct Collector<'a> {
 
 #[async_trait]
 impl Link for Collector<'_> {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         let answer = self.sms.stewards.run(self.switch, line, PATIENCE).await;
         answer.map_err(|detail| Refusal::TimedOut { detail })
     }

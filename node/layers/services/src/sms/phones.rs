@@ -7,6 +7,8 @@ use fipple_callflow::user_of;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
 use fipple_pbx::directory::registered_name;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_store::documents::database_of;
 
 use super::message::Direction;
@@ -83,7 +85,7 @@ impl Sms {
             }
             for switch in switches {
                 let answer =
-                    self.stewards.run(&switch, format!("sofia_contact */{name}"), LOOK_PATIENCE);
+                    self.stewards.run(&switch, inert!("sofia_contact */{}", name), LOOK_PATIENCE);
                 if answer.await.is_ok_and(|contacts| contacts.starts_with("sofia/")) {
                     found.push(Registered { switch, name });
                     break;
@@ -96,8 +98,7 @@ impl Sms {
     /// Sends a message to a phone. Returns its SIP status; 0 if none has come.
     pub(super) async fn send_to(&self, phone: &Registered, message: &Message, realm: &str) -> u16 {
         // A carrier can deliver any text as the sender.
-        let is_plain = |letter: &char| letter.is_ascii_alphanumeric() || "+._-".contains(*letter);
-        let user: String = message.from.chars().filter(is_plain).collect();
+        let user = Inert::number(&message.from);
         let from = format!("<sip:{}@{realm}>", if user.is_empty() { "anonymous" } else { &user });
         let send = Script::MESSAGES.verb("send").arg(&phone.name).arg(&message.id);
         let command = send.hex(from).hex(&message.body).line();

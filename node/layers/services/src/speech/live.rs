@@ -15,6 +15,7 @@ use fipple_control::switch::scripts::{FileSet, Link, Script, SwitchFiles};
 use fipple_model::Engine;
 use fipple_pbx::media::wav;
 use fipple_pbx::speech::{Destination, Rendered, Renderer};
+use fipple_protocol::inert;
 use futures_util::future::{join, try_join_all};
 use tokio::time::{Instant, timeout};
 
@@ -235,7 +236,7 @@ impl Synthesizer {
         let name = format!("fipple-live-{}.wav", to_hex(&id));
         // The switch does this by itself, because this node may die.
         let removal = Script::SOUNDS.verb("remove").arg(&name).line();
-        let removal = link.api(format!("sched_api +{ON_SWITCH_S} fipple_speech {removal}"));
+        let removal = link.api(inert!("sched_api +{} fipple_speech {}", ON_SWITCH_S, removal));
         let mut files = SwitchFiles::new(FileSet::SOUNDS);
         files.want_missing(&name, wav);
         let (path, scheduled) = join(files.flush(link), removal).await;

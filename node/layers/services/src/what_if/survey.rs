@@ -8,6 +8,8 @@ use fipple_control::calls::Calls;
 use fipple_control::switch::{EMERGENCY_GATEWAYS, PROBE, states_of_gateways};
 use fipple_pbx::carriers::state::GATEWAYS;
 use fipple_pbx::catalog::Listed;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use futures_util::future::join_all;
 use tokio::time::timeout;
 
@@ -38,16 +40,16 @@ pub(super) async fn of_all(calls: &Calls, switches: Vec<Listed>) -> BTreeMap<Str
 }
 
 async fn survey(calls: &Calls, switch: &Listed) -> Option<Survey> {
-    let ask = async |command: String| calls.switch_api(&switch.name, &command).await.ok();
+    let ask = async |command: Inert| calls.ask_switch(&switch.name, command).await.ok();
     let mut found = Survey::default();
-    let states = states_of_gateways(&ask(GATEWAYS.to_owned()).await?);
+    let states = states_of_gateways(&ask(GATEWAYS.into()).await?);
     found.gateways.states.clone_from(&states);
     // A standby's gateway is always up. Only its pings show whether it reaches the carrier.
     for (name, state) in found.gateways.states.iter_mut().filter(|(_, it)| !it.registers()) {
         state.is_silent |= states.get(&format!("{name}{PROBE}")).is_some_and(|it| !it.is_up);
     }
     for variable in EMERGENCY_GATEWAYS {
-        let name = ask(format!("global_getvar {variable}")).await?;
+        let name = ask(inert!("global_getvar {}", variable)).await?;
         found.gateways.emergency.push(name.trim().to_owned());
     }
     if switch.home().is_none() {

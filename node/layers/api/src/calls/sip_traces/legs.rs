@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use fipple_base::Error;
 use fipple_control::switch::scripts::Reply;
 use fipple_pbx::history::History;
+use fipple_protocol::inert;
 use fipple_protocol::peer::ChannelInfo;
 
 use crate::state::ApiState;
@@ -64,8 +65,8 @@ fn may_be_one_dialog(one: &ChannelInfo, other: &ChannelInfo) -> bool {
 }
 
 async fn call_id(state: &ApiState, leg: &ChannelInfo) -> Option<String> {
-    let (switch, command) = (leg.switch.clone(), format!("uuid_getvar {} sip_call_id", leg.uuid));
-    let answer = state.ask_calls(|calls| async move { calls.switch_api(&switch, &command).await });
+    let (switch, command) = (leg.switch.clone(), inert!("uuid_getvar {} sip_call_id", leg.uuid));
+    let answer = state.ask_calls(|calls| async move { calls.ask_switch(&switch, command).await });
     let answer = answer.await.ok()?.trim().to_owned();
     (answer != "_undef_" && Reply(&answer).error().is_none()).then_some(answer)
 }

@@ -17,6 +17,7 @@ use fipple_pbx::accounts::Caller;
 use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::ping::{Reply, ping};
 use fipple_pbx::carriers::state::GATEWAYS;
+use fipple_protocol::inert;
 use fipple_services::webhooks::{Purpose, permitted};
 use tokio::time::{Instant, sleep};
 
@@ -130,7 +131,8 @@ impl Test<'_> {
             fipple_callflow::gateway_name(self.request.account(), self.trunk.id, gateway.index);
         for suffix in [PROBE, ""] {
             loop {
-                let status = self.ask(self.switch, format!("{GATEWAYS} {name}{suffix}")).await?;
+                let status =
+                    self.ask(self.switch, inert!("{} {}{}", GATEWAYS, name, suffix)).await?;
                 if !status.contains("<pingfreq>") || status.contains("<pingfreq>0<") {
                     break;
                 }

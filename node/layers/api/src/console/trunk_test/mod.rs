@@ -17,6 +17,8 @@ use fipple_pbx::accounts::Rights;
 use fipple_pbx::carriers::state::states_of_carrier;
 use fipple_pbx::carriers::trunk::is_for;
 use fipple_pbx::carriers::{GatewayPosition, Server, problem};
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
 use fipple_rest::account::{GatewayState, TrunkTestStep};
 use futures_util::future::{try_join, try_join_all};
 use serde::Deserialize;
@@ -113,9 +115,9 @@ impl Test<'_> {
         Ok(steps.into_iter().flatten().chain([step("", "call", call)]).collect())
     }
 
-    async fn ask(&self, switch: &str, command: String) -> Result<String, Failure> {
+    async fn ask(&self, switch: &str, command: Inert) -> Result<String, Failure> {
         let switch = switch.to_owned();
-        let ask = |calls: Calls| async move { calls.switch_api(&switch, &command).await };
+        let ask = |calls: Calls| async move { calls.ask_switch(&switch, command).await };
         Ok(self.request.state.ask_calls(ask).await?.trim().to_owned())
     }
 
@@ -145,7 +147,8 @@ impl Test<'_> {
         server: &Server,
         transport: Transport,
     ) -> Result<(Verdict, Vec<SocketAddr>), Failure> {
-        let command = Script::RESOLVER.verb("dig").arg(transport.word()).arg(server).line();
+        let command =
+            Script::RESOLVER.verb("dig").arg(transport.word()).arg(server.to_string()).line();
         let Ok(answer) = self.ask(self.switch, command).await else {
             return Ok((Failed("the switch's DNS server does not answer".into()), Vec::new()));
         };
@@ -174,7 +177,7 @@ impl Test<'_> {
         }
         // The last failure may be minutes old. A registration that holds is left alone.
         for down in self.states(gateway).await?.iter().filter(|it| it.state == "down") {
-            let command = format!("sofia profile external register {}", down.gateway);
+            let command = inert!("sofia profile external register {}", down.gateway);
             self.ask(down.switch.as_deref().unwrap_or(self.switch), command).await?;
             sleep(REGISTRATION_START).await;
         }

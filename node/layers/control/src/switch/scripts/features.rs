@@ -17,6 +17,7 @@ impl Feature {
     pub const EAVESDROP: Self = Self("eavesdrop");
     pub const ERASE: Self = Self("erase");
     pub const HOMES: Self = Self("homes");
+    pub const INERT: Self = Self("inert");
     pub const KEYS: Self = Self("keys");
     pub const LEGS: Self = Self("legs");
     pub const PAUSES: Self = Self("pauses");

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::Error;
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use futures_util::future::join_all;
 
@@ -42,12 +43,12 @@ impl FileSet {
     pub const SOUNDS: Self = Self(Script::SOUNDS, None, Encoding::Base64Pieces);
     pub const TLS_TIES: Self = Self(Script::TIES, Some("tls"), Encoding::Words);
 
-    fn line(self, verb: &'static str) -> String {
+    fn line(self, verb: &'static str) -> Inert {
         self.1.into_iter().fold(self.0.verb(verb), Command::arg).line()
     }
 
     /// The command that lists the files.
-    pub fn list(self) -> String {
+    pub fn list(self) -> Inert {
         self.line("list")
     }
 
@@ -94,7 +95,7 @@ impl Upload {
         };
         match encoding {
             Encoding::Hex => named("put").hex(rest),
-            Encoding::Words => script.verb("put").arg(String::from_utf8_lossy(rest)),
+            Encoding::Words => script.verb("put").args(String::from_utf8_lossy(rest).split(' ')),
             Encoding::HexPieces if rest.is_empty() => named("end").arg(offset),
             Encoding::HexPieces => named("add").arg(offset).hex(piece(digits / 2)),
             Encoding::Base64Pieces if rest.is_empty() => named("finish"),
@@ -243,7 +244,7 @@ impl SwitchFiles {
         }
         // That script deletes a file that is put without a text.
         let verb = if self.set.0 == Script::FEATURES { "put" } else { "delete" };
-        let answer = link.api(self.set.0.verb(verb).arg(names.join(" ")).line()).await?;
+        let answer = link.api(self.set.0.verb(verb).args(names).line()).await?;
         self.set.0.result(&answer).map_err(Error::Usage)?;
         for name in names {
             self.digests.remove(*name);

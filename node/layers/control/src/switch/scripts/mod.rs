@@ -10,13 +10,13 @@ mod spool;
 #[cfg(test)]
 mod tests;
 
-use std::fmt::{Display, Write};
-
 use async_trait::async_trait;
 pub(super) use features::LatestFeatures;
 pub use features::{Feature, Features};
 pub use files::{FileSet, PutError, SwitchFiles};
-use fipple_base::hex::to_hex;
+use fipple_protocol::Inert;
+use fipple_protocol::inert;
+use fipple_protocol::inert::Part;
 use fipple_protocol::peer::Refusal;
 pub use reply::Reply;
 pub use spool::{Consumer, Fate, Round, Spool, SpoolError};
@@ -24,7 +24,7 @@ pub use spool::{Consumer, Fate, Round, Spool, SpoolError};
 /// Takes API commands to one switch.
 #[async_trait]
 pub trait Link: Sync {
-    async fn api(&self, line: String) -> Result<String, Refusal>;
+    async fn api(&self, line: Inert) -> Result<String, Refusal>;
 
     /// Whether a caller is waiting for the file that is being sent.
     fn is_urgent(&self) -> bool {
@@ -35,10 +35,10 @@ pub trait Link: Sync {
 #[async_trait]
 impl<A, R> Link for A
 where
-    A: Fn(String) -> R + Sync,
+    A: Fn(Inert) -> R + Sync,
     R: Future<Output = Result<String, Refusal>> + Send,
 {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         self(line).await
     }
 }
@@ -87,13 +87,13 @@ impl Script {
 
     /// Starts a command without a verb.
     pub fn command(self) -> Command {
-        Command(format!("{}.lua", self.0))
+        Command(inert!("{}.lua", self.0))
     }
 
     /// Write the script and the verb side by side: `node/tests/layers.rs` looks up each pair in
     /// the Lua source.
     pub fn verb(self, verb: &'static str) -> Command {
-        self.command().arg(verb)
+        self.command().arg(Inert::from(verb))
     }
 
     /// [`Reply::text`], or the problem as the operator reads it.
@@ -117,37 +117,42 @@ impl Script {
 /// A script with its arguments.
 #[must_use]
 #[derive(Clone)]
-pub struct Command(String);
+pub struct Command(Inert);
 
 impl Command {
     /// What a callflow would pass to the application `lua`.
-    pub fn of_application(argument: String) -> Self {
+    pub fn of_application(argument: Inert) -> Self {
         Self(argument)
     }
 
     /// Lua code instead of a script.
-    pub fn inline(code: &str) -> Self {
-        Self(format!("~{code}"))
+    pub fn inline(code: &Inert) -> Self {
+        Self(inert!("~{}", code))
     }
 
-    /// Adds names or numbers as they are. mod_lua splits them at spaces.
-    pub fn arg(mut self, words: impl Display) -> Self {
-        let _ = write!(self.0, " {words}");
+    /// Adds one argument, or those that an [`Inert`] has between its spaces.
+    pub fn arg(mut self, argument: impl Part) -> Self {
+        self.0.push(" ", &argument);
         self
+    }
+
+    /// Adds several arguments.
+    pub fn args(self, arguments: impl IntoIterator<Item = impl Part>) -> Self {
+        self.arg(Inert::join(arguments, " "))
     }
 
     /// Adds any text as one argument.
     pub fn hex(self, text: impl AsRef<[u8]>) -> Self {
-        self.arg(to_hex(text.as_ref()))
+        self.arg(Inert::hex(text))
     }
 
     /// The API command that returns the script's reply.
-    pub fn line(self) -> String {
-        format!("lua {}", self.0)
+    pub fn line(self) -> Inert {
+        inert!("lua {}", self.0)
     }
 
     /// The API command that starts the script in a thread of its own.
-    pub fn detached(self) -> String {
-        format!("luarun {}", self.0)
+    pub fn detached(self) -> Inert {
+        inert!("luarun {}", self.0)
     }
 }

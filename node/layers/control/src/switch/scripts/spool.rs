@@ -146,7 +146,7 @@ impl Spool {
         if names.is_empty() {
             return Ok(());
         }
-        let answer = link.api(self.0.verb("delete").arg(names.join(" ")).line()).await?;
+        let answer = link.api(self.0.verb("delete").args(names).line()).await?;
         match self.0.lines(&answer)?.next() {
             Some(left) => Err(format!("the switch cannot delete {left}").into()),
             None => Ok(()),

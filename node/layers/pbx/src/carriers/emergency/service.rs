@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_control::switch::scripts::{FileSet, PutError, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_protocol::inert;
 use fipple_store::documents::database_of;
 use tokio::time::{Instant, sleep};
 
@@ -75,11 +76,11 @@ impl EmergencyService {
         if !is_set(api, HAS_SCRIPT).await? {
             return Ok(());
         }
-        let up = api.run(&format!("sofia profile {PROFILE} gwlist up")).await?;
+        let up = api.run(inert!("sofia profile {} gwlist up", PROFILE)).await?;
         if up != known.gateways_up
             || known.refreshed.is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL)
         {
-            api.run(&Script::RESOLVER.verb("refresh").detached()).await?;
+            api.run(Script::RESOLVER.verb("refresh").detached()).await?;
             (known.gateways_up, known.refreshed, known.changes) = (up, Some(Instant::now()), None);
         }
         let variables = api.run(VARIABLES).await?;
@@ -148,13 +149,13 @@ impl EmergencyService {
                 problem.get_or_insert(Error::from(error));
             }
         }
-        api.run(&format!("global_setvar {HAS_FILES}=true")).await?;
+        api.run(inert!("global_setvar {}=true", HAS_FILES)).await?;
         problem.map_or(Ok(()), Err).map(|()| known.changes = changes)
     }
 }
 
 async fn is_set(api: &SwitchApi, variable: &str) -> Result<bool, Error> {
-    Ok(api.run(&format!("global_getvar {variable}")).await?.trim() == "true")
+    Ok(api.run(inert!("global_getvar {}", variable)).await?.trim() == "true")
 }
 
 /// Sets the limit of `overload.xml`. A managed switch has it in its configuration.
@@ -165,7 +166,7 @@ async fn reserve_sessions(api: &SwitchApi, known: &mut Known) -> Result<(), Erro
         && !is_set(api, "fipple_managed").await?
     {
         let ordinary = limit - limit.saturating_mul(RESERVED_PERCENT).div_ceil(100);
-        api.run(&format!("global_setvar fipple_max_sessions={ordinary}")).await?;
+        api.run(inert!("global_setvar fipple_max_sessions={}", ordinary)).await?;
     }
     known.max_sessions = limit;
     Ok(())

@@ -6,6 +6,7 @@ use std::time::Duration;
 use fipple_callflow::pattern;
 use fipple_control::calls::Calls;
 use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, states_of_gateways};
+use fipple_protocol::inert;
 use tokio::time::timeout;
 
 use super::HAS_FILES;
@@ -41,7 +42,7 @@ impl Site {
         for name in
             [first, second, "fipple_emergency_numbers", "fipple_emergency_test_number", HAS_FILES]
         {
-            let reply = calls.switch_api(&switch, &format!("global_getvar {name}")).await.ok()?;
+            let reply = calls.ask_switch(&switch, inert!("global_getvar {}", name)).await.ok()?;
             let value = Some(reply.trim()).filter(|it| !it.is_empty() && !it.starts_with('-'));
             values.push(value.map(str::to_owned));
         }
@@ -50,7 +51,7 @@ impl Site {
             gateways: first.into_iter().chain(second).collect(),
             numbers: numbers.unwrap_or_default(),
             test_number,
-            states: states_of_gateways(&calls.switch_api(&switch, GATEWAYS).await.ok()?),
+            states: states_of_gateways(&calls.ask_switch(&switch, GATEWAYS).await.ok()?),
             has_files: files.is_some(),
         })
     }

@@ -14,6 +14,7 @@ use fipple_base::Error;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::esl::Event;
+use fipple_protocol::inert;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -132,7 +133,7 @@ impl Suspects {
 
 /// True if the login was cached.
 async fn evict(api: &SwitchApi, user: &str, realm: &str) -> Result<bool, Error> {
-    let reply = api.run(&format!("{FLUSH_ALL} id {user} {realm}")).await?;
+    let reply = api.run(inert!("{} id {} {}", FLUSH_ALL, user, realm)).await?;
     sleep(PAUSE).await;
     Ok(reply.starts_with("+OK cleared 1 "))
 }

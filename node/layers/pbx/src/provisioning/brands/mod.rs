@@ -10,6 +10,7 @@ mod yealink;
 use super::File;
 use super::phone::Phone;
 use crate::desk_phones::Brand;
+use fipple_protocol::inert::is_xml_character;
 
 /// How to listen to messages: see `fipple account features`.
 const MAILBOX: &str = "*97";
@@ -67,6 +68,6 @@ fn override_in(settings: &mut String, start: &str, line: &str) {
 
 /// Text for an XML element or attribute.
 pub(super) fn escaped(text: &str) -> String {
-    let clean: String = text.chars().filter(|c| !c.is_control()).collect();
+    let clean: String = text.chars().filter(|c| is_xml_character(*c)).collect();
     clean.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

@@ -122,7 +122,7 @@ impl Switch {
 }
 
 async fn collect(records: &Records, switch: &Switch) -> Result<bool, SpoolError> {
-    let api = |command: String| async move { switch.api(&command).await };
+    let api = |command: Inert| async move { switch.api(&command).await };
     Collector { records, switch: "fs1", api, unfinished: BTreeMap::new() }.collect_once().await
 }
 
@@ -249,7 +249,7 @@ async fn a_file_that_was_cut_off_still_makes_a_record() {
     assert!(uuids(&records, everything()).await.is_empty());
     let long_ago = Instant::now().checked_sub(std::time::Duration::from_secs(61)).unwrap();
     let unfinished = switch.0.locked().keys().map(|name| (name.clone(), long_ago)).collect();
-    let api = |command: String| {
+    let api = |command: Inert| {
         let switch = &switch;
         async move { switch.api(&command).await }
     };

@@ -14,7 +14,7 @@ async fn a_real_switch_gives_one_record_for_each_leg() {
     let switch = std::env::var("FIPPLE_TEST_FREESWITCH").expect("FIPPLE_TEST_FREESWITCH");
     let directory = TestDirectory::new("records-real");
     let host = directory.host();
-    let run = |command: String| {
+    let run = |command: Inert| {
         let (host, switch) = (host.clone(), switch.clone());
         async move { api(&host, &switch, &command).await }
     };
