@@ -11,6 +11,40 @@ export let silentSince = 0;
 /** What the node has said about the last write. */
 export let warned = { page: "", path: "", warnings: /** @type {Warning[]} */ ([]) };
 
+/** The requests that look like writes, but change nothing that pages show. */
+const LEAVES_PAGES =
+  /dry_run|validation|preview=true|^\/v2\/session|\/(preview|browser_phone|speech\/test)\b/;
+
+/** What reads the pages' data again, given the path of a write. @type {Reloader[]} */
+const reloaders = [];
+
+/** @typedef {(path: string) => Promise<unknown>} Reloader */
+
+/** The path of the latest write, if pages do not show it yet. */
+let unshown = "";
+
+/** How many calls of `inBulk` are running. */
+let bulks = 0;
+
+/** Has a cache follow every write, so that no writer needs to know it. @param {Reloader} reload */
+export const afterWrites = (reload) => reloaders.push(reload);
+
+async function showWrites() {
+  if (bulks || !unshown) return;
+  const path = unshown;
+  unshown = "";
+  await Promise.allSettled(reloaders.map((reload) => reload(path)));
+}
+
+/** Reloads the pages' data once for many writes. @param {() => Promise<unknown>} writes */
+export async function inBulk(writes) {
+  bulks++;
+  await writes().finally(() => {
+    bulks--;
+    return showWrites();
+  });
+}
+
 /** Why a request has failed. */
 export class Refusal extends Error {
   /** @param {string} message @param {number} status @param {Record<string, string>} fields */
@@ -49,7 +83,7 @@ function refusal(status, answer) {
 
 /**
  * Sends a request, and returns the whole answer. `data` can be a file. Writes are strict, unless
- * the path says otherwise.
+ * the path says otherwise. When one returns, the pages show its effects.
  * @param {string} method @param {string} path @param {unknown} [data] @param {number} [seconds]
  * @param {Record<string, string>} [headers]
  * @returns {Promise<any>}
@@ -82,6 +116,11 @@ export async function exchange(method, path, data, seconds = PATIENCE_S, headers
   note(!isFromNode);
   const answer = isFromNode ? JSON.parse(text) : {};
   learn(answer.messages);
+  // A refused request may have done a part of its work.
+  if (isFromNode && method !== "GET" && !LEAVES_PAGES.test(path)) {
+    unshown = path;
+    await showWrites();
+  }
   if (!response.ok || !isFromNode) throw refusal(response.status, answer);
   if (isWrite && !/dry_run|validation/.test(path) && (answer.warnings || path === warned.path)) {
     warned = { page: location.pathname, path, warnings: answer.warnings ?? [] };

@@ -1,7 +1,7 @@
 // The documents of the account, whole.
 import { ask } from "./api.js";
 import { below } from "./session.js";
-import { oncePerAnswer, refresh, useData } from "./store.js";
+import { oncePerAnswer, useData } from "./store.js";
 import { useEffect, useState } from "./ui.js";
 import { compare } from "./words.js";
 
@@ -41,35 +41,19 @@ function useEach(collection, ids) {
 /** @param {string} collection @param {string} id */
 export const pathOf = (collection, id) => below(`${collection}/${encodeURIComponent(id)}`);
 
-/** Reads a collection again, and what the node computes from it. @param {string} collection */
-export const reread = (collection) =>
-  refresh(new RegExp(`/(${collection}|hours|people|dangling_references)`));
-
 /**
  * Changes some fields of a document, or creates one if there is no ID.
  * @param {string} collection @param {string | undefined} id @param {object} fields
  * @returns {Promise<Doc>}
  */
-export async function save(collection, id, fields, method = "PATCH") {
-  const saved = await (id
-    ? ask(method, pathOf(collection, id), fields)
-    : ask("PUT", below(collection), fields));
-  await reread(collection);
-  return saved;
-}
+export const save = (collection, id, fields, method = "PATCH") =>
+  id ? ask(method, pathOf(collection, id), fields) : ask("PUT", below(collection), fields);
 
 /**
  * Deletes a document even if it is in use, so people must have been asked.
  * @param {string} collection @param {string} id
  */
-export const forceDeletion = (collection, id) =>
-  ask("DELETE", `${pathOf(collection, id)}?strict=false`);
-
-/** @type {typeof forceDeletion} */
-export async function remove(collection, id) {
-  await forceDeletion(collection, id);
-  await reread(collection);
-}
+export const remove = (collection, id) => ask("DELETE", `${pathOf(collection, id)}?strict=false`);
 
 /**
  * Gives a number a callflow of one step, unless it has one.

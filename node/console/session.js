@@ -1,5 +1,5 @@
 // Who has logged in, and which account the pages show.
-import { ask, silentSince } from "./api.js";
+import { afterWrites, ask, silentSince } from "./api.js";
 import { announce } from "./changes.js";
 import { withoutJargon } from "./jargon.js";
 import { showNumbersIn } from "./phone-numbers.js";
@@ -50,6 +50,20 @@ export async function openAccount(id, own = session) {
   showTimesIn(account?.timezone);
   announce();
 }
+
+/** The paths whose writes can change the list of accounts, or how one shows numbers and times. */
+const CHANGES_ACCOUNTS = /^\/v2\/accounts(\/[^/?]+(\/customers)?)?(\?|$)/;
+
+afterWrites(async (path) => {
+  const id = account?.id;
+  if (!id) return;
+  const latest = await ask("GET", `/v2/accounts/${id}`);
+  // Somebody may have opened another account meanwhile.
+  if (id !== account?.id) return;
+  if (CHANGES_ACCOUNTS.test(path)) return openAccount(id);
+  account = latest;
+  announce();
+});
 
 /** @param {Session} next */
 async function adopt(next) {

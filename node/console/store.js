@@ -1,5 +1,5 @@
 // What pages have read from the node. It stays on the screen while the node is silent.
-import { exchange } from "./api.js";
+import { afterWrites, exchange } from "./api.js";
 import { announce, useChanges } from "./changes.js";
 import { useEffect } from "./ui.js";
 
@@ -44,6 +44,8 @@ export async function refresh(pattern = /./) {
   const shown = [...entries].filter(([path, { users }]) => users && pattern.test(path));
   await Promise.all(shown.map(([path, entry]) => load(path, entry)));
 }
+
+afterWrites(() => refresh());
 
 /**
  * The answer to a GET request. Without a path, there is none.

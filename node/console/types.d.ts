@@ -272,7 +272,12 @@ interface Sound {
   length_ms?: number;
   number?: string;
   mailbox?: string;
-  transcription?: { result: "success" | "error"; text?: string; retrying?: boolean };
+  transcription?: {
+    result: "success" | "error";
+    text?: string;
+    retrying?: boolean;
+    over_allowance?: boolean;
+  };
   path: string;
 }
 

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { fill, press, sees } from "./browser.mjs";
 
-export async function smallOffice({ lab, open }) {
+export async function smallOffice({ lab, open, hasExample = true }) {
   await lab.start(["alpha"]);
   const [[node], page] = [lab.nodes, await open()];
   const office = { name: "Office", realm: "office.example", timezone: "Europe/Berlin" };
@@ -13,7 +13,7 @@ export async function smallOffice({ lab, open }) {
     const [first_name, last_name] = name.split(" ");
     people.push(await ask("PUT", "people", { first_name, last_name }));
   }
-  await ask("PUT", "example", {});
+  if (hasExample) await ask("PUT", "example", {});
   await page.goto(node.run("console").link);
   await fill(page, { Name: "root", Password: "a long password" });
   await press(page, "Continue");

@@ -18,11 +18,14 @@ function wav() {
 /** An OpenAI-compatible service. `spoken` has the requests for speech, each with its key. */
 async function mockService(lab) {
   const port = await freePort();
-  const service = { url: `http://127.0.0.1:${port}/v1`, works: true, spoken: [] };
+  const service = { url: `http://127.0.0.1:${port}/v1`, works: true, spoken: [], heard: [] };
   const server = createServer(async (request, response) => {
     const body = await text(request);
     if (!service.works) return response.writeHead(500).end('{"error":{"message":"no model"}}');
-    if (request.url.endsWith("/transcriptions")) return response.end('{"text":"Thanks."}');
+    if (request.url.endsWith("/transcriptions")) {
+      service.heard.push(request.headers.authorization);
+      return response.end('{"text":"Thanks."}');
+    }
     service.spoken.push({ ...JSON.parse(body), key: request.headers.authorization });
     return response.end(wav());
   });
@@ -80,16 +83,29 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
   await step("the operator names a service, and tests it", async () => {
     await visit(page, "Speech");
     await sees(page, "deploy/speech/serve");
-    await fill(page, { "URL of the service": service.url, "API key": "the key" });
+    const speech = page.locator(".speech form > .settings").first();
+    await fill(speech, { "URL of the service": service.url, "API key": "the key" });
     await save();
     // This must keep the key, which the page gets only as a placeholder.
     await fill(page, { Voice: "amy" });
     await save();
-    await press(page, "Test the service");
+    await press(page, "Test transcription");
     await sees(page, "It transcribed “Thanks.”");
     const { key, voice } = service.spoken.findLast(({ input }) => input.startsWith("Thank you"));
     assert.deepEqual([key, voice], ["Bearer the key", "amy"]);
     await page.locator(".card.tone-good", { hasText: "The speech service renders" }).waitFor();
+    await audit(page);
+  });
+
+  await step("transcription gets a service and a key of its own", async () => {
+    const other = await mockService(lab);
+    const group = page.locator("[data-setting='speech:transcription_service']");
+    await group.locator("summary").click();
+    await fill(group, { "URL of the service": other.url, "API key": "another key" });
+    await save();
+    await press(page, "Test transcription");
+    await sees(page, "It transcribed “Thanks.”");
+    assert.deepEqual([service.heard, other.heard], [["Bearer the key"], ["Bearer another key"]]);
     await audit(page);
   });
 
@@ -145,6 +161,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
       a: { result: "success", text: "Call me back." },
       b: { result: "error", problem: "down", retrying: true },
       c: { result: "error", problem: "down" },
+      d: { result: "error", problem: "used up", retrying: true, over_allowance: true },
     })) {
       const path = `/v2/databases/account.${account}/documents/${id.repeat(32)}`;
       await node.ask("PUT", path, { ...message, transcription });
@@ -152,6 +169,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await page.goto(`${node.url}/messages`);
     for (const words of ["Call me back.", "is being retried", "could not be transcribed"])
       await sees(page, words);
+    await sees(page, "allowance was used up");
     await audit(page);
   });
 
@@ -190,7 +208,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await audit(page);
     await visit(page, "Speech");
     await page.locator(".card.tone-bad", { hasText: "no model" }).waitFor();
-    await press(page, "Test the service");
+    await press(page, "Test speech");
     await sees(page, /Text to speech failed.*no model/);
     await audit(page);
   });
@@ -205,7 +223,7 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await choose(own, { "Transcribe voicemail": "No" });
     await press(own, "Save");
     await sees(own, /^Saved$/);
-    await press(own, "Test the service");
+    await press(own, "Test speech");
     await sees(own, "It rendered");
     assert.ok(service.spoken.some(({ voice }) => voice === "joe"));
     assert.equal(await own.getByText("For all offices").count(), 0);
@@ -216,7 +234,8 @@ browserTest("an office that types its greetings", async ({ lab, open, step }) =>
     await press(page, "Remove");
     await press(page.getByRole("dialog"), "Remove");
     await sees(page, "espeak-ng renders this office’s texts");
-    await fill(page, { "URL of the service": service.url });
+    const speech = page.locator(".speech form > .settings").first();
+    await fill(speech, { "URL of the service": service.url });
     await save();
   });
 });

@@ -7,7 +7,7 @@ import { useLiveCalls, useMachines } from "../lists.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Icon } from "../parts/icon.js";
 import { account, isOperator, logIn, session } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useEffect, useMemo, useRef } from "../ui.js";
 import { t } from "../words.js";
 
@@ -96,7 +96,7 @@ function useSend() {
   const [{ run, refusal }, last] = [useAction(), useRef(Promise.resolve())];
   /** @type {Send} */
   const send = (method, path) => {
-    const request = () => ask(method, `/demo/${path}`).then(() => refresh(/^\/demo\//));
+    const request = () => ask(method, `/demo/${path}`);
     last.current = last.current.then(() => run(request));
   };
   return [send, refusal];

@@ -1,6 +1,6 @@
 // Saves a callflow without undoing what somebody else has changed meanwhile.
 import { ask, exchange, Refusal } from "../api.js";
-import { pathOf, reread, save } from "../documents.js";
+import { pathOf, save } from "../documents.js";
 import { below } from "../session.js";
 import { t } from "../words.js";
 import { all, at, difference, put } from "./edit.js";
@@ -61,6 +61,5 @@ export async function saveCallflow({ id, base, draft, things, overwrites, keep }
   } else {
     saved = await ask("PUT", below("callflows"), mine);
   }
-  await reread("callflows|phone_numbers");
   return saved;
 }

@@ -3,8 +3,7 @@ import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
-import { account, openAccount } from "../session.js";
-import { refresh } from "../store.js";
+import { account } from "../session.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -13,11 +12,8 @@ const PARTS = ["street_address", "extended_address", "locality", "region", "post
 /** The choice of a phone that is at no site. Names of sites are trimmed. */
 const OWN = " own";
 
-/** Changes the account, and reloads what follows from it. @param {object} fields */
-export async function changeAccount(fields) {
-  await ask("PATCH", `/v2/accounts/${account?.id}`, fields);
-  await Promise.all([openAccount(account?.id), refresh(/\/emergency$/)]);
-}
+/** @param {object} fields */
+export const changeAccount = (fields) => ask("PATCH", `/v2/accounts/${account?.id}`, fields);
 
 /** A patch that leaves nothing of the old address. @param {Record<string, string>} values */
 const addressIn = (values) => ({
@@ -54,17 +50,18 @@ function AddressFields({ address, isComplete = true }) {
 export function SiteForm({ name, cancel, close }) {
   const sites = account?.emergency_sites ?? {};
   const address = name === "" ? account?.emergency_location : sites[name ?? ""];
-  const submit = async (/** @type {Record<string, string>} */ values) => {
-    const [site, fields] = [name ?? values.name.trim(), addressIn(values)];
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) => {
+    const site = name ?? values.name.trim();
     if (name === undefined && (!site || Object.hasOwn(sites, site)))
       throw new Error(t`Choose a name that no other site has.`);
     await changeAccount(
-      site ? { emergency_sites: { [site]: fields } } : { emergency_location: fields },
+      site ? { emergency_sites: { [site]: changes } } : { emergency_location: changes },
     );
     close();
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${cancel}>
+    <${Form} submit=${submit} fields=${addressIn} isNew=${!address} button=${t`Save`}
+      beside=${cancel}>
       ${
         name === undefined &&
         html`<${Field} name="name" label=${t`Name`} required maxlength="128"
@@ -90,18 +87,18 @@ export function PhoneLocationForm({ id, cancel, close }) {
   const site = chosen ?? stored;
   const names = Object.keys(account?.emergency_sites ?? {}).map((name) => [name, name]);
   const options = [["", t`Default`], ...names, [OWN, t`Its own address`]];
-  const submit = async (/** @type {Record<string, string>} */ values) => {
-    const emergency_location = {
-      ...addressIn(values),
-      site: (site !== OWN && values.site) || null,
-    };
+  const fields = (/** @type {Doc} */ values) => ({
+    ...addressIn(values),
+    site: (values.site !== OWN && values.site) || null,
+  });
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) => {
+    const emergency_location = site === stored ? changes : fields(values);
     await ask("PATCH", pathOf("devices", id), { emergency_location });
-    await refresh(/\/emergency$/);
     close();
   };
   const changed = (/** @type {{ target: HTMLSelectElement }} */ { target }) => choose(target.value);
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${cancel}>
+    <${Form} submit=${submit} fields=${fields} button=${t`Save`} beside=${cancel}>
       <${Field} name="site" label=${t`Site`} options=${options} initial=${site}
         onChange=${changed} />
       <${AddressFields} key=${`at ${site}`} address=${site === stored ? location : {}}

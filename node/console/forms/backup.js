@@ -29,8 +29,13 @@ const targetOf = ({ folder, bucket, endpoint, region }) =>
 export function ScheduleForm({ schedule, save, beside }) {
   const before = fieldsOf(schedule?.target ?? "");
   const [isS3, setS3] = useState("bucket" in before);
-  /** @param {Record<string, any>} values */
-  const submit = (values) => {
+  const fields = (/** @type {Doc} */ values) => ({
+    every_hours: Number(values.every_hours),
+    at: values.at,
+    keep_days: Number(values.keep_days),
+  });
+  /** @param {Record<string, any>} values @param {Record<string, any>} changes */
+  const submit = (values, changes) => {
     const { access_key, secret, recovery_key, take_over } = values;
     const isSame = targetOf(values) === targetOf(before);
     const access = {
@@ -45,13 +50,12 @@ export function ScheduleForm({ schedule, save, beside }) {
     const isKept = isSame && !secret && !take_over && (access_key ?? "") === schedule?.access_key;
     return save({
       ...(isKept ? {} : access),
-      every_hours: Number(values.every_hours),
-      at: values.at,
-      keep_days: Number(values.keep_days),
+      ...changes,
     });
   };
   return html`
-    <${Form} submit=${submit} button=${schedule ? t`Save` : t`Test and save`} beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!schedule}
+      button=${schedule ? t`Save` : t`Test and save`} beside=${beside}>
       ${
         schedule
           ? html`<p class="hint">${t`Recovery key ID: ${schedule.recovery_key_id}`}</p>`

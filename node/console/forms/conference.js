@@ -6,16 +6,20 @@ import { t } from "../words.js";
 
 /** @param {FormProperties} properties */
 export function ConferenceForm({ document: room, saved, beside }) {
-  const submit = async (/** @type {Record<string, string>} */ { name, member, moderator }) => {
-    const [members, moderators] = [member, moderator].map((pins) => ({ pins: entriesIn(pins) }));
-    saved(await save("conferences", room?.id, { name, member: members, moderator: moderators }));
-  };
+  const fields = (/** @type {Record<string, string>} */ { name, member, moderator }) => ({
+    name,
+    member: { pins: entriesIn(member) },
+    moderator: { pins: entriesIn(moderator) },
+  });
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    saved(await save("conferences", room?.id, changes));
   const pin = (/** @type {string} */ role, /** @type {string} */ label) => html`
     <${Field} name=${role} label=${label} inputmode="numeric" pattern=${"[\\d, ]*"}
       autocomplete="off" initial=${room?.[role]?.pins?.join(", ")}
       hint=${t`Leave it empty for none.`} />`;
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!room}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${room?.name} required first=${!room} />
       <div class="pair">${pin("member", t`PIN`)}${pin("moderator", t`Moderator PIN`)}</div>
     </${Form}>`;

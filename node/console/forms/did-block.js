@@ -5,8 +5,7 @@ import { Field, Form } from "../parts/form.js";
 import { Dialog } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { formatNumber } from "../phone-numbers.js";
-import { account, below, openAccount } from "../session.js";
-import { refresh } from "../store.js";
+import { below } from "../session.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -18,7 +17,6 @@ export function DidBlock({ close }) {
   const submit = async (/** @type {Record<string, string>} */ { shows, ...block }) => {
     const body = { ...block, shows_main_number: shows === "main" };
     const mapped = await ask("PUT", below("did_blocks"), body, 300);
-    await Promise.all([refresh(), openAccount(account?.id ?? "")]);
     setDids(mapped);
   };
   const digits = { inputmode: "numeric", pattern: "\\d{1,6}" };

@@ -1,6 +1,6 @@
 // Who is in a dial-by-name directory. Each user names it, with the callflow that reaches them.
-import { ask } from "../api.js";
-import { pathOf, reread, useDocuments } from "../documents.js";
+import { ask, inBulk } from "../api.js";
+import { pathOf, useDocuments } from "../documents.js";
 import { usePeople } from "../lists.js";
 import { PeopleFields } from "../parts/choices.js";
 import { Form } from "../parts/form.js";
@@ -14,14 +14,13 @@ export function DirectoryPeople({ id, beside }) {
   const [users, callflows] = [useDocuments("users"), useDocuments("callflows")];
   if (!people || !users || !callflows) return html`<${Waiting} />`;
   const listed = users.filter((user) => user.directories?.[id]).map((user) => user.id);
-  const submit = async (/** @type {Record<string, boolean>} */ chosen) => {
-    for (const { id: user, extension } of people) {
-      if (Boolean(chosen[user]) === listed.includes(user)) continue;
-      const own = callflows.find(({ numbers }) => chosen[user] && numbers?.includes(extension));
-      await ask("PATCH", pathOf("users", user), { directories: { [id]: own?.id ?? null } });
-    }
-    await reread("users");
-  };
+  const submit = (/** @type {Doc} */ _, /** @type {Record<string, boolean>} */ chosen) =>
+    inBulk(async () => {
+      for (const { id: user, extension } of people.filter((person) => person.id in chosen)) {
+        const own = callflows.find(({ numbers }) => chosen[user] && numbers?.includes(extension));
+        await ask("PATCH", pathOf("users", user), { directories: { [id]: own?.id ?? null } });
+      }
+    });
   return html`
     <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
       <${PeopleFields} legend=${t`Who callers can find`} people=${people} chosen=${listed} />

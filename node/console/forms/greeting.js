@@ -1,6 +1,6 @@
 // The form of a greeting: typed, or from a file, the microphone or a phone.
 import { ask } from "../api.js";
-import { ensureCallflow, pathOf, remove, reread, save, useDocuments } from "../documents.js";
+import { ensureCallflow, pathOf, remove, save, useDocuments } from "../documents.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { PhoneCall } from "../parts/phone-call.js";
 import { TypedFields, isTyped, saveTyped } from "../parts/speech.js";
@@ -36,17 +36,18 @@ export function GreetingForm({ document: media, saved, beside }) {
   const preview = useMemo(() => sound && URL.createObjectURL(sound), [sound]);
   useEffect(() => () => URL.revokeObjectURL(preview), [preview]);
   const [types, setTypes] = useState(isTyped(media));
-  const submit = async (/** @type {Doc} */ { name, ...typed }) => {
-    if (types) return saved(await saveTyped(media, name, typed));
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) => {
+    const name = changes.name ?? media?.name ?? values.name;
+    if (types) return saved(await saveTyped(media, name, isTyped(media) ? changes : values));
     if (!sound && !media) throw new Error(t`Choose a file, or record something.`);
-    const written = await save("media", media?.id, { name });
+    const written = await save("media", media?.id, { name: media ? changes.name : name });
     try {
       if (sound) await upload(written.id, sound);
     } catch (refusal) {
       if (!media) await remove("media", written.id);
       throw refusal;
     }
-    await (from ? remove("media", from) : reread("media"));
+    if (from) await remove("media", from);
     setTaken({});
     saved(written);
   };

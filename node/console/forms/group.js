@@ -11,15 +11,17 @@ import { t } from "../words.js";
 export function GroupForm({ document: group, saved, beside }) {
   const people = usePeople();
   if (!people) return html`<${Waiting} />`;
-  const submit = async (/** @type {Record<string, any>} */ values) => {
+  const fields = (/** @type {Doc} */ values) => {
     const members = people
       .filter(({ id }) => values[id] || group?.endpoints?.[id])
       .map(({ id }) => [id, values[id] ? { type: "user" } : null]);
-    const fields = { name: values.name, endpoints: Object.fromEntries(members) };
-    saved(await save("groups", group?.id, fields));
+    return { name: values.name, endpoints: Object.fromEntries(members) };
   };
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    saved(await save("groups", group?.id, changes));
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!group}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${group?.name} required first=${!group} />
       <${PeopleFields} legend=${t`Members`} people=${people}
         chosen=${Object.keys(group?.endpoints ?? {})} />

@@ -25,13 +25,14 @@ export function HolidaysForm({ document: rule, saved, beside }) {
   const options = regions
     .map((/** @type {{ id: string }} */ one) => [one.id, regionName(one)])
     .toSorted(([, one], [, other]) => one.localeCompare(other, locale));
-  const submit = async (/** @type {{ name: string }} */ { name }) => {
+  const fields = (/** @type {{ name: string }} */ { name }) => {
     const own = closures.map((one) =>
       Object.fromEntries(Object.entries(one).filter(([, value]) => value !== "")),
     );
-    const fields = { name, cycle: "holidays", region, closures: own };
-    saved(await save("temporal_rules", rule?.id, fields));
+    return { name, cycle: "holidays", region, closures: own };
   };
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    saved(await save("temporal_rules", rule?.id, changes));
   const read = async (/** @type {File} */ file) => {
     const said = new Set();
     const found = readCalendar(await file.text(), account?.timezone, (remark) => said.add(remark));
@@ -52,7 +53,8 @@ export function HolidaysForm({ document: rule, saved, beside }) {
     setRemarks([...said]);
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!rule}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${rule?.name ?? t`Holidays`} required
         first=${!rule} />
       <${Field} name="region" label=${t`Public holidays of`} initial=${region}

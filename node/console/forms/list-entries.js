@@ -4,7 +4,7 @@ import { Refused, useAction } from "../parts/form.js";
 import { Dialog } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
 import { GeneratedForm } from "../schema/form.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -18,8 +18,7 @@ const rowOf = ({ number, pattern, displayname, firstname = "", lastname = "" }) 
 export function ListEntries({ path }) {
   const [entries = [], [edited, edit], action] = [useData(path), useState(""), useAction()];
   const close = () => edit("");
-  const remove = (/** @type {string} */ id) =>
-    action.run(() => ask("DELETE", `${path}/${id}`).then(() => refresh(/entries$/)));
+  const remove = (/** @type {string} */ id) => action.run(() => ask("DELETE", `${path}/${id}`));
   const draw = (/** @type {Doc} */ { id }, /** @type {Doc} */ { name, about }) => html`
     <div class="line">
       <span class="who"><strong>${name}</strong><small>${about}</small></span>

@@ -25,22 +25,25 @@ export function MailboxForm({ document: box, saved, beside }) {
   const types = chosen === NEW || isTyped(media);
   const others = usePeople()?.filter(({ id }) => id !== box?.owner_id);
   if (!others) return html`<${Waiting} />`;
-  const submit = async (/** @type {Record<string, string>} */ values) => {
+  const fields = (/** @type {Doc} */ values) => ({
+    name: values.name,
+    mailbox: values.mailbox,
+    pin: values.pin || undefined,
+    notify_email_addresses: entriesIn(values.notify_email_addresses),
+    members: others.map(({ id }) => id).filter((id) => values[id]),
+    delete_after_notify: values.delete_after_notify,
+    max_message_count: +values.max_message_count || null,
+    operator_number: values.operator_number === "" ? null : values.operator_number,
+    transcribe: values.transcribe ? values.transcribe === "true" : null,
+    typed: { text: values.text, voice: values.voice, language: values.language },
+  });
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ edited) => {
+    const { typed = {}, ...changes } = edited;
     const name = media?.name ?? t`Mailbox ${values.mailbox}`;
-    const greeting = types ? (await saveTyped(media, name, values)).id : values.greeting;
-    const fields = {
-      name: values.name,
-      mailbox: values.mailbox,
-      pin: values.pin || undefined,
-      notify_email_addresses: entriesIn(values.notify_email_addresses),
-      members: others.map(({ id }) => id).filter((id) => values[id]),
-      delete_after_notify: values.delete_after_notify,
-      max_message_count: +values.max_message_count || null,
-      operator_number: values.operator_number === "" ? null : values.operator_number,
-      transcribe: values.transcribe ? values.transcribe === "true" : null,
-      media: { unavailable: greeting || null },
-    };
-    const written = await save("vmboxes", box?.id, fields).catch(async (refusal) => {
+    const words = picked ? values : typed;
+    const greeting = types ? (await saveTyped(media, name, words)).id : values.greeting;
+    if (picked !== undefined) changes.media = { unavailable: greeting || null };
+    const written = await save("vmboxes", box?.id, changes).catch(async (refusal) => {
       if (chosen === NEW) await remove("media", greeting);
       throw refusal;
     });
@@ -50,7 +53,8 @@ export function MailboxForm({ document: box, saved, beside }) {
   const choices = Object.entries({ "": t`As on the Speech page`, true: t`Yes`, false: t`No` });
   return html`
     <${EmailProblem} mailbox=${box} />
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!box}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${box?.name} required first=${!box} />
       <div class="pair">
         <${Field} name="mailbox" label=${t`Mailbox number`} inputmode="numeric" required

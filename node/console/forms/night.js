@@ -39,22 +39,26 @@ export function NightForm({ document: rule, saved, beside }) {
     if (!code || switchOf(action)?.numbers[0] === code) return;
     const flow = { module: "temporal_route", data: { action, rules: [id.current] } };
     const featurecode = { name: `temporal_route[${action}]`, number: code };
-    const fields = { numbers: [code], featurecode, ...(!switchOf(action) && { name, flow }) };
-    await save("callflows", switchOf(action)?.id, fields).catch(({ message, status }) => {
+    const callflow = { numbers: [code], featurecode, ...(!switchOf(action) && { name, flow }) };
+    await save("callflows", switchOf(action)?.id, callflow).catch(({ message, status }) => {
       throw new Refusal(message, status, { [action]: message });
     });
   };
-  const submit = async (/** @type {Record<string, any>} */ { name, enabled, until, ...rest }) => {
-    const end = enabled && until ? (await ask("GET", below(`hours?at=${until}`))).timestamp : null;
-    const fields = {
-      name,
-      cycle: "date",
-      enabled,
-      enabled_until: end,
-      reset_time: rest.reset_time ? Date.parse(`1970-01-01T${rest.reset_time}Z`) / 1000 : null,
-      allowed_users: isLimited ? people.map((one) => one.id).filter((one) => rest[one]) : null,
-    };
-    const written = await save("temporal_rules", id.current, fields);
+  const fields = (/** @type {Doc} */ { name, enabled, until, ...rest }) => ({
+    name,
+    cycle: "date",
+    state: { enabled, until },
+    reset_time: rest.reset_time ? Date.parse(`1970-01-01T${rest.reset_time}Z`) / 1000 : null,
+    allowed_users: isLimited ? people.map((one) => one.id).filter((one) => rest[one]) : null,
+  });
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ { state, ...changes }) => {
+    const { name, enabled, until, ...rest } = values;
+    if (state) {
+      const end =
+        enabled && until ? (await ask("GET", below(`hours?at=${until}`))).timestamp : null;
+      Object.assign(changes, { enabled, enabled_until: end });
+    }
+    const written = await save("temporal_rules", id.current, changes);
     id.current = written.id;
     for (const action of Object.keys(CODES)) await saveCode(action, rest[action].trim(), name);
     saved(written);
@@ -66,7 +70,8 @@ export function NightForm({ document: rule, saved, beside }) {
       required=${Boolean(present)} initial=${present ?? (isFree ? CODES[action] : "")} />`;
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!rule}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${rule?.name ?? t`Night service`} required
         first=${!rule} />
       <${Field} name="enabled" type="checkbox" label=${t`Switched on`}

@@ -5,7 +5,7 @@ import { money } from "../money.js";
 import { Field, Form } from "../parts/form.js";
 import { Confirm } from "../parts/layers.js";
 import { dialled } from "../parts/sender.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -31,25 +31,26 @@ export function ProbeForm({ url, probe, carriers = [] }) {
   const [[typed, setTyped], [isAsking, setAsking]] = [useState(probe), useState(false)];
   const onChange = (/** @type {{ target: HTMLInputElement }} */ { target }) =>
     setTyped({ ...typed, [target.name]: target.value });
-  const submit = async (/** @type {Record<string, any>} */ values) => {
+  const fields = (/** @type {Doc} */ values) => {
     const { delay_ms, lost_percent, to, every_minutes, ...rest } = values;
     const given = Object.entries({ delay_ms, lost_percent }).filter(([, most]) => most);
     const limits = Object.fromEntries(given.map(([name, most]) => [name, Number(most)]));
-    const fields = { ...rest, to: to && dialled(to), every_minutes: Number(every_minutes), limits };
-    await ask(probe.id ? "PATCH" : "PUT", url, fields);
-    await refresh(/probes/);
+    return { ...rest, to: to && dialled(to), every_minutes: Number(every_minutes), limits };
+  };
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
+    await ask(probe.id ? "PATCH" : "PUT", url, changes);
     if (!probe.id) go("/probes", { replace: true });
   };
   const remove = async () => {
     await ask("DELETE", url);
     go("/probes", { replace: true });
-    await refresh(/probes$/);
   };
   const deletion = html`
     <button type="button" class="danger" onClick=${() => setAsking(true)}>${t`Delete`}</button>`;
   const options = [["", t`As for other calls`], ...carriers.map(({ id, name }) => [id, name])];
   return html`
-    <${Form} submit=${submit} button=${t`Save`} beside=${probe.id && deletion}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!probe.id}
+      button=${t`Save`} beside=${probe.id && deletion}>
       ${
         probe.account_id &&
         html`

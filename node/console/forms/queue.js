@@ -1,6 +1,6 @@
 // The form of a queue.
 import { ask } from "../api.js";
-import { pathOf, reread, save, useDocuments } from "../documents.js";
+import { pathOf, save, useDocuments } from "../documents.js";
 import { nameOf, usePeople } from "../lists.js";
 import { MediaField, PeopleFields } from "../parts/choices.js";
 import { Field, Form } from "../parts/form.js";
@@ -48,15 +48,14 @@ export function QueueForm({ document: queue, saved, beside }) {
     ["most_idle", t`Longest idle`],
     ["agent_order", t`Fixed order`],
   ];
-  const submit = async (/** @type {Record<string, any>} */ values) => {
+  const fields = (/** @type {Doc} */ values) => {
     const ids = people.map((person) => person.id);
     const second = ids.filter((one) => values[inTier(one)]);
-    if (hasTier && !second.length) throw new Error(t`Choose who is in the second tier.`);
     const [attempts, retry_delay] = [values.attempts, values.retry_delay].map(Number);
-    const written = await save("queues", id.current, {
+    return {
       name: values.name,
       strategy: values.strategy,
-      agent_order: order,
+      agent_order: chosenOrder,
       permanent_agents: values.permanent_agents,
       show_queue_name: values.show_queue_name,
       agent_ring_timeout: values.agent_ring_timeout,
@@ -76,15 +75,21 @@ export function QueueForm({ document: queue, saved, beside }) {
       vip_numbers: linesOf(values.vip_numbers),
       pause_reasons: linesOf(values.pause_reasons),
       crm_url: values.crm_url || null,
-    });
+      agents: ids.filter((one) => values[one] || second.includes(one)),
+    };
+  };
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ { agents, ...changes }) => {
+    if (fields(values).second_tier?.agents.length === 0)
+      throw new Error(t`Choose who is in the second tier.`);
+    if (changes.agent_order || changes.strategy) changes.agent_order = order;
+    const written = await save("queues", id.current, changes);
     id.current = written.id;
-    const agents = ids.filter((one) => values[one] || second.includes(one));
-    await ask("POST", `${pathOf("queues", written.id)}/roster`, agents);
-    await reread("users|queues");
+    if (agents) await ask("POST", `${pathOf("queues", written.id)}/roster`, agents);
     saved(written);
   };
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!queue}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${queue?.name} required first=${!queue} />
       <${PeopleFields} legend=${t`Agents`} people=${people}
         chosen=${roster.filter((one) => !tier.includes(one))} />

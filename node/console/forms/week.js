@@ -1,6 +1,6 @@
 // The form of opening hours.
 import { ask, Refusal } from "../api.js";
-import { pathOf, reread, save } from "../documents.js";
+import { pathOf, save } from "../documents.js";
 import { DAY_S, WEEKDAYS, dayName, periodsText, readPeriods, rulesOf, weekOf } from "../hours.js";
 import { Field, Form } from "../parts/form.js";
 import { below } from "../session.js";
@@ -29,8 +29,15 @@ async function saveWeek(times, name, week) {
   const old = (times?.members ?? []).filter((rule) => rule.name === times.name);
   // The node refuses to delete a rule that something else uses.
   await Promise.allSettled(old.map(({ id }) => ask("DELETE", pathOf("temporal_rules", id))));
-  await reread("temporal_rules");
   return set;
+}
+
+/** The rules that are named after their set keep following it. @param {Times} times */
+async function rename(times, /** @type {string} */ name) {
+  const renamed = await save(times.collection, times.id, { name });
+  const own = times.members.filter((rule) => rule.name === times.name && rule.id !== times.id);
+  await Promise.all(own.map((rule) => save("temporal_rules", rule.id, { name })));
+  return renamed;
 }
 
 /** @param {{ periods: number[][] }} properties */
@@ -46,7 +53,10 @@ function Bar({ periods }) {
 /** @param {FormProperties & { document?: Times }} properties */
 export function WeekForm({ document: times, saved, beside }) {
   const [texts, setTexts] = useState((times ? weekOf(times.members) : USUAL).map(periodsText));
-  const submit = async (/** @type {{ name: string }} */ { name }) => {
+  const fields = (/** @type {{ name: string }} */ { name }) => ({ name, texts });
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) => {
+    const name = changes.name ?? times?.name ?? values.name;
+    if (times && !changes.texts) return saved(changes.name ? await rename(times, name) : times);
     const week = texts.map(readPeriods);
     const wrong = WEEKDAYS.filter((_, day) => !week[day]);
     const why = [
@@ -58,7 +68,8 @@ export function WeekForm({ document: times, saved, beside }) {
   };
   const copy = () => setTexts(texts.map((text, day) => (day < WORKDAYS ? texts[0] : text)));
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!times}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${times?.name ?? t`Open`} required
         first=${!times} />
       <p class="hint">${t`For a lunch break, write two periods: 9:00-12:30, 13:30-17:00.`}</p>

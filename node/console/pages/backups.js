@@ -5,7 +5,7 @@ import { WithCommands } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { clock, date } from "../times.js";
 import { html, useState } from "../ui.js";
 import { locale, t, told } from "../words.js";
@@ -26,8 +26,7 @@ import { locale, t, told } from "../words.js";
 const PATIENCE_S = 60;
 
 /** @param {string} method @param {string} path @param {object} [data] */
-const change = (method, path, data) =>
-  ask(method, `/v2/backup/${path}`, data, PATIENCE_S).then(() => refresh(/backup/));
+const change = (method, path, data) => ask(method, `/v2/backup/${path}`, data, PATIENCE_S);
 
 /** @param {number} ms */
 const moment = (ms) => `${date(ms)}, ${clock(ms)}`;

@@ -7,7 +7,7 @@ import { Listing } from "../parts/listing.js";
 import { dialled } from "../parts/sender.js";
 import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
-import { refresh, useAnswer, useData } from "../store.js";
+import { useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 
@@ -18,7 +18,7 @@ const send = (method, number) =>
   ask(method, below(`blocked_callers/${encodeURIComponent(number)}`), {});
 
 /** @type {typeof send} */
-const change = (method, number) => send(method, number).then(() => refresh(/blocked_callers/));
+const change = (method, number) => send(method, number);
 
 /**
  * Blocks the caller of one call, or lets them call again.

@@ -31,18 +31,22 @@ export function CallButtons({ id }) {
 /** @param {FormProperties} properties */
 function Details({ document: button, saved }) {
   const known = useNumbers() ?? [];
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    const numbers = entriesIn(values.numbers);
-    const unknown = numbers.find((number) => !known.includes(number));
+  const fields = (/** @type {Doc} */ values) => ({
+    ...values,
+    numbers: entriesIn(values.numbers),
+    max_calls: Number(values.max_calls),
+  });
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
+    const unknown = changes.numbers?.find((/** @type {string} */ one) => !known.includes(one));
     if (unknown) throw new Error(t`${unknown} is not among the office's numbers.`);
-    const fields = { ...values, numbers, max_calls: Number(values.max_calls) };
-    saved(await save("call_buttons", button?.id, fields));
+    saved(await save("call_buttons", button?.id, changes));
   };
   const deletion = html`
     <${Deletion} collection="call_buttons" document=${button} back="/call-buttons" />`;
   return html`
     ${button && html`<${Snippet} button=${button} />`}
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!button}
+      button=${t`Save`} isMain beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${button?.name} required first=${!button}
         hint=${t`Phones show it as the caller.`} />
       <${Field} name="numbers" label=${t`Numbers that visitors can call`} required

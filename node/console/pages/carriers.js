@@ -1,6 +1,6 @@
 // Who connects the office with the public telephone network.
 import { Refusal, ask } from "../api.js";
-import { ensureCallflow, entriesIn, reread, save, useDocuments } from "../documents.js";
+import { ensureCallflow, entriesIn, pathOf, save, useDocuments } from "../documents.js";
 import { InboundFields, inboundIn } from "../forms/inbound.js";
 import { isServer, isSource } from "../forms/servers.js";
 import { PresetField, SignalingFields, headersIn, signalingIn } from "../forms/signaling.js";
@@ -97,21 +97,62 @@ function Details({ document: carrier, saved }) {
     }`;
 }
 
+/** The first gateway's fields. Null stands for a default. @param {Doc} values */
+function gatewayIn(values) {
+  const { server, port } = hostAndPort(values.server);
+  const username = values.username.trim() || null;
+  const formats = FORMATS.map((name) => [name, values[name] || null]);
+  const signaling = Object.entries(signalingIn(values)).map(([name, one]) => [name, one ?? null]);
+  return {
+    ...Object.fromEntries([...formats, ...signaling]),
+    server: server || null,
+    port: port ?? null,
+    username,
+    // An empty field keeps the stored one.
+    ...(values.password && { password: values.password }),
+    ping: values.ping,
+  };
+}
+
 /**
  * `isPinned`: an operator has made it the account's emergency gateway.
  * @param {{ carrier?: Doc, preset?: Doc, addresses: string[], isPinned: boolean,
  *   saved: (carrier: Doc) => void }} properties
  */
 function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
-  const [gateway = preset?.gateway ?? {}, ...others] = carrier?.gateways ?? [];
+  const [gateway = preset?.gateway ?? {}] = carrier?.gateways ?? [];
   const id = useRef(carrier?.id);
   const isFirst = useDocuments("resources")?.length === 0;
   const takesEmergencies = isPinned || Boolean(carrier?.emergency);
   const pin = (/** @type {string | null} */ name) =>
     ask("PATCH", storedPath(account.id), { pvt_emergency_gateway: name });
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    const [{ server, port }, smpp] = [hostAndPort(values.server), smscIn(values)];
-    if (!server && !smpp) throw new Error(t`Enter a server for calls, or a host for SMS.`);
+  const fields = (/** @type {Doc} */ values) => ({
+    ...Object.fromEntries(OPTIONAL.map((name) => [name, values[name] || null])),
+    caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
+    identity_header: values.identity_header === "asserted" ? null : values.identity_header,
+    ...inboundIn(values),
+    ...headersIn(values, !carrier),
+    name: values.name,
+    enabled: values.enabled,
+    emergency: [true, "yes"].includes(values.emergencies),
+    smpp: smscIn(values) ?? null,
+    gateway: gatewayIn(values),
+    addresses: values.addresses,
+  });
+  /** A list is written whole, so the changes go into the latest one. @param {Doc} changes */
+  const gatewaysWith = async (changes) => {
+    const latest = carrier && (await ask("GET", pathOf("resources", carrier.id)));
+    const [first = preset?.gateway, ...others] = latest?.gateways ?? [];
+    const merged = Object.entries({ ...first, ...changes });
+    const own = Object.fromEntries(merged.filter(([, value]) => value !== null));
+    if (!own.username) delete own.password;
+    return own.server ? [own, ...others] : others;
+  };
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ edited) => {
+    const { gateway: ofGateway, addresses: sources, ...changes } = edited;
+    const { server, username } = gatewayIn(values);
+    if (!server && !smscIn(values))
+      throw new Error(t`Enter a server for calls, or a host for SMS.`);
     for (const [name, text] of [
       ["server", values.server.trim().replace(/^sips?:/, "")],
       ["outbound_proxy", values.outbound_proxy.trim()],
@@ -128,27 +169,11 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
     }
     if (server && values.emergencies === "")
       throw new Error(t`Choose whether this trunk takes emergency calls.`);
-    const username = values.username.trim() || undefined;
-    const password = username && (values.password || gateway.password);
-    const [invite_format, caller_id_format] = FORMATS.map((name) => values[name] || undefined);
-    const sent = { ping: values.ping, invite_format, caller_id_format };
-    const own = { ...gateway, server, port, username, password, ...sent, ...signalingIn(values) };
-    const fields = {
-      ...Object.fromEntries(OPTIONAL.map((name) => [name, values[name] || null])),
-      caller_id_number: values.caller_id_number.replace(/\(0\)|[^+\d]/g, "") || null,
-      identity_header: values.identity_header === "asserted" ? null : values.identity_header,
-      ...inboundIn(values),
-      ...headersIn(values, !carrier),
-      name: values.name,
-      enabled: values.enabled,
-      emergency: [true, "yes"].includes(values.emergencies),
-      gateways: server ? [own, ...others] : others,
-      smpp: smpp ?? (carrier?.smpp && null),
-    };
-    const written = await save("resources", id.current, fields);
+    if (ofGateway) changes.gateways = await gatewaysWith(ofGateway);
+    const written = await save("resources", id.current, changes);
     id.current = written.id;
     await ensureCallflow("no_match", "Outside", { module: "resources", data: {} });
-    if (isOperator() && server) {
+    if (isOperator() && server && (ofGateway || sources !== undefined)) {
       const hops = [server, hostAndPort(values.outbound_proxy).server].filter(Boolean);
       const trusted = username && values.register ? [] : hops;
       const allowed = new Set([...entriesIn(values.addresses), ...trusted]);
@@ -156,14 +181,13 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
       const names = carrier ? {} : { pvt_trusted_names: hops };
       await ask("PATCH", storedPath(written.id), { pvt_addresses: [...allowed], ...names });
     }
-    if (isOperator() && isPinned && !fields.emergency) await pin(null);
-    if (isOperator() && server && fields.emergency && !takesEmergencies) {
+    if (isOperator() && isPinned && changes.emergency === false) await pin(null);
+    if (isOperator() && server && changes.emergency && !takesEmergencies) {
       const states = await ask("GET", below("resources/status"));
       const name = states.find(({ resource_id }) => resource_id === written.id)?.gateway;
       if (!name) throw new Error(t`No switch is attached to take emergency calls.`);
       await pin(name);
     }
-    await reread("resources|notices");
     saved(written);
   };
   const isLast = useDocuments("resources")?.length === 1;
@@ -177,7 +201,8 @@ function CarrierForm({ carrier, preset, addresses, isPinned, saved }) {
   const host = /^[^[]*:/.test(gateway.server) ? `[${gateway.server}]` : gateway.server;
   const present = host && [host, gateway.port].filter(Boolean).join(":");
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!carrier}
+      button=${t`Save`} isMain beside=${deletion}>
       <${Field} name="name" label=${t`Name`} initial=${(carrier ?? preset)?.name} required
         first=${!carrier && !preset} />
       <${Field} name="server" label=${t`Server`} initial=${present}

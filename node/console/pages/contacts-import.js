@@ -1,5 +1,4 @@
 // Adds the contacts in an address book's export.
-import { reread } from "../documents.js";
 import { SPREADSHEETS } from "../parts/layout.js";
 import { ListImport } from "../parts/list-import.js";
 import { Table } from "../parts/table.js";
@@ -8,16 +7,12 @@ import { t, told } from "../words.js";
 
 export function ContactsImport() {
   const [result, setResult] = useState();
-  const done = (/** @type {Doc} */ stored) => {
-    setResult(stored);
-    return reread("contacts");
-  };
   if (result)
     return html`
       <p role="status">${t`Contacts added: ${result.new}, updated: ${result.updated}.`}</p>
       ${result.notes.map((/** @type {string} */ note) => html`<p>${told(note)}</p>`)}`;
   return html`
-    <${ListImport} collection="contacts" accept=${`${SPREADSHEETS},.vcf,.vcard`} done=${done}
+    <${ListImport} collection="contacts" accept=${`${SPREADSHEETS},.vcf,.vcard`} done=${setResult}
       Preview=${Preview}>
       <p>${t`Choose an export of Outlook or Google, a vCard file or a spreadsheet. Only names,
         companies and numbers are imported. Existing contacts get the numbers that they lack.`}</p>

@@ -30,12 +30,15 @@ export function Contacts({ id }) {
 
 /** @param {FormProperties} properties */
 function ContactForm({ document: contact, saved, beside }) {
-  const submit = async (/** @type {Doc} */ values) => {
+  const fields = (/** @type {Doc} */ values) => {
     const other_numbers = values.other_numbers
       .trim()
       .split(/\s*,\s*/)
       .filter(Boolean);
-    const written = await save("contacts", contact?.id, { ...values, other_numbers });
+    return { ...values, other_numbers };
+  };
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
+    const written = await save("contacts", contact?.id, changes);
     saved?.(written);
   };
   /** @param {string} name @param {string} label */
@@ -44,7 +47,8 @@ function ContactForm({ document: contact, saved, beside }) {
       pattern=${"[+*#\\d \\(\\)\\/.\\-]*\\d[*#\\d \\(\\)\\/.\\-]*"}
         required=${name === "number"} />`;
   return html`
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!contact}
+      button=${t`Save`} isMain beside=${beside}>
       <${Field} name="name" label=${t`Name`} initial=${contact?.name} required first=${!contact} />
       <${Field} name="company" label=${t`Company`} initial=${contact?.company} />
       <div class="pair">${number("number", t`Number`)}${number("mobile", t`Mobile`)}</div>

@@ -6,7 +6,7 @@ import { History } from "../parts/history.js";
 import { Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { below, isAbove } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { span } from "../times.js";
 import { html, useState } from "../ui.js";
 import { t, told } from "../words.js";
@@ -47,7 +47,6 @@ function Payment() {
     const source = { service: "console", id: key };
     await ask("PUT", below(`ledgers/${kind}`), { amount, description, source });
     setKey(newKey());
-    await refresh(/credit|ledgers/);
   };
   const kinds = Object.entries({ credit: t`Top up`, debit: t`Withdraw` });
   return html`
@@ -66,8 +65,7 @@ function Payment() {
 /** @param {{ isOn: boolean }} properties */
 function Prepayment({ isOn }) {
   const { run, refusal } = useAction();
-  const change = () =>
-    ask("PATCH", below("limits"), { prepaid: !isOn }).then(() => refresh(/credit/));
+  const change = () => ask("PATCH", below("limits"), { prepaid: !isOn });
   return html`
     <div class="buttons">
       <button onClick=${() => run(change)}>

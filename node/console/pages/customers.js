@@ -9,7 +9,7 @@ import { Waiting } from "../parts/layers.js";
 import { PhoneSetup } from "../parts/phone-setup.js";
 import { dialled } from "../parts/sender.js";
 import { account, below, openAccount } from "../session.js";
-import { refresh, useAnswer, useData } from "../store.js";
+import { useAnswer, useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
 import { stated, t } from "../words.js";
 import { PersonLogin } from "./person-login.js";
@@ -61,7 +61,6 @@ function NewCustomer({ saved }) {
     const wanted = { ...values, admin_email: admin_email || undefined, limits };
     const customer = await ask("PUT", below("customers"), wanted, ADDING_S);
     added = customer;
-    await Promise.all([refresh(/children|phone_numbers/), openAccount(account?.id)]);
     saved(customer);
   };
   return html`
@@ -91,14 +90,17 @@ function Customer({ id }) {
   if (!limits || !customer) return html`<${Waiting} refusal=${refusal} />`;
   const open = (/** @type {string} */ page) =>
     opening.run(() => openAccount(id).then(() => go(page)));
-  const submit = async (/** @type {Doc} */ values) => {
-    await ask("PATCH", `${path}/limits`, {
-      ratedeck_id: values.ratedeck_id || null,
+  const fields = (/** @type {Doc} */ values) => ({
+    limited: {
+      ratedeck_id: values.ratedeck_id === "" ? null : values.ratedeck_id,
       own_caller_ids: values.own_caller_ids,
       approved_caller_ids: entriesIn(values.approved_caller_ids).map(dialled),
-    });
-    await ask("PATCH", path, { enabled: values.enabled });
-    await refresh(new RegExp(`${id}|children`));
+    },
+    enabled: values.enabled,
+  });
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ { limited, enabled }) => {
+    if (limited) await ask("PATCH", `${path}/limits`, limited);
+    if (enabled !== undefined) await ask("PATCH", path, { enabled });
   };
   return html`
     <${Calling} path=${path} />
@@ -116,7 +118,7 @@ function Customer({ id }) {
       <${PersonLogin} person=${admin} path="${path}/people/${admin.id}" />`
     }
     <h3>${t`Settings`}</h3>
-    <${Form} submit=${submit} button=${t`Save`}>
+    <${Form} submit=${submit} fields=${fields} button=${t`Save`}>
       <${DeckField} initial=${limits.ratedeck_id} />
       <${Field} name="own_caller_ids" type="checkbox" initial=${limits.own_caller_ids}
         label=${t`May present only its own and approved numbers`} />

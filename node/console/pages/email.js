@@ -2,7 +2,7 @@
 import { ask } from "../api.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
 import { stated, t } from "../words.js";
 
@@ -17,13 +17,12 @@ async function test({ to }) {
 export function Email() {
   const { data: settings, refusal } = useAnswer(PATH);
   if (!settings && refusal?.status !== 404) return html`<${Waiting} refusal=${refusal} />`;
-  const save = async (/** @type {Record<string, string>} */ values) => {
-    await ask(settings ? "PATCH" : "PUT", PATH, {
-      ...values,
-      password: values.password || undefined,
-    });
-    await refresh(/email/);
-  };
+  const fields = (/** @type {Doc} */ values) => ({
+    ...values,
+    password: values.password || undefined,
+  });
+  const save = (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    ask(settings ? "PATCH" : "PUT", PATH, changes);
   const ways = [
     ["", t`Automatic`],
     ["starttls", "STARTTLS"],
@@ -39,7 +38,7 @@ export function Email() {
         </div>
       </header>
       <div class="card">
-        <${Form} submit=${save} button=${t`Save`}>
+        <${Form} submit=${save} fields=${fields} isNew=${!settings} button=${t`Save`}>
           <div class="pair">
             <${Field} name="server" label=${t`Server`} initial=${settings?.server} required
               placeholder="smtp.example.com:587" pattern=${"[\\w.\\-]+(:\\d+)?"} />

@@ -98,14 +98,16 @@ function Recipients() {
   const people = usePeople();
   if (!people) return undefined;
   const { users = [], emails = [] } = account?.emergency_alerts ?? {};
-  const submit = (/** @type {Record<string, any>} */ values) => {
-    const chosen = people.map(({ id }) => id).filter((id) => values[id]);
-    return changeAccount({ emergency_alerts: { users: chosen, emails: entriesIn(values.emails) } });
-  };
+  const fields = (/** @type {Doc} */ values) => ({
+    users: people.map(({ id }) => id).filter((id) => values[id]),
+    emails: entriesIn(values.emails),
+  });
+  const submit = (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    changeAccount({ emergency_alerts: changes });
   return html`
     <h2>${t`Alerts`}</h2>
     <section class="card">
-      <${Form} submit=${submit} button=${t`Save`}
+      <${Form} submit=${submit} fields=${fields} button=${t`Save`}
         beside=${html`<a class="button" href="/webhooks/new">${t`Add a webhook`}</a>`}>
         <${PeopleFields} legend=${t`People to alert`} people=${people} chosen=${users} />
         <small>${t`They need an email address or an open console. Admins always see alerts in the

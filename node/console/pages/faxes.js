@@ -6,7 +6,6 @@ import { Confirm } from "../parts/layers.js";
 import { SenderAndReceiver, dialled } from "../parts/sender.js";
 import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
-import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t, told } from "../words.js";
 
@@ -17,7 +16,6 @@ const UPLOAD_S = 300;
 async function send({ from_number, to_number, file }) {
   const query = new URLSearchParams({ from_number, to_number: dialled(to_number) });
   await ask("POST", below(`faxes/raw?${query}`), file, UPLOAD_S);
-  await refresh(/faxes/);
 }
 
 /** The login does not count for a link, so the page fetches the file. @param {string} path */
@@ -57,7 +55,7 @@ export function Faxes() {
   const folder = (/** @type {string} */ name, /** @type {string} */ label) => html`
     <${History} path=${below(`faxes/${name}`)} label=${label} rowOf=${rowOf} empty=${t`No faxes.`}
       headings=${[t`From`, t`To`, t`Pages`, t`State`, "PDF"]} />`;
-  const remove = () => ask("DELETE", doomed).then(() => refresh(/faxes/));
+  const remove = () => ask("DELETE", doomed);
   return html`
     <div class="page">
       <header class="head">

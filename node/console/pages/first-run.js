@@ -8,7 +8,6 @@ import { Field, Form, ZoneField } from "../parts/form.js";
 import { Alone } from "../parts/frame.js";
 import { PhoneSetup, Ring } from "../parts/phone-setup.js";
 import { account, below, openAccount } from "../session.js";
-import { refresh } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -63,7 +62,6 @@ function NewOffice({ next }) {
 function NewPerson({ isFirst, next }) {
   const submit = async (/** @type {object} */ person) => {
     next(await ask("PUT", below("people"), person));
-    refresh(/people/);
   };
   const later = html`<a class="button quiet" href="/">${t`Later`}</a>`;
   return html`

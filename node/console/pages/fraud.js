@@ -4,7 +4,7 @@ import { entriesIn } from "../documents.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { below, isAbove } from "../session.js";
-import { refresh, useAnswer, useData } from "../store.js";
+import { useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
 import { stated, t } from "../words.js";
 
@@ -19,7 +19,7 @@ export function Fraud() {
   const { data: alarm, refusal } = useAnswer(below("fraud"), 5);
   const [own, clearing] = [useData(below("limits")), useAction()];
   if (!alarm || !own) return html`<${Waiting} refusal=${refusal} />`;
-  const clear = () => ask("DELETE", below("fraud")).then(() => refresh(/fraud|notices/));
+  const clear = () => ask("DELETE", below("fraud"));
   return html`
     <div class="page">
       <header class="head">
@@ -44,17 +44,19 @@ export function Fraud() {
 
 /** @param {{ fraud: Doc }} properties */
 function Limits({ fraud }) {
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    const usual_destinations = entriesIn(values.usual_destinations);
-    await ask("PATCH", below("limits"), { fraud: { ...values, usual_destinations } });
-    await refresh(/limits/);
-  };
+  const fields = (/** @type {Doc} */ values) => ({
+    ...values,
+    usual_destinations: entriesIn(values.usual_destinations),
+  });
+  const submit = (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    ask("PATCH", below("limits"), { fraud: changes });
   const number = (/** @type {any[]} */ [name, usual, label]) => html`
     <${Field} name=${name} type="number" min="0" label=${label} initial=${fraud[name] ?? usual}
       hint=${t`0 switches this limit off.`} required />`;
   return html`
     <section class="card">
-      <${Form} submit=${submit} button=${t`Save`}>
+      <${Form} submit=${submit} fields=${fields} 
+      button=${t`Save`}>
         ${limits().map(number)}
         <${Field} name="usual_destinations" label=${t`Trusted countries`}
           initial=${fraud.usual_destinations?.join(", ")} hint=${t`Such as +44, +33.`} />

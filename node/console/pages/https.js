@@ -2,7 +2,7 @@
 import { ask } from "../api.js";
 import { Field, Form } from "../parts/form.js";
 import { Confirm, Waiting } from "../parts/layers.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { date } from "../times.js";
 import { html, useState } from "../ui.js";
 import { stated, t } from "../words.js";
@@ -10,7 +10,7 @@ import { stated, t } from "../words.js";
 const PATH = "/v2/https";
 
 /** @param {string} method @param {object} [settings] */
-const change = (method, settings) => ask(method, PATH, settings).then(() => refresh(/https/));
+const change = (method, settings) => ask(method, PATH, settings);
 
 export function Https() {
   const { data: https, refusal } = useAnswer(PATH, 2);

@@ -9,13 +9,12 @@ import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { Standby } from "../parts/pair.js";
 import { accounts } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
 /** @param {Member} member @param {string} action */
-const act = (member, action) =>
-  ask("POST", `/v2/cluster/members/${member.id}`, { action }, 60).then(() => refresh(/cluster/));
+const act = (member, action) => ask("POST", `/v2/cluster/members/${member.id}`, { action }, 60);
 
 export function Machines() {
   const [{ members, switches }, [adding, setAdding]] = [useMachines(), useState("")];
@@ -119,9 +118,7 @@ function SwitchRow({ row, members }) {
 function Conflicts() {
   const [conflicts = [], { run, refusal }] = [useData("/v2/cluster/conflicts", 15), useAction()];
   const keep = ({ index, value }, { database, document }) =>
-    ask("POST", "/v2/cluster/conflicts", { index, value, database, document }).then(() =>
-      refresh(),
-    );
+    ask("POST", "/v2/cluster/conflicts", { index, value, database, document });
   return html`
     ${conflicts.map(
       (conflict) => html`

@@ -18,7 +18,7 @@ import { Listing } from "../parts/listing.js";
 import { Dangling } from "../parts/used-by.js";
 import { formatNumber } from "../phone-numbers.js";
 import { account, below } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
 import { language, t } from "../words.js";
 
@@ -145,7 +145,6 @@ function List({ callflows, things, kind }) {
 function Example({ close }) {
   const submit = async (/** @type {object} */ values) => {
     const { id } = await ask("PUT", below("example"), { ...values, language }, 30);
-    await refresh();
     go(`/numbers/${id}`);
   };
   const cancel = html`<button type="button" onClick=${close}>${t`Cancel`}</button>`;

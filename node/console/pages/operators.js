@@ -5,7 +5,7 @@ import { Refused, useAction } from "../parts/form.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { OwnLogin } from "../parts/own-login.js";
 import { session } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -16,7 +16,7 @@ export function Operators() {
   const [inviting, [leaver, setLeaver]] = [useAction(), useState()];
   if (!operators) return html`<${Waiting} refusal=${refusal} />`;
   const invite = () => inviting.run(() => ask("POST", `${PATH}/invitation`, {}));
-  const remove = () => ask("DELETE", `${PATH}/${encodeURIComponent(leaver)}`).then(() => refresh());
+  const remove = () => ask("DELETE", `${PATH}/${encodeURIComponent(leaver)}`);
   const { code, https_url, valid_minutes } = inviting.result ?? {};
   return html`
     <div class="page narrow">

@@ -1,12 +1,12 @@
 // Adds the people in a spreadsheet.
 import { ask } from "../api.js";
-import { pathOf, reread } from "../documents.js";
+import { pathOf } from "../documents.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Panel } from "../parts/layers.js";
 import { SPREADSHEETS } from "../parts/layout.js";
 import { ListImport } from "../parts/list-import.js";
 import { Table } from "../parts/table.js";
-import { useData } from "../store.js";
+import { refresh, useData } from "../store.js";
 import { html, useEffect, useState } from "../ui.js";
 import { t, told } from "../words.js";
 
@@ -49,7 +49,7 @@ function Progress({ path }) {
   const hasEnded = Boolean(task?.end_timestamp);
   useEffect(() => {
     if (!hasEnded) return;
-    reread("people");
+    refresh();
     run(() => ask("GET", `${path}/failures`));
   }, [hasEnded]);
   const [added, all] = [task?.success_count ?? 0, task?.total_count ?? 0];

@@ -3,15 +3,14 @@ import { ask } from "../api.js";
 import { Copy } from "../parts/copy.js";
 import { Refused, useAction } from "../parts/form.js";
 import { Confirm } from "../parts/layers.js";
-import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
 /** @param {{ person: Person, path: string }} properties */
 export function PersonLogin({ person, path }) {
   const [{ run, result, refusal }, [isAsking, setAsking]] = [useAction(), useState(false)];
-  const invite = () => ask("POST", `${path}/invitation`, {}).finally(() => refresh(/people/));
-  const reset = () => ask("DELETE", `${path}/second_factor`).then(() => refresh(/people/));
+  const invite = () => ask("POST", `${path}/invitation`, {});
+  const reset = () => ask("DELETE", `${path}/second_factor`);
   return html`
     <h3>${t`Console login`}</h3>
     <div class="buttons">

@@ -57,7 +57,6 @@ export function Removal({ person, path, done }) {
     const query = `strict=false${chosen && `&successor=${chosen}`}`;
     done({ ...(await ask("DELETE", `${path}?${query}`, undefined, 60)), successor });
     go("/people", { replace: true });
-    await refresh(/people/);
   };
   const choose = (/** @type {{ target: HTMLSelectElement }} */ { target }) =>
     setChosen(target.value);

@@ -1,7 +1,7 @@
 // One form for a person: name, numbers, mailbox and rights. Below it, the phones.
 import { go } from "../address.js";
 import { ask } from "../api.js";
-import { entriesIn, forceDeletion, pathOf } from "../documents.js";
+import { entriesIn, pathOf, remove as removeDocument } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, usePhoneStates } from "../lists.js";
 import { CallRules, summaryOf } from "../parts/call-rules.js";
@@ -13,7 +13,7 @@ import { PhoneSetup, Ring } from "../parts/phone-setup.js";
 import { UsedBy } from "../parts/used-by.js";
 import { WithAdvanced } from "../schema/form.js";
 import { below, changeLogin, session } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { PersonLogin } from "./person-login.js";
@@ -40,7 +40,6 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
       const created = await ask("PUT", below("people"), wanted);
       onAdded(created);
       go(`/people/${created.id}`, { replace: true });
-      refresh(/people/);
     };
     return html`
       <${Panel} title=${t`Add a person`} back="/people"><${PersonForm} save=${add} /></${Panel}>`;
@@ -50,11 +49,10 @@ export function PersonPanel({ id, added, onAdded, onRemoved }) {
     return html`
       <${Panel} title=${t`Person`} back="/people"><${Waiting} refusal=${why} /></${Panel}>`;
   }
-  const change = async (/** @type {object} */ wanted) => {
-    const changed = await ("current_password" in wanted ? changeLogin : ask)("PATCH", path, wanted);
+  const change = async (/** @type {Doc} */ wanted) => {
+    const changed = await (wanted.current_password ? changeLogin : ask)("PATCH", path, wanted);
     setPin(changed.pin ?? pin);
     if ("numbers" in wanted) setUnassigned(changed.unassigned_numbers?.join(", "));
-    await refresh(/people/);
   };
   const warning = t`Calls to ${unassigned} fail until your provider assigns it to this account.`;
   return html`
@@ -100,16 +98,16 @@ function Rules({ id }) {
  * @param {{ person?: Person, save: (wanted: object) => Promise<void>, beside?: View }} properties
  */
 function PersonForm({ person, save, beside }) {
-  // Only what was edited is sent, so that it undoes nobody else's change.
-  const saved = useRef({ role: "", ...person, pin: "", password: "" });
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    values.numbers = entriesIn(values.numbers);
-    const isEdited = ([name, value]) =>
-      `${value}` !== `${saved.current[name]}` &&
-      (value !== "" || !["pin", "password", "current_password"].includes(name));
-    await save(Object.fromEntries(Object.entries(values).filter(isEdited)));
-    saved.current = { ...values, current_password: "" };
-  };
+  const fields = (/** @type {Doc} */ values) => ({
+    ...values,
+    numbers: entriesIn(values.numbers),
+    pin: values.pin || undefined,
+    password: values.password || undefined,
+    current_password: undefined,
+    role: person ? values.role : values.role || undefined,
+  });
+  const submit = (/** @type {Doc} */ values, /** @type {Doc} */ changes) =>
+    save({ ...changes, current_password: values.current_password || undefined });
   const roles = [
     ["", t`Employee`],
     ["receptionist", t`Receptionist`],
@@ -117,7 +115,8 @@ function PersonForm({ person, save, beside }) {
   ];
   const unchanged = t`Leave it empty to keep it.`;
   return html`
-    <${Form} submit=${submit} button=${person ? t`Save` : t`Add`} isMain beside=${beside}>
+    <${Form} submit=${submit} fields=${fields} isNew=${!person} isMain beside=${beside}
+      button=${person ? t`Save` : t`Add`}>
       <div class="pair">
         <${Field} name="first_name" label=${t`First name`} initial=${person?.first_name} required
           first=${!person} />
@@ -181,12 +180,10 @@ function Phones({ person, path, shown, show }) {
   ];
   const setUp = async (id = "") => {
     show(await ask("POST", `${path}/phones/${id}`, {}));
-    await refresh(/people|devices/);
   };
   const remove = async (/** @type {string} */ id) => {
-    await forceDeletion("devices", id);
+    await removeDocument("devices", id);
     if (id === shown) show(undefined);
-    await refresh(/people|devices/);
   };
   const row = (/** @type {Person["phones"][0]} */ { id, username }) => {
     const isConnected = states?.get(id)?.registered;

@@ -44,23 +44,26 @@ export function PhoneDetails({ document: phone }) {
   const [state, { run, isDone, refusal }] = [usePhoneStates(5)?.get(phone.id), useAction()];
   const [keys, setKeys] = useState({});
   const sync = () => ask("POST", `${pathOf("devices", phone.id)}/sync`, {});
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    const isReplaced = macText(values.mac_address) !== macText(phone.mac_address);
-    await save("devices", phone.id, {
-      name: values.name,
-      enabled: values.enabled,
-      mac_address: values.mac_address.trim() || null,
-      media: {
-        encryption: { enforce_security: values.encrypts },
-        prefer_opus: values.prefer_opus,
-        own_hold_music: values.own_hold_music,
-      },
-      provision: {
-        combo_keys: keys,
-        ...configOf(values),
-        ...(isReplaced && { secret: null, since_ms: null }),
-      },
-    });
+  const fields = (/** @type {Doc} */ values) => ({
+    name: values.name,
+    enabled: values.enabled,
+    mac_address: values.mac_address.trim() || null,
+    media: {
+      encryption: { enforce_security: values.encrypts },
+      prefer_opus: values.prefer_opus,
+      own_hold_music: values.own_hold_music,
+    },
+    provision: configOf(values),
+  });
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) => {
+    const isReplaced =
+      "mac_address" in changes && macText(values.mac_address) !== macText(phone.mac_address);
+    const provision = {
+      ...changes.provision,
+      combo_keys: keys,
+      ...(isReplaced && { secret: null, since_ms: null }),
+    };
+    await save("devices", phone.id, { ...changes, provision });
     setKeys({});
   };
   const since = state?.since_ms && `${day(state.since_ms)}, ${clock(state.since_ms)}`;
@@ -78,7 +81,8 @@ export function PhoneDetails({ document: phone }) {
       <p><a class="link" href="/people/${phone.owner_id}">${t`Open its person`}</a></p>`
     }
     ${state?.registered && html`<${Ring} device=${phone.id} />`}
-    <${Form} submit=${submit} button=${t`Save`} isMain beside=${deletion}>
+    <${Form} submit=${submit} fields=${fields} 
+      button=${t`Save`} isMain beside=${deletion}>
       <div class="pair">
         <${Field} name="name" label=${t`Name`} initial=${phone.name} required />
         <${Field} name="mac_address" label=${t`MAC address`} initial=${macText(phone.mac_address)}

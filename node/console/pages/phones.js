@@ -1,6 +1,6 @@
 // All phones, why one is not connected, and those that the office does not know yet.
 import { ask } from "../api.js";
-import { pathOf, reread, save, useDocuments } from "../documents.js";
+import { pathOf, save, useDocuments } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { usePhoneStates } from "../lists.js";
 import { Collection, bulkDeletion } from "../parts/collection.js";
@@ -8,7 +8,7 @@ import { Copy } from "../parts/copy.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { BrandLines } from "../parts/phone-config.js";
 import { PhoneServers, PhonesWithoutBackup } from "../parts/phone-servers.js";
-import { account, below, openAccount, session } from "../session.js";
+import { account, below, session } from "../session.js";
 import { isSoftphone } from "../softphone.js";
 import { useData } from "../store.js";
 import { clock, day } from "../times.js";
@@ -58,7 +58,7 @@ function NewPhones({ phones, states }) {
   const options = () => [["", t`Choose…`], ...phones.map((phone) => [phone.id, label(phone)])];
   const again = t`A phone asks for its settings again. Was it reset?`;
   const card = ({ mac_address: mac, user_agent, address, device_id }) => {
-    const forget = () => ask("DELETE", below(`devices/new/${mac}`)).then(() => reread("devices"));
+    const forget = () => ask("DELETE", below(`devices/new/${mac}`));
     const accept = async (/** @type {Record<string, string>} */ values) => {
       if (device_id && device_id !== values[mac])
         await save("devices", device_id, { mac_address: null });
@@ -105,13 +105,12 @@ function RefusedLogins() {
 /** The address from which desk phones fetch their settings. */
 function DeskPhones() {
   const [address, setAddress] = useState();
-  const submit = async (/** @type {Record<string, string>} */ { url, registrar }) => {
+  const submit = async (/** @type {Doc} */ { url }, /** @type {Doc} */ { registrar }) => {
     const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
     const secret = bytes.map((byte) => byte.toString(16).padStart(2, "0")).join("");
-    const provision = { url, registrar: registrar || null, secret };
+    const provision = { url, registrar: registrar === "" ? null : registrar, secret };
     await ask("PATCH", `/v2/accounts/${account.id}`, { provision });
     setAddress(`${url.replace(/\/+$/, "")}/provision/${account.id}/${secret}/`);
-    await openAccount(account.id);
   };
   const { url, registrar } = account.provision ?? {};
   return html`

@@ -1,6 +1,5 @@
 // Reads a price list from a file. Nothing is stored before people have seen what it changes.
 import { ask } from "../api.js";
-import { reread } from "../documents.js";
 import { rateText } from "../money.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
 import {
@@ -50,7 +49,6 @@ export function PriceImport({ deck, saved }) {
   };
   const store = async () => {
     const stored = await send(read.values, read.choices, false);
-    await reread("ratedecks");
     saved(stored);
   };
   const problem = read?.found.layout.problem;

@@ -1,6 +1,6 @@
 // Price lists: what carriers charge, and what customers pay.
-import { ask } from "../api.js";
-import { byName, pathOf, reread } from "../documents.js";
+import { ask, inBulk } from "../api.js";
+import { byName, pathOf } from "../documents.js";
 import { rateText } from "../money.js";
 import { Collection, Deletion } from "../parts/collection.js";
 import { Field, Form, Refused, useAction } from "../parts/form.js";
@@ -72,14 +72,13 @@ function Lookup({ deck }) {
 function Users({ deck, users }) {
   // Nobody chooses their own prices.
   const allowed = users.filter(({ id }) => isOperator() || id !== session.account_id);
-  const submit = async (/** @type {Record<string, boolean>} */ chosen) => {
-    for (const { kind, id, ratedeck_id } of allowed) {
-      if (chosen[id] === (ratedeck_id === deck.id)) continue;
-      const path = kind === "carrier" ? pathOf("resources", id) : `/v2/accounts/${id}/limits`;
-      await ask("PATCH", path, { ratedeck_id: chosen[id] ? deck.id : null });
-    }
-    await reread("ratedecks|resources");
-  };
+  const submit = (/** @type {Doc} */ _, /** @type {Record<string, boolean>} */ chosen) =>
+    inBulk(async () => {
+      for (const { kind, id } of allowed.filter((user) => user.id in chosen)) {
+        const path = kind === "carrier" ? pathOf("resources", id) : `/v2/accounts/${id}/limits`;
+        await ask("PATCH", path, { ratedeck_id: chosen[id] ? deck.id : null });
+      }
+    });
   const box = (/** @type {Doc} */ { id, name, ratedeck_id }) => html`
     <${Field} key=${id} name=${id} type="checkbox" initial=${ratedeck_id === deck.id}
       label=${id === account.id ? t`${name}, and its sub-accounts without a rate deck` : name} />`;

@@ -4,7 +4,7 @@ import { Field, Form, Refused, useAction } from "../parts/form.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { Table } from "../parts/table.js";
 import { account, below, isAbove, isOperator } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { clock, date } from "../times.js";
 import { html, useState } from "../ui.js";
 import { t, told } from "../words.js";
@@ -67,7 +67,6 @@ function Periods({ path, own }) {
   };
   const save = async () => {
     await ask("PATCH", path, changes);
-    await refresh(/retention/);
     setChanges(undefined);
   };
   const field = (/** @type {Doc} */ period) => html`
@@ -102,7 +101,6 @@ function Erase({ path, mayEraseAll }) {
   const erase = async () => {
     await ask("POST", path, { ...preview?.wanted, confirm: true }, 60);
     if (preview?.wanted.whole_account) return location.assign("/");
-    await refresh(/erasures/);
     setPreview(undefined);
   };
   const eraseAll = html`

@@ -10,14 +10,15 @@ import { schemas, useSchemas } from "../schema/all.js";
 import { Fields, Group } from "../schema/fields.js";
 import { only } from "../schema/read.js";
 import { account, below, isOperator } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
 import { stated, t, told } from "../words.js";
 
 const CLUSTER = "/v2/databases/cluster/documents/speech";
 
-/** The settings that are not under Advanced. */
-const COMMON = ["url", "api_key", "voice", "male_voice", "transcribe"];
+/** The settings of each service that are not under Advanced. */
+const OF_SPEECH = ["url", "api_key", "model", "voice", "male_voice"];
+const OF_TRANSCRIPTION = ["transcribe", "transcription_service", "transcription_model"];
 
 export function Speech() {
   const [isCluster, setCluster] = useState(isOperator());
@@ -41,7 +42,7 @@ export function Speech() {
           ${tab(true, t`For all offices`)}${account && tab(false, t`For this office`)}
         </div>`
       }
-      <${Service} key=${path} path=${path} hasService=${status?.engine === "service"} />
+      <${Service} key=${path} path=${path} />
       ${!isCluster && html`<${AllowedAddresses} />`}
     </div>`;
 }
@@ -61,48 +62,54 @@ function Status({ engine, texts, rendered, problem, transcribes }) {
     <div class="card tone-${tone}" role="status">
       <p class="connection"><span class="dot" />${title ?? t`No speech engine is set up`}</p>
       <p class="hint">${t`Texts rendered: ${rendered} of ${texts}`}</p>
-      ${transcribes && html`<p class="hint">${t`Voicemail is sent to the service.`}</p>`}
+      ${transcribes && html`<p class="hint">${t`Voicemail is sent to the transcription service.`}</p>`}
       ${problem && html`<p class="refused">${stated(problem)}</p>`}
     </div>`;
 }
 
-/** The operator's document has no schema: it is the account's and a limit. @returns {Schema} */
+/** The operator's document has no schema. It has two more limits. @returns {Schema} */
 function ofCluster() {
   const { properties = {}, "x-order": order = [] } = schemas.speech;
-  const limit = {
+  const limit = (/** @type {string} */ title, /** @type {number} */ usual) => ({
     type: "integer",
-    title: t`Characters per hour, per office and node`,
-    default: 2e5,
-  };
+    title,
+    description: t`On each node, for an account and its sub-accounts together`,
+    default: usual,
+  });
   return {
     properties: {
       ...properties,
       transcribe: { ...properties.transcribe, default: false },
-      characters_per_hour: limit,
+      characters_per_hour: limit(t`Speech characters per hour`, 2e5),
+      transcription_minutes_per_hour: limit(t`Transcription minutes per hour`, 600),
     },
-    "x-order": [...order, "characters_per_hour"],
+    "x-order": [...order, "characters_per_hour", "transcription_minutes_per_hour"],
   };
 }
 
-/** @param {{ path: string, hasService: boolean }} properties */
-function Service({ path, hasService }) {
+/** @param {{ path: string }} properties */
+function Service({ path }) {
   const [{ data: stored, refusal }, isReady] = [useAnswer(path), useSchemas()];
   const [[edited, setEdited], [isAsking, setAsking]] = [useState(undefined), useState(false)];
   if (!isReady || !(stored || refusal?.status === 404))
     return html`<${Waiting} refusal=${refusal} />`;
-  const [isCluster, draft] = [path === CLUSTER, edited ?? stored ?? {}];
+  const isCluster = path === CLUSTER;
+  // `base` is the document as it was at the first edit.
+  const { base = stored ?? {}, draft = base } = edited ?? {};
   const write = async (
     /** @type {string} */ method,
     fields = /** @type {object | undefined} */ (undefined),
   ) => {
     await ask(method, path, fields);
-    await refresh(/speech/);
     setEdited(undefined);
   };
   const schema = isCluster ? ofCluster() : schemas.speech;
-  const fields = (/** @type {boolean} */ areCommon) => html`
-    <${Fields} schema=${only(schema, (name) => COMMON.includes(name) === areCommon)} value=${draft}
-      path=${["speech"]} change=${(next = {}) => setEdited(next)} />`;
+  const fields = (/** @type {(name: string) => boolean} */ shows) => html`
+    <${Fields} schema=${only(schema, shows)} value=${draft} path=${["speech"]}
+      change=${(next = {}) => setEdited({ base, draft: next })} />`;
+  const test = (/** @type {"speech" | "transcription"} */ service) =>
+    !edited &&
+    html`<${Test} service=${service} path=${isCluster ? "/v2/speech/test" : `${path}/test`} />`;
   const about = isCluster
     ? t`To run Piper and Whisper locally, start \`deploy/speech/serve\` from fipple’s source, and
       enter \`http://127.0.0.1:8880/v1\``
@@ -112,22 +119,21 @@ function Service({ path, hasService }) {
     <button type="button" class="danger" onClick=${() => setAsking(true)}>${t`Remove`}</button>`;
   return html`
     <div class="card">
-      <${Form} submit=${() => write(stored ? "PATCH" : "PUT", difference(stored ?? {}, draft))}
+      <${Form} submit=${() => write(stored ? "PATCH" : "PUT", difference(base, draft))}
         button=${t`Save`} done=${edited ? "" : undefined} beside=${isCluster && stored && removal}>
-        <p>${t`Texts are sent to this service. Voicemail is sent only where transcription
-          is turned on.`}</p>
+        <h2>${t`Text to speech`}</h2>
         <p class="hint"><${WithCommands} text=${about} /></p>
-        ${fields(true)}
+        ${fields((name) => OF_SPEECH.includes(name))}
+        ${test("speech")}
+        <h2>${t`Transcription`}</h2>
+        <p class="hint">${t`Voicemail is sent only where transcription is turned on.`}</p>
+        ${fields((name) => OF_TRANSCRIPTION.includes(name))}
+        ${test("transcription")}
         <${Group} kind="advanced" label=${t`Advanced`} path=${["speech"]}>
-          ${fields(false)}
+          ${fields((name) => ![...OF_SPEECH, ...OF_TRANSCRIPTION].includes(name))}
         </${Group}>
       </${Form}>
     </div>
-    ${
-      (isCluster ? stored : hasService) &&
-      !edited &&
-      html`<${Test} path=${isCluster ? "/v2/speech/test" : `${path}/test`} />`
-    }
     ${
       isAsking &&
       html`
@@ -138,25 +144,27 @@ function Service({ path, hasService }) {
     }`;
 }
 
-/** @param {{ path: string }} properties */
-function Test({ path }) {
+/** @param {{ path: string, service: "speech" | "transcription" }} properties */
+function Test({ path, service }) {
   const { run, isBusy, result, refusal } = useAction();
   const { text, speech_ms, speech_problem, transcript, transcription_problem } = result ?? {};
   const line = (/** @type {string} */ tone, /** @type {string} */ words) =>
     html`<p class="connection tone-${tone}"><span class="dot" />${words}</p>`;
+  const heard = result?.was_silent
+    ? line("warn", t`It accepted a silent recording. No speech engine could say a test sentence.`)
+    : line(transcript ? "good" : "warn", t`It transcribed “${transcript}”`);
   const lines = result && [
-    speech_problem
-      ? line("bad", t`Text to speech failed: ${told(speech_problem)}`)
-      : line("good", t`It rendered “${text}” in ${speech_ms} ms.`),
+    speech_problem && line("bad", t`Text to speech failed: ${told(speech_problem)}`),
+    speech_ms !== null && line("good", t`It rendered “${text}” in ${speech_ms} ms.`),
     transcription_problem && line("bad", t`Transcription failed: ${told(transcription_problem)}`),
-    transcript !== null && line(transcript ? "good" : "warn", t`It transcribed “${transcript}”`),
+    transcript !== null && heard,
   ];
   return html`
-    <div class="card fields">
+    <div class="fields">
       <div class="buttons">
-        <button aria-disabled=${Boolean(isBusy)}
-          onClick=${() => run(() => ask("POST", path, {}, RENDERING_S))}>
-          ${t`Test the service`}
+        <button type="button" aria-disabled=${Boolean(isBusy)}
+          onClick=${() => run(() => ask("POST", `${path}?only=${service}`, {}, RENDERING_S))}>
+          ${service === "speech" ? t`Test speech` : t`Test transcription`}
         </button>
       </div>
       <${Refused} refusal=${refusal} />

@@ -1,6 +1,5 @@
 // What phones can dial besides numbers.
 import { ask } from "../api.js";
-import { reread } from "../documents.js";
 import { courseOf } from "../flow/course.js";
 import { featureOf } from "../flow/modules.js";
 import { isStarCode, numbersOf } from "../flow/numbers.js";
@@ -30,7 +29,7 @@ export function StarCodes() {
       <kbd class="star-code">${code}</kbd>
       <span class="who"><strong>${name}</strong><small>${sentence}</small></span>
     </a>`;
-  const add = () => ask("PUT", below("star_codes"), {}, 30).then(() => reread("callflows"));
+  const add = () => ask("PUT", below("star_codes"), {}, 30);
   return html`
     <div class="page">
       <header class="head">

@@ -35,7 +35,8 @@ function Details({ document: { id, own, is_admin: isAdmin }, queues }) {
   const { run, refusal, result } = useAction();
   const assign = (/** @type {string[] | null} */ ids) =>
     save("users", id, { supervised_queues: ids });
-  const submit = (/** @type {Record<string, boolean>} */ values) =>
+  const submit = async (/** @type {Doc} */ values, /** @type {Doc} */ changes) =>
+    (!own || Object.keys(changes).length > 0) &&
     assign(Object.keys(values).filter((queue) => values[queue]));
   // The result is a new key, which clears the form.
   const lift = () => run(() => assign(null).then(Date.now));

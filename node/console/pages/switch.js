@@ -2,8 +2,8 @@
 import { ask } from "../api.js";
 import { Field, Form } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
-import { refresh, useAnswer } from "../store.js";
-import { html, useRef } from "../ui.js";
+import { useAnswer } from "../store.js";
+import { html } from "../ui.js";
 import { t, told } from "../words.js";
 
 const PATH = "/v2/managed_switches";
@@ -163,17 +163,12 @@ function Status({ is_applying, status }) {
 /** @param {ManagedSwitch} properties */
 function Settings({ name, settings }) {
   const texts = Object.entries(settings).map(([key, value]) => [key, [value].flat().join(", ")]);
-  const saved = useRef(Object.fromEntries(texts));
-  // Only what was edited here, so that another operator's changes stay.
-  const save = async (/** @type {Record<string, string>} */ values) => {
-    const changed = Object.entries(values).filter(([key, text]) => text !== saved.current[key]);
-    await ask("PATCH", `${PATH}/${name}`, Object.fromEntries(changed));
-    saved.current = values;
-    await refresh(/managed_switches/);
-  };
+  const stored = Object.fromEntries(texts);
+  const save = (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    ask("PATCH", `${PATH}/${name}`, changes);
   const field = (/** @type {Setting} */ [key, label, hint, options]) => html`
     <${Field} name=${key} label=${label} hint=${hint} options=${options}
-      initial=${saved.current[key]} autocapitalize="none" />`;
+      initial=${stored[key]} autocapitalize="none" />`;
   return html`
     <div class="card">
       <${Form} submit=${save} button=${t`Save`}>

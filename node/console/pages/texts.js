@@ -6,7 +6,6 @@ import { History } from "../parts/history.js";
 import { SenderAndReceiver, dialled } from "../parts/sender.js";
 import { formatNumber } from "../phone-numbers.js";
 import { below } from "../session.js";
-import { refresh } from "../store.js";
 import { html } from "../ui.js";
 import { t, told } from "../words.js";
 
@@ -33,7 +32,6 @@ function rowOf({ from, to, body, state, reason, price, currency }) {
 /** @param {Record<string, string>} values */
 async function send({ from, to, body }) {
   await ask("PUT", below("sms"), { from, to: dialled(to), body });
-  await refresh(/sms/);
 }
 
 export const Texts = () => html`

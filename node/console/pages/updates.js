@@ -3,7 +3,7 @@ import { ask } from "../api.js";
 import { useMachines } from "../lists.js";
 import { WithCommands } from "../parts/copy.js";
 import { Confirm, Waiting } from "../parts/layers.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { clock, day } from "../times.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -79,7 +79,7 @@ export function Updates() {
         html`
         <${Confirm} title=${t`Upgrade the storage format`} button=${t`Upgrade`}
           close=${() => setAsking(false)}
-          action=${() => ask("POST", FORMAT, {}, 60).then(() => refresh())}>
+          action=${() => ask("POST", FORMAT, {}, 60)}>
           <p>${t`Afterwards, no node can go back to a release without this format.`}</p>
         </${Confirm}>`
       }

@@ -44,10 +44,10 @@ export const Webhooks = ({ id }) => html`
 
 /** @param {FormProperties} properties */
 function Details({ document: webhook, saved }) {
-  const submit = async (/** @type {Record<string, any>} */ values) => {
-    const fields = { ...values, secret: values.secret || undefined };
-    const mended = values.enabled && { last_problem: null };
-    saved(await save("webhooks", webhook?.id, { ...fields, ...mended }));
+  const fields = (/** @type {Doc} */ values) => ({ ...values, secret: values.secret || undefined });
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
+    const mended = changes.enabled && { last_problem: null };
+    saved(await save("webhooks", webhook?.id, { ...changes, ...mended }));
   };
   const formats = [
     ["json", "JSON"],
@@ -55,7 +55,8 @@ function Details({ document: webhook, saved }) {
   ];
   return html`
     ${webhook && html`<${Deliveries} path=${pathOf("webhooks", webhook.id)} />`}
-    <${Form} submit=${submit} button=${t`Save`} isMain
+    <${Form} submit=${submit} fields=${fields} isNew=${!webhook}
+      button=${t`Save`} isMain
       beside=${html`<${Deletion} collection="webhooks" document=${webhook} back="/webhooks" />`}>
       <${Field} name="name" label=${t`Name`} initial=${webhook?.name} required first=${!webhook} />
       <${Field} name="uri" type="url" label=${t`Address`} initial=${webhook?.uri} required

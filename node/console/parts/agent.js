@@ -2,7 +2,7 @@
 import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
 import { formatNumber } from "../phone-numbers.js";
-import { refresh, useAnswer } from "../store.js";
+import { useAnswer } from "../store.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 import { Refused, useAction } from "./form.js";
@@ -31,7 +31,6 @@ export function AgentPanel({ user }) {
   /** @param {object} change @param {OwnQueue[]} where */
   const send = async (change, where) => {
     for (const { id } of where) await ask("POST", path, { ...change, queue_id: id });
-    await refresh(/agents|queues/);
   };
   // A pause and its end must not log anybody in to a queue that they have left.
   const joined = queues.filter((queue) => queue.status !== "logged_out");

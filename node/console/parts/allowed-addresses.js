@@ -2,7 +2,7 @@
 import { ask } from "../api.js";
 import { entriesIn } from "../documents.js";
 import { below, isOperator } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 import { Field, Form } from "./form.js";
@@ -11,10 +11,8 @@ export function AllowedAddresses() {
   const path = below("allowed_addresses");
   const addresses = useData(isOperator() && path)?.addresses;
   if (!addresses) return undefined;
-  const submit = async (/** @type {Record<string, string>} */ values) => {
-    await ask("POST", path, { addresses: entriesIn(values.addresses) });
-    await refresh(/allowed_addresses/);
-  };
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) =>
+    "addresses" in changes && ask("POST", path, { addresses: entriesIn(changes.addresses) });
   return html`
     <details class="card">
       <summary>${t`Allow addresses that are not public`}</summary>

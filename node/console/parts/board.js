@@ -1,6 +1,6 @@
 // Who waits in a queue, who takes its calls, and the day so far.
 import { ask } from "../api.js";
-import { byName, pathOf, reread } from "../documents.js";
+import { byName, pathOf } from "../documents.js";
 import { formatNumber } from "../phone-numbers.js";
 import { session } from "../session.js";
 import { useAnswer } from "../store.js";
@@ -160,8 +160,7 @@ export function AgentButtons({ queue, agent: { id, name, status } }) {
   /** @param {string} action @param {string} text @param {string} label */
   const button = (action, text, label) => {
     const change = { status: action, queue_id: queue };
-    const send = () =>
-      ask("POST", `${pathOf("agents", id)}/status`, change).then(() => reread("queues"));
+    const send = () => ask("POST", `${pathOf("agents", id)}/status`, change);
     return html`<button onClick=${() => run(send)} aria-label=${label}>${text}</button>`;
   };
   if (status === "logged_out") {

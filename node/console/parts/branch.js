@@ -1,7 +1,7 @@
 // Chooses the offices that a branch serves.
 import { ask } from "../api.js";
 import { accounts } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 import { Field, Form } from "./form.js";
@@ -39,10 +39,9 @@ export function BranchOffices({ name }) {
   const zone = zones?.find((one) => one.name === name);
   if (!zone?.edges.length) return undefined;
   const [chosen, close] = [zone.accounts.map(({ id }) => id), () => setOpen(false)];
-  const save = async (/** @type {Record<string, unknown>} */ values) => {
-    const remove = chosen.filter((id) => values[id] === false);
-    await ask("POST", `${ZONES}/${encodeURIComponent(name)}`, { add: officesIn(values), remove });
-    await refresh(/zones/);
+  const save = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
+    const remove = chosen.filter((id) => changes[id] === false);
+    await ask("POST", `${ZONES}/${encodeURIComponent(name)}`, { add: officesIn(changes), remove });
     close();
   };
   const closing = html`<button type="button" onClick=${close}>${t`Close`}</button>`;

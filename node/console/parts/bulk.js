@@ -1,5 +1,5 @@
 // Applies one change to the selected rows of a list.
-import { refresh } from "../store.js";
+import { inBulk } from "../api.js";
 import { html, useEffect, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Confirm } from "./layers.js";
@@ -26,15 +26,16 @@ export function BulkChange({ actions, found, selected, select }) {
     const show = (/** @type {boolean} */ isRunning) =>
       setProgress({ done: chosen.length - left.size, count: chosen.length, failures, isRunning });
     isStopped.current = false;
-    for (const { id, name } of chosen) {
-      if (isStopped.current) break;
-      show(true);
-      await action.run(id).then(
-        () => left.delete(id),
-        (refusal) => failures.push(`${name}: ${refusal.message}`),
-      );
-    }
-    await refresh();
+    await inBulk(async () => {
+      for (const { id, name } of chosen) {
+        if (isStopped.current) break;
+        show(true);
+        await action.run(id).then(
+          () => left.delete(id),
+          (refusal) => failures.push(`${name}: ${refusal.message}`),
+        );
+      }
+    });
     select(left);
     show(false);
   };

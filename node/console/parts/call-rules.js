@@ -1,7 +1,7 @@
 // A person's call rules: in words, and as a form for admins and for the person.
 import { entriesIn, save } from "../documents.js";
 import { formatNumber } from "../phone-numbers.js";
-import { html, useRef, useState } from "../ui.js";
+import { html, useState } from "../ui.js";
 import { list, t } from "../words.js";
 import { Field, Form } from "./form.js";
 
@@ -106,15 +106,14 @@ function changeOf(user, when, form) {
 
 /** @param {{ user: Doc, done?: () => void }} properties */
 export function CallRules({ user, done }) {
-  const saved = useRef(user);
-  const submit = async (/** @type {Doc} */ form) => {
+  const submit = async (/** @type {Doc} */ _, /** @type {Doc} */ changes) => {
     const [always, busy, no_answer, call_failover] = Object.keys(PATHS).map((when) =>
-      changeOf(saved.current, when, form),
+      changeOf(user, when, changes),
     );
     // Kazoo's lists take a forward without `enabled` for one that is on.
     const enabled = user.call_forward ? undefined : false;
     const call_forward = (always ?? busy ?? no_answer) && { enabled, ...always, busy, no_answer };
-    saved.current = await save("users", user.id, { call_forward, call_failover });
+    await save("users", user.id, { call_forward, call_failover });
     done?.();
   };
   const rules = [
@@ -128,7 +127,7 @@ export function CallRules({ user, done }) {
       ${rules.map(
         ([when, label, target]) => html`
         <${Rule} when=${when} label=${label} target=${target}
-          values=${valuesOf(ruleOf(saved.current, when))} />`,
+          values=${valuesOf(ruleOf(user, when))} />`,
       )}
     </${Form}>`;
 }

@@ -1,6 +1,6 @@
 // A page with a list of documents, and the chosen one beside it.
 import { go } from "../address.js";
-import { forceDeletion, pathOf, remove } from "../documents.js";
+import { pathOf, remove } from "../documents.js";
 import { collectionAt } from "../homes.js";
 import { formatNumber } from "../phone-numbers.js";
 import { WithAdvanced } from "../schema/form.js";
@@ -82,7 +82,7 @@ export function Collection(properties) {
 export const bulkDeletion = (collection) => ({
   name: t`Delete`,
   warning: t`Call flows that use them will skip them. You cannot undo this.`,
-  run: (id) => forceDeletion(collection, id),
+  run: (id) => remove(collection, id),
 });
 
 /**

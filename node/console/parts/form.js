@@ -1,6 +1,7 @@
 // Forms. The browser keeps what people type, so that nothing is lost when the node refuses it.
 import { Refusal } from "../api.js";
-import { createContext, html, useContext, useEffect, useRef, useState } from "../ui.js";
+import { Baseline } from "../edits.js";
+import { createContext, html, useContext, useEffect, useMemo, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 
 /** What is wrong with each field of the form around. */
@@ -8,6 +9,13 @@ export const Problems = createContext({});
 
 /** The sections that a document's main form shows and saves too: see `WithAdvanced`. */
 export const Advanced = createContext(undefined);
+
+/** The `Baseline` of the form around. */
+const Shown = createContext(undefined);
+
+/** @param {HTMLInputElement} field */
+const valueOf = (field) =>
+  ({ checkbox: field.checked, file: field.files?.[0] })[field.type] ?? field.value;
 
 /** Opens the sections that an element is folded away in. @param {Element | null} element */
 export function unfold(element) {
@@ -43,14 +51,21 @@ export const Refused = ({ refusal }) =>
   refusal && html`<p class="refused" role="alert">${refusal.message}</p>`;
 
 /**
- * `submit` gets the values by the names of the fields. `done` says that it has succeeded.
- * `isMain` marks the form of a document that gets its Advanced section.
- * @param {{ submit: (values: Record<string, any>) => Promise<unknown>, button: string,
- *   isMain?: boolean, done?: string, beside?: View, children: View }} properties
+ * `submit` gets the values by the names of the inputs, and then the changes, which are all that it
+ * may write to an existing document. These are the part of `fields(values)` that was edited, or
+ * with `isNew` all of it. `done` says that it has succeeded. `isMain` marks the form of a document
+ * that gets its Advanced section.
+ * @typedef {import("../edits.js").Values} Values
+ * @param {{ submit: (values: Values, changes: Values) => Promise<unknown>, button: string,
+ *   fields?: (values: Values) => Values, isNew?: boolean, isMain?: boolean, done?: string,
+ *   beside?: View, children: View }} properties
  */
-export function Form({ submit, button, isMain, done = t`Saved`, beside, children }) {
+export function Form(properties) {
+  const { submit, fields = (values) => values, isNew, isMain } = properties;
+  const { button, done = t`Saved`, beside, children } = properties;
   const advanced = isMain ? useContext(Advanced) : undefined;
-  const [form, isTouched] = [useRef(), useRef(false)];
+  const form = useRef();
+  const baseline = useMemo(() => new Baseline(fields), []);
   const { run, reset, isBusy, isDone, refusal } = useAction(advanced?.isSaved);
   // It replaces the form that had the focus.
   useEffect(() => isDone && form.current.querySelector(":scope > .buttons > .main").focus(), []);
@@ -61,21 +76,14 @@ export function Form({ submit, button, isMain, done = t`Saved`, beside, children
   useEffect(() => form.current.addEventListener("invalid", (it) => unfold(it.target), true), []);
   const ownFields = () =>
     [...form.current.elements].filter((it) => it.name && !it.closest(".advanced"));
-  const touch = (/** @type {{ target: Element }} */ { target }) => {
-    if (!target.closest(".advanced, .main:not([type])")) isTouched.current = true;
-  };
-  const typed = (/** @type {{ target: Element }} */ event) => {
-    touch(event);
-    if (isDone) reset();
-  };
+  const typed = () => isDone && reset();
   const submitted = (/** @type {SubmitEvent} */ event) => {
     event.preventDefault();
-    const valueOf = (/** @type {HTMLInputElement} */ field) =>
-      ({ checkbox: field.checked, file: field.files?.[0] })[field.type] ?? field.value;
     const values = Object.fromEntries(ownFields().map((field) => [field.name, valueOf(field)]));
     run(async () => {
-      // Most forms write all of their fields, which could undo somebody else's change.
-      if (isTouched.current || !advanced?.isEdited) await submit(values);
+      await baseline.save(fields, values, (changes) =>
+        submit(values, isNew ? fields(values) : changes),
+      );
       await advanced?.save();
     });
   };
@@ -89,8 +97,10 @@ export function Form({ submit, button, isMain, done = t`Saved`, beside, children
     wrong.length && wrong.every(([name]) => has(name)),
   ];
   return html`
-    <form class="fields" ref=${form} onSubmit=${submitted} onInput=${typed} onClick=${touch}>
-      <${Problems.Provider} value=${problems}>${children}</${Problems.Provider}>
+    <form class="fields" ref=${form} onSubmit=${submitted} onInput=${typed}>
+      <${Shown.Provider} value=${baseline}>
+        <${Problems.Provider} value=${problems}>${children}</${Problems.Provider}>
+      </${Shown.Provider}>
       ${advanced?.sections}
       <${Refused} refusal=${isShown ? undefined : refusal} />
       <div class="buttons">
@@ -102,17 +112,30 @@ export function Form({ submit, button, isMain, done = t`Saved`, beside, children
 }
 
 /**
- * An input, with `rows` a text area, or with `options` a choice. `initial` is its first value.
+ * An input, with `rows` a text area, or with `options` a choice. `initial` is the stored value,
+ * which it follows until somebody edits it.
  * @param {{ name: string, label: string, hint?: View, initial?: any, type?: string,
  *   options?: [string, string][], first?: boolean, [attribute: string]: any }} properties
  */
 export function Field({ name, label, hint, initial, options, first, ...rest }) {
   const [input, problem] = [useRef(), useContext(Problems)[name]];
   const isBox = rest.type === "checkbox";
+  const shown = useContext(Shown)?.values;
+  const isDrawn = useRef(false);
   useEffect(() => {
-    if (initial !== undefined) input.current[isBox ? "checked" : "value"] = initial;
-    if (first) input.current.focus();
-  }, []);
+    const field = input.current;
+    const show = (/** @type {unknown} */ value) => (field[isBox ? "checked" : "value"] = value);
+    if (!isDrawn.current) {
+      isDrawn.current = true;
+      if (initial !== undefined) show(initial);
+      if (first) field.focus();
+      if (shown) shown[name] = valueOf(field);
+    } else if (shown?.[name] === valueOf(field) && !rest.onChange && !rest.onInput) {
+      // One with a listener stays, because the form keeps state that has to match it.
+      show(initial ?? "");
+      shown[name] = valueOf(field);
+    }
+  }, [initial]);
   const [id, noteId] = [`field-${name}`, `note-${name}`];
   const shared = { ...rest, id, name, ref: input, "aria-invalid": Boolean(problem) };
   shared["aria-describedby"] = problem || hint ? noteId : undefined;

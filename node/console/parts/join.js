@@ -1,7 +1,6 @@
 // Dialogs that add a machine or a switch to the cluster, and that remove a switch.
 import { ask } from "../api.js";
 import { accounts } from "../session.js";
-import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t, told } from "../words.js";
 import { OfficeFields, officesIn, serving } from "./branch.js";
@@ -56,7 +55,6 @@ export function AddSwitch({ close }) {
   const [warnings, setWarnings] = useState(/** @type {string[]} */ ([]));
   const add = async (/** @type {Record<string, string>} */ values) => {
     const added = await ask("POST", SWITCHES, { ...values, zone: values.zone || null }, 60);
-    await refresh(/cluster/);
     if (added.warnings.length) setWarnings(added.warnings);
     else close();
   };
@@ -81,7 +79,7 @@ export function AddSwitch({ close }) {
 /** @param {{ name: string }} properties */
 export function RemoveSwitch({ name }) {
   const [isAsking, setAsking] = useState(false);
-  const remove = () => ask("DELETE", `${SWITCHES}/${name}`).then(() => refresh(/switches/));
+  const remove = () => ask("DELETE", `${SWITCHES}/${name}`);
   const question = html`
     <${Confirm} title=${t`Remove ${name}?`} button=${t`Remove`} action=${remove}
       close=${() => setAsking(false)}>

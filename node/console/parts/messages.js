@@ -3,7 +3,6 @@ import { ask } from "../api.js";
 import { useMessages } from "../lists.js";
 import { session } from "../session.js";
 import { dial, softphone } from "../softphone.js";
-import { refresh } from "../store.js";
 import { html, useRef, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Refused, useAction } from "./form.js";
@@ -52,7 +51,6 @@ export function MessageList({ mailboxes }) {
     run(async () => {
       await ask("POST", message.path.replace(/\/raw$/, ""), { folder });
       setDeleted(folder === "deleted" ? message : undefined);
-      await refresh(/messages/);
     });
   const row = (/** @type {Sound} */ message) => html`
     <${Player} key=${message.id} ...${message} where=${mailboxes?.length === 1 ? "" : message.where}

@@ -1,6 +1,5 @@
 // The standby of a switch that two machines share, and the planned move.
 import { ask } from "../api.js";
-import { refresh } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Confirm } from "./layers.js";
@@ -16,8 +15,7 @@ export function Standby({ row: { name, pair }, members }) {
   if (!standby) return t`It has no standby.`;
   if (!pair?.is_ready) return t`Its standby ${standby} is not ready.`;
   const move = () =>
-    ask("POST", `/v2/managed_switches/${name}/move`, { force }, MOVE_SECONDS).then(
-      () => refresh(/cluster|switches/),
+    ask("POST", `/v2/managed_switches/${name}/move`, { force }, MOVE_SECONDS).catch(
       (/** @type {import("../api.js").Refusal} */ refusal) => {
         if (refusal.code === "standby_blocked") setForce(true);
         throw refusal;

@@ -1,7 +1,7 @@
 // A desk phone's admin password, and an admin's own lines for its configuration.
 import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
-import { account, openAccount } from "../session.js";
+import { account } from "../session.js";
 import { html } from "../ui.js";
 import { t } from "../words.js";
 import { Copy } from "./copy.js";
@@ -48,18 +48,17 @@ export function PhoneConfig({ phone }) {
 export function BrandLines() {
   const { id = "", provision: stored } = account ?? {};
   const nameOf = (/** @type {string} */ brand) => `provision.lines.${brand}`;
-  const submit = async (/** @type {Record<string, string>} */ values) => {
-    const all = Object.keys(BRANDS).map((brand) => [brand, linesOf(values[nameOf(brand)])]);
-    const provision = { lines: Object.fromEntries(all) };
-    await ask("PATCH", `/v2/accounts/${id}`, { provision });
-    await openAccount(id);
-  };
+  const fields = (/** @type {Doc} */ values) =>
+    Object.fromEntries(Object.keys(BRANDS).map((brand) => [brand, linesOf(values[nameOf(brand)])]));
+  const submit = (/** @type {Doc} */ _, /** @type {Doc} */ lines) =>
+    ask("PATCH", `/v2/accounts/${id}`, { provision: { lines } });
   const field = (/** @type {string[]} */ [brand, label]) =>
     html`<${Lines} name=${nameOf(brand)} label=${label} lines=${stored?.lines?.[brand]} />`;
   return html`
     <details class="card">
       <summary>${t`Settings by brand`}</summary>
-      <${Form} submit=${submit} button=${t`Save`}>
+      <${Form} submit=${submit} fields=${fields} 
+      button=${t`Save`}>
         <p>${linesHint()}</p>
         ${Object.entries(BRANDS).map(field)}
       </${Form}>

@@ -1,7 +1,7 @@
 // The primary and backup server of the office's phones, and their DNS records.
 import { ask } from "../api.js";
-import { account, below, openAccount } from "../session.js";
-import { refresh, useData } from "../store.js";
+import { account, below } from "../session.js";
+import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { Field, Form } from "./form.js";
@@ -12,11 +12,7 @@ const useSwitches = (domain = "") =>
   useData(below(domain ? `switches?domain=${encodeURIComponent(domain)}` : "switches"));
 
 /** @param {object} provision */
-async function save(provision) {
-  const id = account?.id ?? "";
-  await ask("PATCH", `/v2/accounts/${id}`, { provision });
-  await Promise.all([openAccount(id), refresh(/switches/)]);
-}
+const save = (provision) => ask("PATCH", `/v2/accounts/${account?.id}`, { provision });
 
 /** Where a person's phones are, if there is a choice. @param {{ person?: Person }} properties */
 export function PhoneZoneField({ person }) {
@@ -59,8 +55,11 @@ export function PhoneServers() {
     shown(primary) ?? t`Unknown`,
     shown(backup) ?? "–",
   ]);
-  const submit = async (/** @type {Record<string, any>} */ { srv_domain, is_published }) => {
-    await save({ srv_domain: is_published ? srv_domain : null });
+  const fields = (/** @type {Doc} */ { srv_domain, is_published }) => ({
+    srv_domain: is_published ? srv_domain : null,
+  });
+  const submit = async (/** @type {Doc} */ { srv_domain }, /** @type {Doc} */ changes) => {
+    await save(changes);
     setDomain(srv_domain);
   };
   return html`
@@ -68,7 +67,8 @@ export function PhoneServers() {
       <summary>${t`Servers and DNS records`}</summary>
       <${Table} label=${t`Servers and DNS records`} rows=${rows}
         headings=${[t`Zone`, t`Primary server`, t`Backup server`]} />
-      <${Form} submit=${submit} button=${t`Apply`}>
+      <${Form} submit=${submit} fields=${fields} 
+      button=${t`Apply`}>
         <p>${t`Linphone and phones with TLS need these records to find the backup.`}</p>
         <pre>${preview?.flatMap((zone) => zone.dns_records).join("\n")}</pre>
         <${Field} name="srv_domain" label=${t`SRV domain`} initial=${zones[0].domain} required

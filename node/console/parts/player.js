@@ -12,10 +12,12 @@ const JUMP_S = 10;
 /** @param {Sound & { title?: string, onEnded?: () => void, children?: View }} sound */
 export function Player({ who, where, at_ms, is_new, path, title = who, ...rest }) {
   const { length_ms = 0 } = rest;
-  const { result, text, retrying } = rest.transcription ?? {};
-  const failure = retrying
-    ? t`Transcription failed, and is being retried.`
-    : t`This message could not be transcribed.`;
+  const { result, text, retrying, over_allowance } = rest.transcription ?? {};
+  const failure = over_allowance
+    ? t`There is no transcript, because the hourly transcription allowance was used up.`
+    : retrying
+      ? t`Transcription failed, and is being retried.`
+      : t`This message could not be transcribed.`;
   const [audio, [speed, setSpeed]] = [useRef(), useState(1)];
   // The controls appear with the first click, so that a list of messages stays short.
   const [state, setState] = useState("");

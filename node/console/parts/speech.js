@@ -1,6 +1,7 @@
 // Typed texts with their preview, and the languages of prompts.
 import { ask, exchange } from "../api.js";
-import { pathOf, reread, save } from "../documents.js";
+import { pathOf, save } from "../documents.js";
+import { changesSince } from "../edits.js";
 import { below } from "../session.js";
 import { html, useEffect, useMemo, useState } from "../ui.js";
 import { locale, stated, t, told } from "../words.js";
@@ -140,23 +141,26 @@ export function TypedFields({ media }) {
 }
 
 /**
- * Saves the values of `TypedFields`, also if the text cannot be rendered yet.
- * @param {Doc | undefined} media @param {string} name @param {Typed} typed @returns {Promise<Doc>}
+ * Saves the values of `TypedFields`, also if the text cannot be rendered yet. For a typed greeting,
+ * the edited ones are enough.
+ * @param {Doc | undefined} media @param {string} name @param {Partial<Typed>} typed
+ * @returns {Promise<Doc>}
  */
-export async function saveTyped(media, name, { text, voice, language }) {
-  const isSame = `${Object.values(typedIn(media))}` === `${[text, voice, language]}`;
-  if (media && isTyped(media) && isSame && name === media.name) return media;
-  // A recording gives way only to a new text, or to a new source.
-  if (media?.media_source === "tts" && !isTyped(media))
-    await save("media", media.id, { media_source: "recording" });
-  const [method, path] = media ? ["PATCH", pathOf("media", media.id)] : ["PUT", below("media")];
+export async function saveTyped(media, name, typed) {
+  const { text, voice, language } = { ...typedIn(media), ...typed };
   const fields = {
     name,
     media_source: "tts",
     tts: { text, voice },
     language: language || (media && null),
   };
-  lastSaved = await exchange(method, path, fields, RENDERING_S);
-  await reread("media");
+  const stored = media && isTyped(media) ? { ...media, tts: typedIn(media) } : undefined;
+  const changes = stored ? changesSince([stored], fields) : fields;
+  if (media && !Object.keys(changes).length) return media;
+  // A recording gives way only to a new text, or to a new source.
+  if (media?.media_source === "tts" && !isTyped(media))
+    await save("media", media.id, { media_source: "recording" });
+  const [method, path] = media ? ["PATCH", pathOf("media", media.id)] : ["PUT", below("media")];
+  lastSaved = await exchange(method, path, changes, RENDERING_S);
   return lastSaved.data;
 }

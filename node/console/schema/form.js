@@ -1,12 +1,12 @@
 // The generated form of a document.
 import { ask, Refusal } from "../api.js";
-import { pathOf, reread } from "../documents.js";
+import { pathOf } from "../documents.js";
 import { difference, rebased } from "../flow/edit.js";
 import { Advanced, Form, Problems } from "../parts/form.js";
 import { Waiting } from "../parts/layers.js";
 import { StoredWarnings } from "../parts/warnings.js";
-import { changeLogin, openAccount, session } from "../session.js";
-import { refresh, useAnswer } from "../store.js";
+import { changeLogin, session } from "../session.js";
+import { useAnswer } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 import { useSchemas, writable } from "./all.js";
@@ -30,18 +30,12 @@ const isOwnLogin = (path, patch) =>
  * Sends only what was edited, so that it undoes no other change.
  * @param {Subject} subject @param {Edit} edit
  */
-async function write(
-  { collection, path, isNew },
-  { base, draft, password } = { base: {}, draft: {} },
-) {
+async function write({ path, isNew }, { base, draft, password } = { base: {}, draft: {} }) {
   const latest = isNew ? base : await ask("GET", path);
   const patch = difference(latest, rebased(base, draft, latest));
-  const written = await (isOwnLogin(path, patch)
+  return isOwnLogin(path, patch)
     ? changeLogin("PATCH", path, { ...patch, current_password: password })
-    : ask(isNew ? "PUT" : "PATCH", path, patch));
-  if (collection === "accounts") await openAccount(written.id);
-  await (collection === "list_entries" ? refresh(/entries/) : reread(collection));
-  return written;
+    : ask(isNew ? "PUT" : "PATCH", path, patch);
 }
 
 /** @param {Subject & { edit?: Edit, change: (edit: Edit) => void }} properties */
@@ -91,7 +85,7 @@ export function WithAdvanced({ others = [], children, ...own }) {
   const [all, [saves, setSaves]] = [[own, ...others], useState(0)];
   const edited = all.filter(({ path }) => edits[path]);
   const save = async () => {
-    if (!edited.length) return refresh(new RegExp(`/${own.path.split("/").at(-1)}$`));
+    if (!edited.length) return;
     setProblems({});
     for (const one of edited) {
       await write(one, edits[one.path]).catch(({ message, status, fields }) => {
@@ -101,7 +95,7 @@ export function WithAdvanced({ others = [], children, ...own }) {
       });
     }
     setEdits({});
-    // The hand-made form starts again, or saving it would bring back the old values.
+    // The hand-made form starts again, with the new values.
     setSaves(saves + 1);
   };
   const sections = all.map(
