@@ -85,3 +85,37 @@ def test_a_recording_that_the_service_refuses_is_not_sent_again(tenant, service,
     transcription = leave_message(tenant(), transcribe=True)
     body(mail)
     assert transcription()["result"] == "error" and "retrying" not in transcription()
+
+
+def test_a_message_beyond_the_allowance_is_kept_and_emailed_with_the_reason(tenant, service, mail):
+    office = tenant()
+    office.rest("PATCH", "limits", {"transcription_minutes_per_hour": 0})
+    transcription = leave_message(office, transcribe=True)
+    assert "transcription allowance is used up" in " ".join(body(mail).split())
+    (email,) = mail.to(ADDRESS)
+    assert [file.get_content()[:4] for file in email.iter_attachments()] == [b"RIFF"]
+    assert transcription()["over_allowance"] and "allowance" in transcription()["problem"]
+    assert not uploads(service)
+
+
+def test_voicemail_goes_to_the_transcription_service_only(tenant, service, mail):
+    office, separate = tenant(), ToneSpeech()
+    change = json.dumps({"transcription_service": {"url": separate.url}})
+    office.cluster.run("docs", "put", "cluster", "speech", "--merge", change)
+    leave_message(office, transcribe=True)
+    assert TRANSCRIPT in body(mail)
+    assert len(uploads(separate)) == 1 and not uploads(service)
+
+
+def test_a_late_failure_does_not_replace_a_transcript_that_has_arrived(tenant, service, mail):
+    office, service.status, service.delay_s = tenant(), 503, 10
+    transcription = leave_message(office, transcribe=True)
+    eventually("the service has the message", lambda: uploads(service))
+    database = f"account.{office.id}"
+    documents = office.cluster.run("docs", "list", database)
+    (message,) = [entry["id"] for entry in documents if entry["id"].startswith("message-")]
+    restored = {"result": "success", "text": "From a backup."}
+    change = json.dumps({"transcription": restored})
+    office.cluster.run("docs", "put", database, message, "--merge", change)
+    time.sleep(service.delay_s + 3)
+    assert transcription() == restored

@@ -3,6 +3,9 @@
 import base64
 import json
 import re
+import shutil
+import time
+from functools import partial
 
 import pytest
 
@@ -210,3 +213,146 @@ def test_an_account_cannot_spend_more_than_its_hours_characters(office, service)
     with pytest.raises(Failed, match=f"its {limit} characters"):
         office.ask("POST", "speech/preview", {"text": "And so has this one."})
     assert service.texts[-1] == "This has 20 letters."
+
+
+def uploads(service):
+    return [request for request in service.requests if request.path.endswith("/transcriptions")]
+
+
+def set_cluster(node, **settings):
+    node.run("docs", "put", "cluster", "speech", "--merge", json.dumps(settings))
+
+
+def test_each_service_gets_only_its_own_requests_key_and_model(office, service):
+    other = ToneSpeech()
+    separate = {"url": other.url, "api_key": "another-key"}
+    set_cluster(office.node, transcription_service=separate, transcription_model="small")
+    assert "another-key" not in office.node.text("docs", "get", "cluster", "speech")
+    result = office.ask("POST", "speech/test", {})
+    assert result["transcript"] == TRANSCRIPT and not result["speech_problem"]
+    (upload,) = other.requests
+    assert upload.headers["Authorization"] == "Bearer another-key" and b"small" in upload.body
+    assert not uploads(service)
+    assert {request.headers["Authorization"] for request in service.requests} == {f"Bearer {KEY}"}
+
+    # An account's own service gets neither key nor model, and speech stays with the operator.
+    own = ToneSpeech()
+    office.node.run("account", "allow", office.id, own.address)
+    office.ask("POST", "speech", {"transcription_service": {"url": own.url}})
+    assert office.ask("POST", "speech/test", {})["speech_ms"] is not None
+    (upload,) = own.requests
+    assert "Authorization" not in upload.headers and b"whisper-1" in upload.body
+    assert len(other.requests) == 1
+
+
+def test_each_service_is_tested_while_the_other_fails(office, service):
+    other = ToneSpeech()
+    set_cluster(office.node, transcription_service={"url": other.url})
+    service.status = 404
+    result = office.ask("POST", "speech/test", {})
+    assert "404" in result["speech_problem"] and result["transcript"] == TRANSCRIPT
+    assert result["was_silent"] and "Authorization" not in other.requests[0].headers
+
+    service.status, other.status = 200, 503
+    result = office.ask("POST", "speech/test?only=transcription", {})
+    assert "503" in result["transcription_problem"] and result["speech_ms"] is None
+    other.requests.clear()
+    assert office.ask("POST", "speech/test?only=speech", {})["speech_ms"] is not None
+    assert not other.requests
+    with pytest.raises(Failed, match="must be one of"):
+        office.ask("POST", "speech/test?only=both", {})
+
+
+def test_a_cluster_can_have_transcription_alone(office):
+    other = ToneSpeech()
+    settings = {"transcription_service": {"url": other.url}, "transcribe": True}
+    office.node.run("docs", "put", "cluster", "speech", json.dumps(settings))
+    status = office.ask("GET", "speech/status")
+    assert status["transcribes"] and status["engine"] is None
+    assert office.node.ask("POST", "/v2/speech/test", {})["transcript"] == TRANSCRIPT
+    with pytest.raises(Failed, match="No speech service"):
+        office.node.ask("POST", "/v2/speech/test?only=speech", {})
+    assert not other.texts
+
+
+def test_sub_accounts_share_their_parents_allowance(office, service):
+    def ask(account, method, path, data=None):
+        return office.node.ask(method, f"/v2/accounts/{account}/{path}", data)
+
+    def preview(account, number):
+        return ask(account, "POST", "speech/preview", {"text": f"{number}{' word' * 17}"})
+
+    parent = f"/v2/accounts/{office.id}"
+    branches = [office.node.ask("PUT", parent, {"name": f"Branch {n}"})["id"] for n in range(5)]
+    for branch in [office.id, *branches]:
+        eventually("it has its prompts", partial(rendered, partial(ask, branch)))
+    limit = sum(map(len, service.texts)) + 100
+    set_cluster(office.node, characters_per_hour=limit)
+    preview(branches[0], 0)
+    # A larger limit below gains nothing.
+    ask(branches[1], "PATCH", "limits", {"speech_characters_per_hour": 10**6})
+    for number, branch in enumerate([*branches[1:], office.id], 1):
+        with pytest.raises(Failed, match=f"its {limit} characters"):
+            preview(branch, number)
+    assert 0 < sum(len(text) for text in service.texts if " word" in text) <= 100
+
+    neighbor = office.node.ask("PUT", "/v2/accounts", {"name": "Neighbor"})["id"]
+    preview(neighbor, 6)
+    office.ask("PATCH", "limits", {"speech_characters_per_hour": limit + 1000})
+    preview(branches[2], 7)
+    ask(branches[3], "PATCH", "limits", {"speech_characters_per_hour": 0})
+    with pytest.raises(Failed, match="its 0 characters"):
+        preview(branches[3], 8)
+
+
+def test_transcription_has_an_allowance_which_failures_do_not_use_up(office, service):
+    def problem(account):
+        path = f"/v2/accounts/{account}/speech/test?only=transcription"
+        return office.node.ask("POST", path, {})["transcription_problem"]
+
+    branch = office.node.ask("PUT", f"/v2/accounts/{office.id}", {"name": "Branch"})["id"]
+    other = ToneSpeech()
+    set_cluster(
+        office.node, transcription_service={"url": other.url}, transcription_minutes_per_hour=1
+    )
+    service.seconds, other.status = 40, 503
+    assert "503" in problem(branch)
+    other.status = 200
+    assert problem(branch) is None
+    assert "allowance is used up" in problem(office.id)
+    office.ask("PATCH", "limits", {"transcription_minutes_per_hour": 2})
+    assert problem(office.id) is None
+
+
+@pytest.mark.needs("espeak-ng")
+def test_espeak_does_not_replace_what_an_import_brings(machines, tmp_path):
+    [old], speech = machines.start(["old"]), ToneSpeech()
+    old.run("docs", "put", "cluster", "speech", json.dumps({"url": speech.url}))
+    fields = {"name": "Shop", "realm": "shop.example", "language": "de-de"}
+    account = old.ask("PUT", "/v2/accounts", fields)["id"]
+    path = f"/v2/accounts/{account}"
+    # More documents than one request of the import takes.
+    rows = "".join(f"Customer {row},+4930555{row:04}\n" for row in range(600))
+    old.fetch("POST", f"{path}/contacts/raw", f"Name,Phone\n{rows}".encode(), "text/csv")
+    eventually("all is rendered", lambda: rendered(lambda m, p: old.ask(m, f"{path}/{p}")), 180)
+    greeting = f"{path}/media/{old.ask('PUT', f'{path}/media', GREETING)['id']}/raw"
+    recording = old.fetch("GET", greeting)
+    old.run("export", account, tmp_path / "shop.jsonl", "--secrets")
+    old.stop()
+
+    # A slow machine, on which espeak-ng is still at work when the import's audio arrives.
+    slow, done = tmp_path / "bin/espeak-ng", tmp_path / "imported"
+    slow.parent.mkdir()
+    waiting = f"for _ in $(seq 40); do [ -e {done} ] || sleep 0.1; done"
+    slow.write_text(f'#!/bin/sh\n{waiting}\nexec {shutil.which("espeak-ng")} "$@"\n')
+    slow.chmod(0o755)
+    new = machines.node("new")
+    new.env["PATH"] = f"{slow.parent}:{new.env['PATH']}"
+    new.found()
+    new.run("import", tmp_path / "shop.jsonl")
+    done.touch()
+    time.sleep(10)
+    documents = [entry["fields"] for entry in new.run("docs", "list", f"account.{account}")]
+    spoken = [fields for fields in documents if fields.get("pvt_type") == "spoken"]
+    assert spoken and not [fields["text"] for fields in spoken if fields["engine"] != "service"]
+    assert new.fetch("GET", greeting) == recording

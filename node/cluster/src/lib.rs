@@ -99,6 +99,7 @@ pub use members::{
     APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, Link, Load, Member,
     MemberState, Members, OFFICES_FORMAT, PERMANENT_AGENTS_FORMAT, REPAIR_DELAY, REPAIR_FORMAT,
     SIP_SETTINGS_FORMAT, SPEECH_FORMAT, SwitchFact, SwitchLink, SwitchTrouble,
+    TRANSCRIPTION_FORMAT,
 };
 pub use metrics::Metrics;
 pub use naming::IfTaken;
@@ -616,7 +617,7 @@ fn own_facts(
         relays: Vec::new(),
         site_address: site_address.map(|address| address.to_string()),
         call_format: Some(CALLFLOW_FORMAT),
-        document_format: Some(OFFICES_FORMAT),
+        document_format: Some(TRANSCRIPTION_FORMAT),
         log_format: Some(members::REPAIR_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),

@@ -35,6 +35,9 @@ pub const APPLICATIONS_FORMAT: u32 = 7;
 /// That of a node that also knows call rules, shared mailboxes, queue callbacks and supervision.
 pub const OFFICES_FORMAT: u32 = 8;
 
+/// That of a node that also knows a separate transcription service, and the allowances of accounts.
+pub const TRANSCRIPTION_FORMAT: u32 = 9;
+
 /// The format of the log's files, and the first in which members exchange all kinds of entries.
 pub const LOG_FORMAT: u32 = 1;
 

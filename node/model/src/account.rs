@@ -102,6 +102,10 @@ view! {
     pub struct Limits {
         /// The maximum number of concurrent outbound calls; none if unlimited.
         concurrent_calls: Option<u64> = "resource_consuming_calls";
+        /// What it and its sub-accounts may have each node send to the operator's speech service.
+        speech_characters_per_hour: Option<u64> = "speech_characters_per_hour";
+        /// The same for the operator's transcription service.
+        transcription_minutes_per_hour: Option<u64> = "transcription_minutes_per_hour";
         /// How many documents it may have, by collection.
         quantities: Entries<'a, u64> = "quantities";
         /// The rate deck for its calls.

@@ -85,7 +85,7 @@ pub use recording::{MediaStore, Recording};
 pub use registration::Registration;
 pub use settings::{CallDirection, CallForward, CallRule, CallerId, RecordingRule, Settings};
 pub use signaling::{IdentityHeader, Transport};
-pub use speech::{Engine, SpeechService, Spoken, Voices};
+pub use speech::{Engine, SpeechService, Spoken, Voices, is_openai};
 pub use spelling::{NUMBER_CLASSES, name_meant, new_typo};
 pub use summary::Summary;
 pub use supervision::{EavesdropTone, Supervision, Supervisor};

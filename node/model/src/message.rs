@@ -29,6 +29,8 @@ view! {
         transcription_problem: &'a str = "transcription.problem";
         /// Whether there will be another attempt.
         awaits_transcript: bool = "transcription.retrying";
+        /// Whether the last attempt has failed because the account's allowance was used up.
+        is_over_allowance: bool = "transcription.over_allowance";
         /// The transcribed text.
         transcript: &'a str = "transcription.text";
     }

@@ -14,7 +14,6 @@ use fipple_base::{Error, message};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, MemberState, Role};
-use fipple_crdt::{Edit, Write};
 use fipple_model::{Audio, Document, Fields, SendRequest, SigningKey};
 use fipple_pbx::accounts::types::API_KEY;
 use fipple_protocol::NodeId;
@@ -98,24 +97,6 @@ impl Outbox {
         match self.documents.get(database, document).await {
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => Ok(None),
             found => Ok(found?.map(|entry| entry.fields())),
-        }
-    }
-
-    /// Changes fields of a document. Somebody may have deleted it meanwhile.
-    pub(crate) async fn change(
-        &self,
-        database: &str,
-        document: &str,
-        change: Value,
-    ) -> Result<(), Error> {
-        let Value::Object(change) = change else { return Ok(()) };
-        self.write(Write::new(database.to_owned(), document.to_owned(), Edit::Patch(change))).await
-    }
-
-    pub(crate) async fn write(&self, write: Write) -> Result<(), Error> {
-        match self.documents.write(write).await {
-            Err(Error::Documents(fipple_crdt::Error::NotFound { .. })) => Ok(()),
-            written => written.map(drop),
         }
     }
 
@@ -226,11 +207,12 @@ impl Outbox {
                 return Ok(false);
             }
         }
+        // The document may ask for something else by then.
+        let is_same_request = |current: &Fields| SendRequest(current).pending() == notify;
         let Some(kind) = kind else {
-            return self
-                .change(database, document, json!({ NOTIFY_INDEX: null }))
-                .await
-                .map(|()| true);
+            let end =
+                |current: &Fields| is_same_request(current).then(|| json!({ NOTIFY_INDEX: null }));
+            return self.documents.amend(database, document, &end).await;
         };
         let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
         let content = match kind {
@@ -243,11 +225,12 @@ impl Outbox {
         let entry = Entry::new(account, *kind, document, self.log.now_ms(), content);
         self.log.send(&[entry]).await?;
         if *kind == Kind::Event {
-            self.write(Write::new(database.clone(), document.clone(), Edit::Delete)).await?;
-        } else {
-            let left = preparations.iter().find_map(|it| it.afterward(&fields));
-            self.change(database, document, json!({ NOTIFY_INDEX: left })).await?;
+            return self.documents.delete_if_unchanged(database, document, &fields).await;
         }
-        Ok(true)
+        let end = |current: &Fields| {
+            let left = preparations.iter().find_map(|preparation| preparation.afterward(current));
+            is_same_request(current).then(|| json!({ NOTIFY_INDEX: left }))
+        };
+        self.documents.amend(database, document, &end).await
     }
 }

@@ -12,7 +12,7 @@ use fipple_callflow::language::language_tag;
 use fipple_callflow::{SPEECH_MAX, Utterance, sample_utterance};
 use fipple_model::{Account, Engine};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
-use fipple_services::speech::{Audio, Progress, Trial};
+use fipple_services::speech::{Audio, Progress, TranscriptionTrial};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -25,13 +25,20 @@ use crate::http::route::{Route, account_route};
 /// English has no prompt that needs an engine.
 const SAMPLE: &str = "Thank you for calling.";
 
+/// What a test can be limited to.
+const SERVICES: [&str; 2] = ["speech", "transcription"];
+
 pub(crate) fn routes() -> Vec<Route> {
     let below = |name: &str| format!("/v2/accounts/{{account_id}}/speech/{name}");
     let test_route = |path: &str, access, summary| {
         account_route(Method::POST, path, access, test, summary)
-            .describe("The service renders a sentence, and then transcribes its own audio.")
+            .describe(
+                "The speech service renders a sentence, and the transcription service transcribes \
+                 one. Each is tested even if the other fails.",
+            )
+            .parameters(&["SpeechTestOnly"])
             .returns(Data("SpeechTestResult"))
-            .errors(&[409])
+            .errors(&[400, 409])
     };
     vec![
         account_route(Method::POST, &below("preview"), AccountAdmin, preview, "Render a text")
@@ -108,19 +115,39 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         if is_clusters { ("", None) } else { (request.account(), language_of(&request).await?) };
     let text = language.as_deref().and_then(sample_utterance);
     let text = text.or_else(|| Utterance::new(SAMPLE, "", None, None)).unwrap_or_default();
-    let trial = Box::pin(request.state.server.speech.try_service(account, &text)).await?;
-    let Trial { speech, transcript } = trial.ok_or_else(|| {
-        Failure::coded(StatusCode::CONFLICT, "no_speech", message!("No speech service is named."))
-    })?;
+    let only = request.parameter("only");
+    if only.is_some_and(|only| !SERVICES.contains(&only)) {
+        let why = message!("must be one of {0}", SERVICES.join(", "));
+        return Err(Rejection::Invalid(Problems::coded("only", "enum", why)).into());
+    }
+    let engines = &request.state.server.speech;
+    let speech = match only {
+        Some("transcription") => None,
+        _ => Box::pin(engines.try_speech(account, &text)).await?,
+    };
+    let transcription = match only {
+        Some("speech") => None,
+        _ => Box::pin(engines.try_transcription(account, &text)).await?,
+    };
+    if speech.is_none() && transcription.is_none() {
+        let why = match only {
+            Some("transcription") => message!("No transcription service is named."),
+            _ => message!("No speech service is named."),
+        };
+        return Err(Failure::coded(StatusCode::CONFLICT, "no_speech", why));
+    }
+    let was_silent = transcription.as_ref().is_some_and(|trial| trial.was_silent);
+    let transcript = transcription.map(|TranscriptionTrial { transcript, .. }| transcript);
     let mut codes = Codes::default();
-    let speech = speech.map_err(|it| it.into_part(&mut codes));
+    let speech = speech.map(|took| took.map_err(|why| why.into_part(&mut codes)));
     let transcript = transcript.map(|it| it.map_err(|it| it.into_part(&mut codes)));
     let value = json!({
         "text": text.text,
-        "speech_ms": speech.as_ref().ok().map(|took| took.as_millis() as u64),
-        "speech_problem": speech.err(),
+        "speech_ms": speech.clone().and_then(Result::ok).map(|took| took.as_millis() as u64),
+        "speech_problem": speech.and_then(Result::err),
         "transcript": transcript.clone().and_then(Result::ok),
         "transcription_problem": transcript.and_then(Result::err),
+        "was_silent": was_silent,
     });
     Ok(Success::coded(Coded { value, codes })?.into_response())
 }

@@ -79,6 +79,7 @@ impl Accounts {
             Err(Rejection::Invalid(Problems::coded(field, rule, why)).into())
         };
         self.check_rule_format(place, before, after)?;
+        self.check_transcription_format(place.id, [before, after])?;
         if let Some(number) = forward_of(after).filter(|it| Some(*it) != forward_of(before))
             && !number
                 .chars()

@@ -2,7 +2,7 @@
 
 use fipple_base::Error;
 use fipple_crdt::{Edit, Entry, Write};
-use fipple_model::{CouchDocument, Document, Principal};
+use fipple_model::{CouchDocument, Document, Principal, no_fields};
 use fipple_store::documents::{HIDDEN, PAYMENT_DOCUMENT, TYPE_INDEX, database_of, redacted};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -168,6 +168,7 @@ impl Accounts {
             return Ok(imported("skipped", Some("the account has credit here already".to_owned())));
         }
         let present = self.documents().get(&database, id).await?.map(|entry| entry.fields());
+        self.check_transcription_format(id, [present.as_ref().unwrap_or(no_fields()), &fields])?;
         self.index(account, id, present.as_ref(), &mut fields).await?;
         let kind = TYPES.iter().find(|kind| kind.name == Document(&fields).kind());
         if let Some(kind) = kind {
@@ -188,10 +189,17 @@ impl Accounts {
             .flatten();
         let problems: Vec<_> =
             problems.iter().chain(&unreachable).map(ToString::to_string).collect();
+        let write = |edit| self.documents().write(Write::new(database.as_str(), id, edit));
+        let create = || write(Edit::Create(without_hidden(fields.clone())));
+        let replace = || write(Edit::Replace(fields.clone()));
         let is_new = present.is_none();
-        let edit =
-            if is_new { Edit::Create(without_hidden(fields)) } else { Edit::Replace(fields) };
-        let written = self.documents().write(Write::new(database, id, edit)).await?;
+        let written = if is_new { create().await } else { replace().await };
+        // The import has woken background jobs, which may have been faster.
+        let written = match written {
+            Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => replace().await?,
+            Err(Error::Documents(fipple_crdt::Error::NotFound { .. })) => create().await?,
+            written => written?,
+        };
         let outcome = match (is_new, written.change) {
             (true, _) => "new",
             (false, Some(_)) => "changed",

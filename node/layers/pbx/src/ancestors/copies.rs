@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_cluster::Cluster;
-use fipple_model::view;
+use fipple_model::{Fields, view};
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX, database_of};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -36,10 +36,14 @@ view! {
     }
 }
 
+fn level_in(copy: &Fields) -> Option<Level> {
+    serde_json::from_str(PolicyCopy(copy).level()).ok()
+}
+
 impl Chains {
     pub(super) async fn copy(&self, account: &str) -> Result<Option<Level>, Error> {
         let entry = self.documents.get(CLUSTER_DATABASE, &format!("{COPY}.{account}")).await?;
-        Ok(entry.and_then(|entry| serde_json::from_str(PolicyCopy(&entry.fields()).level()).ok()))
+        Ok(entry.and_then(|entry| level_in(&entry.fields())))
     }
 
     /// Whether this node has neither the original nor a copy of some ancestor's policy.
@@ -83,11 +87,16 @@ impl Chains {
             }
             // A member that is still catching up must not blank a copy.
             let differs = |copy: Level| original.as_deref().is_some_and(|own| *own != copy);
-            if self.copy(&account).await?.is_none_or(differs) {
+            let id = format!("{COPY}.{account}");
+            let seen = self.documents.get(CLUSTER_DATABASE, &id).await?.map(|entry| entry.fields());
+            let seen = seen.as_ref();
+            if seen.and_then(level_in).is_none_or(differs) {
                 // One string, so that concurrent writes cannot merge into a mix of both.
                 let policy = json!(*original.clone().unwrap_or_default()).to_string();
                 let copy = json!({ TYPE_INDEX: COPY, "policy": policy });
-                self.documents.put(CLUSTER_DATABASE, &format!("{COPY}.{account}"), copy).await?;
+                if !self.documents.put_if_unchanged(CLUSTER_DATABASE, &id, seen, copy).await? {
+                    continue;
+                }
             }
             compared.insert(account, original);
         }

@@ -10,9 +10,9 @@ use std::time::Duration;
 use fipple_base::Error;
 use fipple_cluster::{Cluster, SwitchLink};
 use fipple_control::calls::Calls;
-use fipple_crdt::{Edit, Write};
+use fipple_model::Fields;
 use fipple_store::documents::database_of;
-use serde_json::{Map, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 
 use super::Carriers;
@@ -125,9 +125,18 @@ impl Carriers {
                     servers.push(server.clone());
                     servers.extend(addresses.iter().map(|address| format!("{server} {address}")));
                 }
-                let edit = Edit::Patch(Map::from_iter([(VERIFIED.to_owned(), json!(servers))]));
                 let Trunk { account, carrier, .. } = &siblings[0];
-                self.documents.write(Write::new(database_of(account), carrier, edit)).await?;
+                // Another switch's node may have added to the list since the trunks were read.
+                let note = |fields: &Fields| {
+                    let current = fipple_model::Trunk::new(carrier, fields);
+                    let is_same = siblings.iter().all(|seen| {
+                        let registrars = current.registrars(&seen.server);
+                        current.is_verified(&seen.server) == seen.is_verified
+                            && seen.registrars.as_ref().is_none_or(|known| *known == registrars)
+                    });
+                    is_same.then(|| json!({ VERIFIED: servers }))
+                };
+                self.documents.amend(&database_of(account), carrier, &note).await?;
             }
         }
         Ok(())

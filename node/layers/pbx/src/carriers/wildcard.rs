@@ -4,12 +4,11 @@
 //! that are valid for a server: its own, and the wildcard. The switch still verifies the rest.
 
 use fipple_base::Error;
-use fipple_crdt::{Edit, Write};
-use fipple_model::{Transport, Trunk};
+use fipple_model::{Fields, Transport, Trunk};
 use fipple_store::documents::database_of;
-use serde_json::{Map, json};
+use serde_json::json;
 
-use super::book::{name_of, read};
+use super::book::name_of;
 use super::ping::has_name;
 use super::{Carriers, Server};
 
@@ -53,17 +52,19 @@ impl Carriers {
     /// If the trunk cannot be read or written.
     pub async fn note_certificate(&self, gateway: &TlsGateway, der: &[u8]) -> Result<(), Error> {
         let TlsGateway { account, trunk: id, server, .. } = gateway;
-        let Some(fields) = read(&self.documents, account, id).await? else { return Ok(()) };
-        let trunk = Trunk::new(id, &fields);
         let has_wildcard = server.wildcard().is_some_and(|it| has_name(der, &it));
-        if [has_name(der, server.name()), server.has_wildcard_in(trunk)].contains(&has_wildcard) {
-            return Ok(());
-        }
-        let hops = trunk.gateways().filter_map(Server::next_hop).filter(|hop| {
-            if hop.name() == server.name() { has_wildcard } else { hop.has_wildcard_in(trunk) }
-        });
-        let names: Vec<_> = hops.map(|hop| hop.name().to_owned()).collect();
-        let edit = Edit::Patch(Map::from_iter([("pvt_wildcard_names".to_owned(), json!(names))]));
-        self.documents.write(Write::new(database_of(account), id, edit)).await.map(drop)
+        let note = |fields: &Fields| {
+            let trunk = Trunk::new(id, fields);
+            if [has_name(der, server.name()), server.has_wildcard_in(trunk)].contains(&has_wildcard)
+            {
+                return None;
+            }
+            let hops = trunk.gateways().filter_map(Server::next_hop).filter(|hop| {
+                if hop.name() == server.name() { has_wildcard } else { hop.has_wildcard_in(trunk) }
+            });
+            let names: Vec<_> = hops.map(|hop| hop.name().to_owned()).collect();
+            Some(json!({ "pvt_wildcard_names": names }))
+        };
+        self.documents.amend(&database_of(account), id, &note).await.map(drop)
     }
 }

@@ -9,10 +9,9 @@ use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_crdt::{Edit, Write};
+use fipple_model::Fields;
 use fipple_protocol::esl::{Event, names};
 use fipple_store::documents::database_of;
-use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -95,10 +94,9 @@ impl Locations {
             let first = order.iter().find(|it| it.name == switch || it.name == other);
             first.is_some_and(|it| it.name == switch) || !routes.is_alive(other)
         };
-        if let Some(Value::Object(change)) = patch(&found.device_fields, switch, sighting, outranks)
-            && routes.catalog.may_serve(switch, account)
-        {
-            documents.write(Write::new(database_of(account), device, Edit::Patch(change))).await?;
+        if routes.catalog.may_serve(switch, account) {
+            let note = |current: &Fields| patch(current, switch, sighting, outranks);
+            documents.amend(&database_of(account), device, &note).await?;
         }
         Ok(())
     }

@@ -154,7 +154,9 @@ impl Sounds {
         has_all_files: bool,
     ) -> Result<bool, String> {
         let (database, document) = place;
-        let fields = match self.inner.documents.get(database, document).await {
+        let found = self.inner.documents.get(database, document).await;
+        let expected = found.as_ref().ok().and_then(Option::as_ref).map(|entry| entry.revision);
+        let fields = match found {
             Ok(entry) => entry.map(|entry| entry.fields()),
             Err(Error::NotKept { .. } | Error::NotAllKept { .. }) => {
                 self.inner.reported.locked().get(place).cloned()
@@ -215,7 +217,8 @@ impl Sounds {
         let copy = copy.filter(|_| leaves).map(script::copy_of);
         let Value::Object(change) = change else { return Ok(true) };
         let write = Write::new(database.clone(), document.clone(), Edit::Patch(change));
-        self.report(write).await.map_err(|error| error.to_string())?;
+        // A greeting may have been recorded again meanwhile. The next pass then collects that one.
+        self.report(Write { expected, ..write }).await.map_err(|error| error.to_string())?;
         // Only then, because a node that takes over would not find the file any more.
         let command = script::name_of(path).zip(copy).map(|(file, copy)| match is_split {
             true => script::remove(&format!("fipple/{file}")),

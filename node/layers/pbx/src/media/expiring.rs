@@ -2,7 +2,6 @@
 
 use fipple_base::Error;
 use fipple_cluster::{Cluster, is_dated};
-use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Fields, Folder, Message};
 use fipple_store::documents::SOUND_INDEX;
 use fipple_store::retention::{Category, Media, Retention, Rules};
@@ -99,10 +98,10 @@ impl Sounds {
                 since_ms.and_then(|ms| [ms, came_at_ms].into_iter().find(|it| is_dated(*it)));
             let end_ms = since_ms.zip(days(&rules, (account, &settings), &fields));
             let end_ms = end_ms.map(|(ms, days)| ms.saturating_add(days.saturating_mul(DAY_MS)));
-            if rules.now_ms.is_some() && end_ms.is_some_and(|end_ms| end_ms < now_ms) {
-                let document = entry.document.clone();
-                documents.write(Write::new(database.clone(), document, Edit::Delete)).await?;
-            } else {
+            let is_over = rules.now_ms.is_some() && end_ms.is_some_and(|end_ms| end_ms < now_ms);
+            if !is_over
+                || !documents.delete_if_unchanged(database, &entry.document, &fields).await?
+            {
                 need = Need::Needed;
             }
         }

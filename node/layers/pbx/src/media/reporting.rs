@@ -47,13 +47,13 @@ pub(super) fn may_have_recording(document: &str) -> bool {
 impl Sounds {
     /// Creates a document about a recording, or changes one. Creating one again changes nothing.
     pub(crate) async fn report(&self, write: Write) -> Result<(), Error> {
-        let Write { database, document, edit, .. } = write;
+        let Write { database, document, edit, expected, .. } = write;
         let (fields, is_new) = match edit {
             Edit::Create(fields) => (fields, true),
             Edit::Patch(fields) => (fields, false),
             _ => return Ok(()),
         };
-        let written = self.write_here(&database, &document, fields.clone(), is_new).await;
+        let written = self.write_here(&database, &document, fields.clone(), is_new, expected).await;
         let Err(Error::NotKept { .. } | Error::NotAllKept { .. }) = written else { return written };
         let text = Value::Object(fields.clone()).to_string();
         for node in self.inner.documents.keepers(&database).unwrap_or_default() {
@@ -147,6 +147,7 @@ impl Sounds {
         document: &str,
         mut fields: Map<String, Value>,
         is_new: bool,
+        expected: Option<fipple_crdt::Revision>,
     ) -> Result<(), Error> {
         if fields.contains_key(SOUND_INDEX)
             && let Some(entry) = self.inner.documents.get(database, document).await?
@@ -158,7 +159,8 @@ impl Sounds {
             }
         }
         let edit = if is_new { Edit::Create(fields) } else { Edit::Patch(fields) };
-        match self.inner.documents.write(Write::new(database, document, edit)).await {
+        let write = Write { expected, ..Write::new(database, document, edit) };
+        match self.inner.documents.write(write).await {
             Ok(_) | Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => Ok(()),
             Err(error) => Err(error),
         }
@@ -191,7 +193,7 @@ impl Sounds {
                 return Ok(Answer::Failed);
             }
         }
-        self.write_here(database, document, fields, is_new).await?;
+        self.write_here(database, document, fields, is_new, None).await?;
         Ok(Answer::Reported)
     }
 }

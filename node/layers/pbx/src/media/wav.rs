@@ -94,6 +94,11 @@ pub(super) fn pcm(rate: u32, samples: impl Iterator<Item = i16>) -> Vec<u8> {
     write(PCM, 2, rate, &sound)
 }
 
+/// A recording of silence.
+pub fn silence(length_ms: u32) -> Vec<u8> {
+    write(1, 2, 8_000, &vec![0; 16 * length_ms as usize])
+}
+
 fn write(code: u16, sample_bytes: u16, rate: u32, sound: &[u8]) -> Vec<u8> {
     let mut wav = b"RIFF".to_vec();
     wav.extend((4 + 8 + 18 + 8 + sound.len() as u32).to_le_bytes());

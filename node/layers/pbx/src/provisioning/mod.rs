@@ -22,7 +22,6 @@ use clock::Clock;
 use fipple_base::hex::to_hex;
 use fipple_base::{Error, passwords};
 use fipple_cluster::net::Host;
-use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Device, Fields, Party};
 use fipple_store::documents::{Documents, PerAccount, database_of};
 use office::Office;
@@ -242,9 +241,18 @@ impl Provisioning {
             change["provision"]["password"] =
                 passwords::drawn(&*self.host.random, b"0123456789", ADMIN_PASSWORD_DIGITS)?.into();
         }
-        let Value::Object(change) = change else { return Ok(None) };
-        self.documents.write(Write::new(database, device, Edit::Patch(change))).await?;
-        Ok(Some(own(&secret)))
+        // A phone asks for several files at once, and only one key can count.
+        let enrol = |current: &Fields| {
+            let current = Device::new(device, current);
+            let is_same = current.provisioning_secret().is_none()
+                && current.admin_password() == known.admin_password();
+            is_same.then(|| change.clone())
+        };
+        if self.documents.amend(database, device, &enrol).await? {
+            return Ok(Some(own(&secret)));
+        }
+        let Some(current) = self.documents.get(database, device).await? else { return Ok(None) };
+        Box::pin(self.enrol(database, device, &current.fields())).await
     }
 
     async fn phone(

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use fipple_base::Error;
+use fipple_crdt::Edit;
 use fipple_crdt::limits::{MAX_DOCUMENT_BYTES, MAX_PAGE_ROWS};
 use fipple_protocol::NodeId;
 use fipple_store::documents::{Documents, OPERATORS_DATABASE, TYPE_INDEX};
@@ -199,13 +200,18 @@ pub async fn store(
     let (((account, seller), day), text) = (key, json!(totals).to_string());
     let caller = &seller[seller_in(&seller).len()..];
     let mut name = format!("{prefix}{}", tag(&format!("{node}{caller}")));
-    let mut days = stored(documents, &name).await?.days;
+    let days = stored(documents, &name).await?.days;
     if days.values().chain([&text]).map(String::len).sum::<usize>() > MAX_DOCUMENT_BYTES / 2 {
-        (name, days) = (format!("{name}.{day}"), BTreeMap::new());
+        name = format!("{name}.{day}");
     }
-    days.insert(day, text);
-    let document = Stored { pvt_type: TOTALS.to_owned(), account, seller, days };
-    documents.put(OPERATORS_DATABASE, &name, json!(document)).await
+    let days = BTreeMap::from([(day, text)]);
+    let document = json!(Stored { pvt_type: TOTALS.to_owned(), account, seller, days });
+    // A patch leaves the other days as they are by then.
+    let add = |current: Option<&_>| {
+        let fields = document.as_object()?.clone();
+        Some(if current.is_some() { Edit::Patch(fields) } else { Edit::Create(fields) })
+    };
+    documents.update(OPERATORS_DATABASE, &name, &add).await.map(drop)
 }
 
 #[cfg(test)]

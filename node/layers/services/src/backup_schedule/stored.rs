@@ -176,12 +176,14 @@ impl Scheduler {
     }
 
     pub(super) async fn write_schedule(&self, schedule: &Schedule) -> Result<(), Error> {
+        // Unconditional: the operator asks for it.
         self.documents.put(OPERATORS_DATABASE, SCHEDULE, json!(schedule)).await
     }
 
     /// Ends scheduled backups. The snapshots stay.
     pub async fn turn_off(&self) -> Result<(), Error> {
         if self.documents.get(OPERATORS_DATABASE, SCHEDULE).await?.is_some() {
+            // Unconditional: the operator asks for it.
             self.documents.write(Write::new(OPERATORS_DATABASE, SCHEDULE, Edit::Delete)).await?;
         }
         Ok(())
@@ -204,12 +206,17 @@ impl Scheduler {
                 "no backups are scheduled: see `fipple backup schedule`".into(),
             ));
         }
-        let mut requests = self.requests().await?;
-        match job {
-            Job::Backup => requests.backup += 1,
-            Job::Verify => requests.verify += 1,
-        }
-        self.documents.put(OPERATORS_DATABASE, REQUESTS, json!(requests)).await
+        let count = |current: Option<&fipple_model::Fields>| {
+            let known = current.and_then(|fields| Requests::deserialize(fields).ok());
+            let mut requests = known.unwrap_or_default();
+            match job {
+                Job::Backup => requests.backup += 1,
+                Job::Verify => requests.verify += 1,
+            }
+            let fields = json!(requests).as_object()?.clone();
+            Some(if current.is_some() { Edit::Replace(fields) } else { Edit::Create(fields) })
+        };
+        self.documents.update(OPERATORS_DATABASE, REQUESTS, &count).await.map(drop)
     }
 
     /// Those of former members too: their backups still exist.
@@ -234,6 +241,7 @@ impl Scheduler {
         let Some(report) = self.unstored.locked().clone() else { return };
         let (name, mut fields) = (format!("{REPORT}.{}", report.node), json!(report));
         fields[TYPE_INDEX] = REPORT.into();
+        // Unconditional: only this node writes its report.
         match self.documents.put(OPERATORS_DATABASE, &name, fields).await {
             Ok(()) => *self.unstored.locked() = None,
             Err(error) => tracing::debug!(%error, "cannot store the backup's result, retrying"),

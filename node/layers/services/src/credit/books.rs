@@ -175,27 +175,46 @@ impl Credit {
         Ok(believed.filter_map(|entry| serde_json::from_str(&entry.json).ok()).collect())
     }
 
-    /// Writes a document about a switch. Only a checkpoint replaces one that is there.
+    /// Writes a document about a switch, unless it is there.
     pub(super) async fn note(
         &self,
         account: &str,
         kind: &str,
         about: AboutSwitch,
     ) -> Result<(), Error> {
-        let name = match kind {
-            HOME => format!("{PAYMENT_DOCUMENT}home"),
-            _ => {
-                let key = digest(&SHA256, about.switch.as_bytes());
-                format!("{PAYMENT_DOCUMENT}{kind}-{}", to_hex(&key.as_ref()[..8]))
-            }
-        };
+        let name = name_of(kind, &about.switch);
         let fields = typed(kind, &AboutSwitch { at_ms: self.log.now_ms(), ..about });
-        if kind == CHECKPOINT {
-            return once(self.documents.put(&database_of(account), &name, fields.into()).await);
-        }
         let write = Write::new(database_of(account), name, Edit::Create(fields));
         once(self.documents.write(write).await.map(drop))
     }
+
+    /// Replaces a switch's checkpoint, unless a later one has arrived since `books` were read.
+    pub(super) async fn note_checkpoint(
+        &self,
+        account: &str,
+        about: AboutSwitch,
+        books: &Books,
+    ) -> Result<(), Error> {
+        let name = name_of(CHECKPOINT, &about.switch);
+        let seen = books.checkpoints.get(&about.switch).map(|seen| seen.pot().version);
+        let latest = seen.unwrap_or_default().max(about.pot().version);
+        let fields = typed(CHECKPOINT, &AboutSwitch { at_ms: self.log.now_ms(), ..about });
+        let replace = |current: Option<&Map<String, Value>>| {
+            let Some(current) = current else { return Some(Edit::Create(fields.clone())) };
+            let stored = AboutSwitch::deserialize(current).unwrap_or_default();
+            (stored.pot().version <= latest).then(|| Edit::Replace(fields.clone()))
+        };
+        self.documents.update(&database_of(account), &name, &replace).await.map(drop)
+    }
+}
+
+/// The ID of a document about a switch.
+fn name_of(kind: &str, switch: &str) -> String {
+    if kind == HOME {
+        return format!("{PAYMENT_DOCUMENT}home");
+    }
+    let key = digest(&SHA256, switch.as_bytes());
+    format!("{PAYMENT_DOCUMENT}{kind}-{}", to_hex(&key.as_ref()[..8]))
 }
 
 /// The fields of a document of this kind.

@@ -4,7 +4,7 @@ use fipple_base::Error;
 use fipple_store::journal::start_of;
 
 use super::Credit;
-use super::books::{AboutSwitch, Books, CHECKPOINT};
+use super::books::{AboutSwitch, Books};
 use super::copies::copy_of;
 use super::pot::Pot;
 
@@ -80,7 +80,7 @@ impl Credit {
         if outage_writes.is_none_or(|writes| writes <= OUTAGE_WRITES_MAX) {
             let (switch, pot) = (switch.to_owned(), pot.text());
             let about = AboutSwitch { switch, pot, outage_writes, ..Default::default() };
-            self.note(account, CHECKPOINT, about).await?;
+            self.note_checkpoint(account, about, books).await?;
         } else if now_ms >= self.copy(place, books).await?.at_ms + outage_age_ms(self.record_days) {
             self.log
                 .append(&[copy_of(place, format!("{switch}-at-{now_ms}"), pot, now_ms)])

@@ -309,10 +309,16 @@ impl Deliveries {
         let confirmed_ms = self.outbox.cluster.confirmed_ms();
         if confirmed_ms.is_some_and(|now_ms| to.is_hopeless(now_ms, FAILING_MAX_MS)) {
             let (outbox, id) = (self.outbox.clone(), to.id().to_owned());
+            let seen = to.webhook();
             self.noting.push(Box::pin(async move {
                 let problem = format!("nothing has arrived for three days: {problem}");
                 let change = json!({ "enabled": false, "last_problem": problem });
-                if let Err(error) = outbox.change(&database_of(&account), &id, change).await {
+                // Somebody may just have corrected it.
+                let disable = |current: &fipple_model::Fields| {
+                    (seen.as_deref() == Some(current)).then(|| change.clone())
+                };
+                let database = database_of(&account);
+                if let Err(error) = outbox.documents.amend(&database, &id, &disable).await {
                     tracing::warn!(account, webhook = id, %error, "cannot disable a webhook");
                 }
             }));

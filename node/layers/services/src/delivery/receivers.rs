@@ -131,6 +131,11 @@ impl Receiver {
         &self.to.id
     }
 
+    /// The webhook's document, as it was read.
+    pub(super) fn webhook(&self) -> Option<Arc<Fields>> {
+        self.to.webhook.clone()
+    }
+
     /// How far it is.
     pub(super) fn progress(&self, now_ms: u64) -> Progress {
         let position: Position = self.line.position();

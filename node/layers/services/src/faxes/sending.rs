@@ -125,7 +125,7 @@ impl Faxes {
             if let Some(switch) = switches.get(turn % switches.len().max(1)) {
                 let begun =
                     json!({ "status": "processing", "attempts": attempt + 1, "switch": switch });
-                self.outbox.change(database, id, begun).await?;
+                self.advance(place, fax, begun).await?;
             }
             return Ok(true);
         }
@@ -145,7 +145,7 @@ impl Faxes {
             },
             [Reply::OK, "sent", ..] => {
                 let sent = json!({ "status": "completed", "error": null, NOTIFY_INDEX: null });
-                return self.outbox.change(database, id, sent).await.map(|()| true);
+                return self.advance(place, fax, sent).await.map(|()| true);
             }
             [Reply::OK, "failed", "0", cause] => cause.to_owned(),
             [Reply::OK, "failed", pages, cause] => {
@@ -162,7 +162,23 @@ impl Faxes {
             "next_attempt_ms": goes_on.then(|| self.outbox.log.now_ms() + attempt * RETRY_PAUSE_MS),
             NOTIFY_INDEX: goes_on.then_some(SEND),
         });
-        self.outbox.change(database, id, failed).await.map(|()| true)
+        self.advance(place, fax, failed).await.map(|()| true)
+    }
+
+    /// Changes a fax's state, unless it has moved on since it was `seen`.
+    async fn advance(
+        &self,
+        (database, id): &DocumentId,
+        seen: Fax<'_>,
+        change: serde_json::Value,
+    ) -> Result<(), Error> {
+        let advance = |current: &fipple_model::Fields| {
+            let is_same = SendRequest(current).pending() == SEND
+                && Fax(current).is_pending() == seen.is_pending()
+                && Fax(current).attempts() == seen.attempts();
+            is_same.then(|| change.clone())
+        };
+        self.outbox.documents.amend(database, id, &advance).await.map(drop)
     }
 
     /// Puts the pages on the switch, and has it dial. Returns the reason if no attempt can work.

@@ -170,7 +170,7 @@ impl Https {
                 let read = Certificate::read(&pem, None);
                 let checked = read.and_then(|one| one.check(&settings.name, asked_ms));
                 checked.map_err(|why| invalid("certificate", why))?;
-                stored::write_certificate(&self.documents, &pem, None).await?;
+                stored::write_upload(&self.documents, &pem).await?;
             }
             (None, None) if !agree_to_terms => {
                 return Err(invalid("agree_to_terms", "the certificate authority requires this"));

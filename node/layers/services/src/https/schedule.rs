@@ -99,6 +99,7 @@ impl Https {
     async fn attempt(&self, settings: &Settings, mut order: Order) -> Result<(), Error> {
         order.attempted_ms = self.documents.now_ms().unwrap_or_default();
         stored::write_order(&self.documents, &order).await?;
+        let seen = stored::certificate_fields(&self.documents).await?;
         let ordering = acme::order(&self.host, &self.documents, settings, order.clone());
         let outcome = timeout(ORDER_TIMEOUT, Box::pin(ordering)).await;
         let late = || Message::from("the certificate authority did not answer in time");
@@ -110,7 +111,8 @@ impl Https {
             (order.failures, order.problem, order.codes) = match outcome {
                 Ok(pem) => {
                     let directory = settings.directory.as_deref();
-                    stored::write_certificate(&self.documents, &pem, directory).await?;
+                    stored::write_certificate(&self.documents, seen.as_ref(), &pem, directory)
+                        .await?;
                     tracing::info!(name, "got a certificate for HTTPS");
                     (0, None, None)
                 }

@@ -6,6 +6,7 @@ use fipple_base::hex::from_hex;
 use fipple_base::message::{Codes, Message};
 use fipple_base::{Error, message};
 use fipple_crdt::{Edit, Write};
+use fipple_model::Fields;
 use fipple_store::documents::{Documents, OPERATORS_DATABASE};
 use rustls::sign::CertifiedKey;
 use serde::de::DeserializeOwned;
@@ -112,20 +113,34 @@ impl Stored {
 }
 
 pub(super) async fn write_settings(documents: &Documents, new: &Settings) -> Result<(), Error> {
+    // Unconditional: the operator asks for it.
     documents.put(OPERATORS_DATABASE, SETTINGS, json!(new)).await
 }
 
 pub(super) async fn write_order(documents: &Documents, order: &Order) -> Result<(), Error> {
+    // Unconditional: the authority checks the latest attempt's challenge.
     documents.put(OPERATORS_DATABASE, ORDER, json!(order)).await
 }
 
+/// The certificate's document, for [`write_certificate`].
+pub(super) async fn certificate_fields(documents: &Documents) -> Result<Option<Fields>, Error> {
+    Ok(documents.get(OPERATORS_DATABASE, CERTIFICATE).await?.map(|entry| entry.fields()))
+}
+
+/// Stores an authority's certificate, unless another has arrived since the document was `seen`.
 pub(super) async fn write_certificate(
     documents: &Documents,
+    seen: Option<&Fields>,
     pem: &str,
     directory: Option<&str>,
 ) -> Result<(), Error> {
     let fields = json!({ "secret": pem, "directory": directory });
-    documents.put(OPERATORS_DATABASE, CERTIFICATE, fields).await
+    documents.put_if_unchanged(OPERATORS_DATABASE, CERTIFICATE, seen, fields).await.map(drop)
+}
+
+pub(super) async fn write_upload(documents: &Documents, pem: &str) -> Result<(), Error> {
+    // Unconditional: the operator asks for it.
+    documents.put(OPERATORS_DATABASE, CERTIFICATE, json!({ "secret": pem })).await
 }
 
 /// The credentials of the cluster's account at an authority, as JSON.
@@ -140,12 +155,14 @@ pub(super) async fn write_account(
     directory: &str,
 ) -> Result<(), Error> {
     let fields = json!({ "secret": credentials, "directory": directory });
+    // Unconditional: a new account at the authority serves as well as any other.
     documents.put(OPERATORS_DATABASE, ACCOUNT, fields).await
 }
 
 pub(super) async fn delete(documents: &Documents) -> Result<(), Error> {
     for name in [SETTINGS, CERTIFICATE, ORDER, ACCOUNT] {
         if documents.get(OPERATORS_DATABASE, name).await?.is_some() {
+            // Unconditional: the operator asks for it.
             documents.write(Write::new(OPERATORS_DATABASE, name, Edit::Delete)).await?;
         }
     }

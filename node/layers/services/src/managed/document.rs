@@ -95,6 +95,7 @@ pub(super) async fn inherit(
 ) -> Result<(), Error> {
     let text = inherited.map(|it| json!(it).to_string());
     let edit = Edit::Patch(Map::from_iter([(INHERITED.to_owned(), text.into())]));
+    // Unconditional: only the switch's own node writes this field.
     documents.write(Write::new(CLUSTER_DATABASE, place.document(), edit)).await.map(drop)
 }
 
@@ -125,6 +126,7 @@ pub async fn change(
         (Place::Named(_), Some(_)) => Edit::Patch(fields),
         (Place::Named(_), None) => Edit::Create(fields),
     };
+    // Unconditional: it patches only what the operator asks for.
     documents.write(Write::new(CLUSTER_DATABASE, place.document(), edit)).await.map(drop)
 }
 

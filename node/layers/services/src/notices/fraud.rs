@@ -188,8 +188,8 @@ impl Fraud {
         let limits = fields(&self.documents, &database, Limits::ID).await;
         let limits = Limits(&limits).fraud().unwrap_or_default();
         let alarm = self.documents.get(&database, FRAUD_ALARM).await?;
-        let alarm = alarm.map(|alarm| alarm.fields()).unwrap_or_default();
-        let alarm = FraudAlarm(&alarm);
+        let seen = alarm.map(|alarm| alarm.fields());
+        let alarm = seen.as_ref().map(FraudAlarm).unwrap_or_default();
         // The person who cleared the alarm has seen the earlier calls.
         let cleared_ms = alarm.cleared_at_ms();
         legs.retain(|leg| {
@@ -209,7 +209,11 @@ impl Fraud {
                     TYPE_INDEX: ALARM, "reason": reason, "stops": word, "since_ms": now_ms,
                     CODES: codes,
                 });
-                self.documents.put(&database, FRAUD_ALARM, alarm).await?;
+                let seen = seen.as_ref();
+                if !self.documents.put_if_unchanged(&database, FRAUD_ALARM, seen, alarm).await? {
+                    // Somebody has cleared or raised it meanwhile. The next round judges again.
+                    return Ok(true);
+                }
                 stops = wanted;
             }
         } else if !stands {
@@ -285,6 +289,7 @@ impl Fraud {
     /// If the document cannot be written.
     pub async fn clear(&self, account: &str) -> Result<(), Error> {
         let cleared = json!({ TYPE_INDEX: ALARM, "cleared_at_ms": self.log.now_ms() });
+        // Unconditional: an admin asks for it.
         self.documents.put(&database_of(account), FRAUD_ALARM, cleared).await
     }
 }

@@ -43,6 +43,12 @@ fn notice((Service { kind, account, name }, problem): (Service, Message)) -> Not
              or an apology.",
             "Start the speech service, or correct its settings on the Speech page.",
         ),
+        Kind::Transcription if name.is_empty() => Notice::new(
+            key("transcription"),
+            message!("Voicemail is not transcribed: {0}", problem),
+            "Voicemail is emailed without its text. Each message is tried again for a day.",
+            "Ask your provider for a larger allowance, or name your own transcription service.",
+        ),
         Kind::Transcription => Notice::new(
             key("transcription"),
             message!("The transcription service {0} fails: {1}", name, problem),

@@ -4,13 +4,16 @@ use fipple_base::email_address::addresses;
 use fipple_base::external::Problem;
 use fipple_callflow::language::{Language, fill};
 use fipple_callflow::number::account_country;
-use fipple_model::{Account, Audio, Folder, Mailbox as VoicemailBox, Message as Voicemail, User};
+use fipple_model::{
+    Account, Audio, Fields, Folder, Mailbox as VoicemailBox, Message as Voicemail, User,
+};
 use fipple_pbx::media::{SoundId, Sounds, seconds};
 use fipple_store::documents::ACCOUNT_DATABASE;
 use lettre::message::Mailbox;
+use serde_json::Value;
 
 use super::letter::{File, Letter, caller_in, language_of};
-use super::mailer::Letters;
+use super::mailer::{Afterwards, Letters};
 use crate::outbox::Outbox;
 
 /// What follows the usual text if the message has a transcript.
@@ -42,9 +45,14 @@ pub(super) async fn letters(
     let language = language_of(&account, &owner);
     let words = Words { account: Account::new(account_id, &account), language, mailbox, message };
     let letters = receivers.into_iter().map(|to| words.email(to, sound.clone())).collect();
-    let afterwards = mailbox.deletes_after_email().then(|| Folder::Deleted.patch().into());
+    let afterwards = mailbox.deletes_after_email().then_some(delete_unless_saved as Afterwards);
     let shown_in = Some(mailbox.id.to_owned());
     Ok(Some(Letters { letters, unreadable, shown_in, afterwards }))
+}
+
+/// Somebody may have saved the message while its email was on the way.
+fn delete_unless_saved(message: &Fields) -> Option<Value> {
+    (Voicemail(message).folder() == Folder::New).then(|| Folder::Deleted.patch().into())
 }
 
 fn no_sound() -> Problem {
@@ -79,11 +87,19 @@ impl Words<'_> {
         let [subject, usual] =
             ["voicemail.subject", "voicemail.text"].map(|it| self.language.email(it));
         let subject = self.fill(own.subject().unwrap_or(&subject), length);
-        let usual = usual + if self.message.transcript().is_empty() { "" } else { TRANSCRIPT };
+        let usual = usual + if self.transcript().is_empty() { "" } else { TRANSCRIPT };
         let text = self.fill(own.text().unwrap_or(&usual), length);
         let file =
             sound.map(|bytes| File { name: "message.wav", content_type: "audio/wav", bytes });
         Letter { receiver, subject, text, file }
+    }
+
+    /// The message's text, or why the allowance has left it without one.
+    fn transcript(&self) -> String {
+        match self.message.is_over_allowance() {
+            true => self.language.email("voicemail.over_allowance"),
+            false => self.message.transcript().to_owned(),
+        }
     }
 
     /// Replaces the words in braces.
@@ -99,7 +115,7 @@ impl Words<'_> {
             "mailbox" => Some(self.mailbox.number().to_owned()),
             "seconds" => Some(length_s.to_string()),
             "time" => Some(self.language.written_time(self.message.timestamp(), zone)),
-            "transcript" => Some(self.message.transcript().to_owned()),
+            "transcript" => Some(self.transcript()),
             _ => None,
         })
     }

@@ -2,7 +2,7 @@
 
 use fipple_base::Error;
 use fipple_base::external::Problem;
-use fipple_model::QueuedEmail;
+use fipple_model::{Fields, Mailbox, QueuedEmail};
 use fipple_pbx::media::Sounds;
 use fipple_store::documents::database_of;
 use fipple_store::journal::Entry;
@@ -16,6 +16,9 @@ use crate::outbox::Outbox;
 /// The longest `email_problem` of a mailbox, in characters: room for a few answers of a server.
 const PROBLEM_MAX: usize = 1_000;
 
+/// Makes a patch of a document's current fields.
+pub(super) type Afterwards = fn(&Fields) -> Option<Value>;
+
 /// The emails about a document.
 #[derive(Default)]
 pub(super) struct Letters {
@@ -25,7 +28,7 @@ pub(super) struct Letters {
     /// The mailbox or fax that shows who did not get the email.
     pub(super) shown_in: Option<String>,
     /// How the document changes when they have been sent.
-    pub(super) afterwards: Option<Value>,
+    pub(super) afterwards: Option<Afterwards>,
 }
 
 /// Sends emails.
@@ -98,7 +101,7 @@ impl Mailer {
             return Err(problem);
         }
         if let Some(change) = afterwards {
-            self.outbox.change(&database, document, change).await?;
+            self.outbox.documents.amend(&database, document, &change).await?;
         }
         Ok(())
     }
@@ -120,12 +123,12 @@ impl Mailer {
         refusals: &[String],
     ) -> Result<(), Error> {
         let problem: String = refusals.join("; ").chars().take(PROBLEM_MAX).collect();
-        let present = self.outbox.fields(database, mailbox).await?.unwrap_or_default();
         let problem = Some(&*problem).filter(|problem| !problem.is_empty());
-        if fipple_model::Mailbox::new(mailbox, &present).email_problem() == problem {
-            return Ok(());
-        }
-        self.outbox.change(database, mailbox, json!({ "email_problem": problem })).await
+        let note = |current: &Fields| {
+            let is_new = Mailbox::new(mailbox, current).email_problem() != problem;
+            is_new.then(|| json!({ "email_problem": problem }))
+        };
+        self.outbox.documents.amend(database, mailbox, &note).await.map(drop)
     }
 
     /// Puts the receivers into the queue again that could not be reached.

@@ -8,7 +8,7 @@ use lettre::message::Mailbox;
 use serde_json::json;
 
 use super::letter::{Letter, language_of};
-use super::mailer::Letters;
+use super::mailer::{Afterwards, Letters};
 use crate::outbox::Outbox;
 
 /// The email with a link. None if the user has opened it already, or has no address.
@@ -32,7 +32,8 @@ pub(super) async fn letters(
     let link = address(request.ui_url(), &link);
     let letters = vec![email(receiver, (account, user), (&link, request))];
     // The link itself is only in the email.
-    Ok(Some(Letters { letters, afterwards: Some(json!({ "secret": null })), ..Letters::default() }))
+    let forget_link: Afterwards = |_| Some(json!({ "secret": null }));
+    Ok(Some(Letters { letters, afterwards: Some(forget_link), ..Letters::default() }))
 }
 
 /// The address of the web interface with the end of the link.

@@ -156,7 +156,8 @@ impl Probe {
 /// If the document cannot be written.
 pub async fn probe_all_switches(documents: &Documents) -> Result<(), Error> {
     let fields = Probe::between_switches().fields().into();
-    documents.put(CLUSTER_DATABASE, &format!("{ID_PREFIX}switches"), fields).await
+    let id = format!("{ID_PREFIX}switches");
+    documents.put_if_unchanged(CLUSTER_DATABASE, &id, None, fields).await.map(drop)
 }
 
 impl Probes {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use fipple_base::Error;
 use fipple_crdt::limits::MAX_PAGE_ROWS;
-use fipple_crdt::{Edit, Erasure, Write};
+use fipple_crdt::{Edit, Erasure};
 use fipple_store::documents::{PAYMENT_DOCUMENT, SOUND_INDEX, database_of};
 use fipple_store::retention::{Audio, Order, Rules, Subject, fingerprint};
 use serde::Deserialize;
@@ -23,9 +23,10 @@ struct Content {
 
 /// What has to be done about a document.
 enum Remedy {
-    Delete,
-    /// Replace the copy of a prepaid balance with this one.
-    Mask(String),
+    /// Delete the document, which has these fields.
+    Delete(Map<String, Value>),
+    /// Replace the copy of a prepaid balance in the document with these fields.
+    Mask(Map<String, Value>, String),
     /// It is deleted, and this node remembers what it was.
     Forget,
     EraseHistory,
@@ -142,12 +143,12 @@ impl Purge {
         if let Some(fields) = &present {
             if rules.erases_document(&database, fields) {
                 add_audio(audio, fields);
-                return Ok(Some(Remedy::Delete));
+                return Ok(Some(Remedy::Delete(fields.clone())));
             }
             if name.starts_with(PAYMENT_DOCUMENT) {
                 let Content { pot, at_ms } = Content::deserialize(fields).unwrap_or_default();
                 if let Some(masked) = rules.masked_pot(account, at_ms, &pot) {
-                    return Ok(Some(Remedy::Mask(masked)));
+                    return Ok(Some(Remedy::Mask(fields.clone(), masked)));
                 }
             }
             // A blacklist or a call forward is for its owner to change.
@@ -178,14 +179,14 @@ impl Purge {
         Ok((is_erased || is_mentioned).then_some(Remedy::Forget))
     }
 
-    /// False if it has to wait for other members.
+    /// False if it has to wait for other members, or the document has changed since it was judged.
     async fn apply(&self, database: &str, name: &str, remedy: Remedy) -> Result<bool, Error> {
         let documents = &self.documents;
         if documents.check_kept(database).is_err() {
             // It is a copy that somebody has pulled, and no deletion would reach it.
             return documents.discard(vec![database.to_owned()]).await.map(|()| true);
         }
-        let edit = match remedy {
+        let (seen, edit) = match remedy {
             Remedy::Forget => {
                 documents.drop_overwritten(database, name).await?;
                 // Its content stays for concurrent edits, until every member knows that it is gone.
@@ -198,13 +199,12 @@ impl Purge {
                 let erasure = documents.erase_history(database, name).await?;
                 return Ok(matches!(erasure, Erasure::Done(_)));
             }
-            Remedy::Delete => Edit::Delete,
-            Remedy::Mask(pot) => Edit::Patch(Map::from_iter([("pot".to_owned(), pot.into())])),
+            Remedy::Delete(seen) => (seen, Edit::Delete),
+            Remedy::Mask(seen, pot) => {
+                (seen, Edit::Patch(Map::from_iter([("pot".to_owned(), pot.into())])))
+            }
         };
-        match documents.write(Write::new(database, name, edit)).await {
-            Ok(_) | Err(Error::Documents(fipple_crdt::Error::NotFound { .. })) => Ok(true),
-            Err(error) => Err(error),
-        }
+        documents.update(database, name, &|current| (*current? == seen).then(|| edit.clone())).await
     }
 
     /// Tells all nodes to erase audio, unless they have been told since the last order.

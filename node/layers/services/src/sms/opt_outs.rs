@@ -3,7 +3,7 @@
 use fipple_base::Error;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_callflow::number::{Dialed, account_country, read};
-use fipple_crdt::{Edit, Write};
+use fipple_crdt::Edit;
 use fipple_pbx::accounts::types::SMS_OPT_OUT;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::json;
@@ -60,16 +60,12 @@ impl Sms {
         }
         let (database, id) = (database_of(account), document_of(&number));
         if !wants_stop {
-            return self
-                .outbox
-                .documents
-                .write(Write::new(database, id, Edit::Delete))
-                .await
-                .map(drop);
+            let delete = |current: Option<&_>| current.map(|_| Edit::Delete);
+            return self.outbox.documents.update(&database, &id, &delete).await.map(drop);
         }
         let timestamp = self.outbox.log.now_ms() / 1_000 + GREGORIAN_1970_S;
         let fields = json!({ TYPE_INDEX: SMS_OPT_OUT, "number": number, "timestamp": timestamp });
-        self.outbox.documents.put(&database, &id, fields).await
+        self.outbox.documents.put_if_unchanged(&database, &id, None, fields).await.map(drop)
     }
 }
 

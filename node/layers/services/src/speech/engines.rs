@@ -10,13 +10,13 @@ use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_callflow::Utterance;
 use fipple_cluster::net::{Locked, piped};
-use fipple_model::Engine;
+use fipple_model::{Engine, Limits};
 use fipple_pbx::media::wav;
 use ring::digest::{SHA256, digest};
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
-use super::allowance::Resource;
+use super::allowance::{Quota, Resource};
 use super::service::{SPEECH_MAX_BYTES, Service};
 
 /// How long an engine may take for the longest text. Callers wait for less.
@@ -98,7 +98,8 @@ impl Synthesizer {
     /// # Errors
     /// The first engine's problem, if none can.
     pub async fn audio(&self, account: &str, utterance: &Utterance) -> Result<Audio, Message> {
-        let service = Service::of(&self.outbox, account).await.map_err(|it| it.message())?;
+        let service =
+            Service::for_speech(&self.outbox, account).await.map_err(|it| it.message())?;
         let mut problem = None;
         if let Some(service) = service {
             match self.by_service(account, &service, utterance).await {
@@ -118,11 +119,16 @@ impl Synthesizer {
         service: &Service,
         utterance: &Utterance,
     ) -> Result<Audio, Problem> {
-        let (length, limit) =
-            (utterance.text.chars().count(), service.settings().characters_per_hour());
-        let is_allowed = self.allowance.take(account, Resource::Characters, length, limit);
-        let over = (!is_allowed)
-            .then(|| message!("the account has sent its {0} characters for this hour", limit));
+        let limit = service.settings().characters_per_hour();
+        let (quotas, resource) = if service.is_operators() {
+            let own = |limits: Limits<'_>| limits.speech_characters_per_hour();
+            (Quota::of_tree(&self.outbox, account, limit, own).await?, Resource::Characters)
+        } else {
+            (vec![Quota { account: account.to_owned(), limit }], Resource::OwnCharacters)
+        };
+        let exceeded = self.allowance.take(&quotas, resource, utterance.text.chars().count()).err();
+        let over = exceeded
+            .map(|limit| message!("the account has sent its {0} characters for this hour", limit));
         self.outbox.outages.note_coded(Kind::Speech.of(account, ""), over.clone());
         if let Some(over) = over {
             return Err(Problem::Final(over));

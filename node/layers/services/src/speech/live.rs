@@ -20,7 +20,7 @@ use futures_util::future::{join, try_join_all};
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
-use super::allowance::Resource;
+use super::allowance::{Quota, Resource};
 use super::cache::{Clip, KEPT_FOR, Key, Outcome};
 use super::engines::no_engine;
 use super::service::Service;
@@ -200,7 +200,7 @@ impl Job {
 
 impl Synthesizer {
     async fn job(&self, account: &str) -> Result<Job, Error> {
-        let service = Service::of(&self.outbox, account).await?.map(Arc::new);
+        let service = Service::for_speech(&self.outbox, account).await?.map(Arc::new);
         Ok(Job { engines: self.clone(), account: account.to_owned(), service })
     }
 
@@ -214,7 +214,8 @@ impl Synthesizer {
         let at = (switch.name.to_owned(), switch.run);
         let copy = clip.copies.locked().entry(at).or_default().clone();
         let send = async || {
-            if !self.allowance.take(account, Resource::Bytes, clip.wav.len(), BYTES_PER_HOUR) {
+            let quota = Quota { account: account.to_owned(), limit: BYTES_PER_HOUR };
+            if self.allowance.take(&[quota], Resource::Bytes, clip.wav.len()).is_err() {
                 let limit = BYTES_PER_HOUR >> 20;
                 return Err(message!(
                     "the account has played its {0} MB of new audio for this hour",
@@ -248,7 +249,7 @@ impl Synthesizer {
 #[async_trait]
 impl Renderer for Synthesizer {
     async fn engine(&self, account: &str) -> Option<Engine> {
-        self.preferred(Service::of(&self.outbox, account).await.ok().flatten().as_ref())
+        self.preferred(Service::for_speech(&self.outbox, account).await.ok().flatten().as_ref())
     }
 
     async fn problem(&self, account: &str, utterance: &Utterance) -> Option<Message> {

@@ -27,7 +27,7 @@ use self::cache::Cache;
 pub use self::engines::{Audio, SpeechCommand};
 pub use self::storing::Progress;
 pub(crate) use self::transcribing::Transcriber;
-pub use self::trying::Trial;
+pub use self::trying::TranscriptionTrial;
 use crate::outbox::Outbox;
 use crate::webhooks::WebClient;
 

@@ -1,4 +1,4 @@
-//! An account's speech service, and the two requests of OpenAI's API that it has to answer.
+//! An account's speech and transcription services, and the requests of OpenAI's API that they get.
 
 use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
@@ -7,15 +7,17 @@ use fipple_base::http_client::Body;
 use fipple_base::outages::{self, Kind};
 use fipple_base::{Error, message};
 use fipple_callflow::Utterance;
-use fipple_model::{Fields, SpeechService, Voices, view};
+use fipple_model::{Fields, Limits, SpeechService, Voices, view};
+use fipple_pbx::media::wav;
 use fipple_store::documents::{CLUSTER_DATABASE, SPEECH_SERVICE, database_of};
 use hyper::body::Bytes;
 use hyper::header::{AUTHORIZATION, CONTENT_LANGUAGE, CONTENT_TYPE};
 use hyper::{Method, StatusCode};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
+use super::allowance::{Allowance, Quota, Resource};
 use crate::outbox::Outbox;
 use crate::webhooks::request::{head, target};
 use crate::webhooks::{ServerResponse, WebClient};
@@ -49,38 +51,71 @@ view! {
     }
 }
 
-/// The service that an account's texts and messages go to.
-#[derive(Clone, Debug)]
+/// Why a recording has no transcript.
+pub(super) struct NoTranscript {
+    pub(super) problem: Problem,
+    /// Whether the service was not asked, because the account has used up its allowance.
+    pub(super) is_over_allowance: bool,
+}
+
+impl From<Problem> for NoTranscript {
+    fn from(problem: Problem) -> Self {
+        Self { problem, is_over_allowance: false }
+    }
+}
+
+/// Finds one service's URL and sealed key in a document.
+type Locator = fn(SpeechService<'_>) -> Option<(&str, Option<&Value>)>;
+
+/// The service that an account's texts go to, or the one for its messages.
+#[derive(Clone, Debug, Default)]
 pub(super) struct Service {
     pub(super) id: ServiceId,
-    /// The document that names it. Its key goes to no other URL.
+    /// Sealed. It goes to no other URL.
+    key: Option<Value>,
+    /// The document that names it.
     settings: Fields,
     /// The account's own, if it uses the operator's service.
     preferences: Fields,
 }
 
 impl Service {
+    pub(super) async fn for_speech(outbox: &Outbox, account: &str) -> Result<Option<Self>, Error> {
+        Self::find(outbox, account, |settings| Some((settings.url()?, settings.api_key()))).await
+    }
+
+    pub(super) async fn for_transcription(
+        outbox: &Outbox,
+        account: &str,
+    ) -> Result<Option<Self>, Error> {
+        Self::find(outbox, account, |settings| settings.transcriber()).await
+    }
+
     /// The account's own service, or else the cluster's. Without an account, the cluster's.
-    pub(super) async fn of(outbox: &Outbox, account: &str) -> Result<Option<Self>, Error> {
+    async fn find(outbox: &Outbox, account: &str, locate: Locator) -> Result<Option<Self>, Error> {
         let own = match account {
             "" => None,
             _ => outbox.fields(&database_of(account), SPEECH_SERVICE).await?,
         };
         let (owner, settings, preferences) = match own.unwrap_or_default() {
-            own if SpeechService(&own).url().is_some() => (Some(account), own, Fields::new()),
+            own if locate(SpeechService(&own)).is_some() => (Some(account), own, Fields::new()),
             own => {
                 let settings = outbox.fields(CLUSTER_DATABASE, SPEECH_SERVICE).await?;
                 (None, settings.unwrap_or_default(), own)
             }
         };
-        let id = SpeechService(&settings).url().map(|url| (owner.map(Into::into), url.into()));
-        Ok(id.map(|id| Self { id, settings, preferences }))
+        let Some((url, key)) = locate(SpeechService(&settings)) else { return Ok(None) };
+        let id = (owner.map(Into::into), url.into());
+        Ok(Some(Self { id, key: key.cloned(), settings, preferences }))
     }
 
     /// One that a mailbox names. It gets no key.
     pub(super) fn at(account: &str, url: &str) -> Self {
-        let id = (Some(account.to_owned()), url.to_owned());
-        Self { id, settings: Fields::new(), preferences: Fields::new() }
+        Self { id: (Some(account.to_owned()), url.to_owned()), ..Self::default() }
+    }
+
+    pub(super) fn is_operators(&self) -> bool {
+        self.id.0.is_none()
     }
 
     pub(super) fn settings(&self) -> SpeechService<'_> {
@@ -132,23 +167,52 @@ impl Service {
         self.post(web, SPEECH, &headers, body.to_string().into(), SPEECH_MAX_BYTES).await
     }
 
-    /// Transcribes a WAV file. Without a language, the service detects it.
-    pub(super) async fn transcribe(
+    /// Transcribes an account's WAV file. At the operator's service, that counts against the
+    /// account's allowance. The caller limits the time.
+    pub(super) async fn transcribe_within(
         &self,
+        allowance: &Allowance,
         web: &WebClient,
+        account: &str,
         audio: &[u8],
-        language: Option<&str>,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, NoTranscript> {
+        if !self.is_operators() {
+            return Ok(self.transcribe(web, audio).await?);
+        }
+        let default = self.settings().transcription_minutes_per_hour();
+        let own = |limits: Limits<'_>| limits.transcription_minutes_per_hour();
+        let quotas = Quota::of_tree(web.outbox(), account, default, own).await;
+        let mut quotas = quotas.map_err(Problem::from)?;
+        for quota in &mut quotas {
+            quota.limit = quota.limit.saturating_mul(60);
+        }
+        // Other formats count as G.711.
+        let seconds = wav::seconds(audio).unwrap_or(audio.len() / 8_000).max(1);
+        if let Err(limit_s) = allowance.take(&quotas, Resource::Seconds, seconds) {
+            let why = message!(
+                "the transcription allowance is used up (minutes per hour: {0})",
+                limit_s / 60
+            );
+            let can_fit = seconds as u64 <= limit_s;
+            let problem = if can_fit { Problem::Later(why) } else { Problem::Final(why) };
+            return Err(NoTranscript { problem, is_over_allowance: true });
+        }
+        let transcript = self.transcribe(web, audio).await;
+        // Otherwise the retries during an outage would use up the allowance.
+        if transcript.is_err() {
+            allowance.refund(&quotas, Resource::Seconds, seconds);
+        }
+        Ok(transcript?)
+    }
+
+    /// It names no language: callers speak any, and Whisper would translate them.
+    async fn transcribe(&self, web: &WebClient, audio: &[u8]) -> Result<String, Problem> {
         // A file cannot contain its own hash.
         let boundary = to_hex(digest(&SHA256, audio).as_ref());
         let part = format!("--{boundary}\r\nContent-Disposition: form-data; name=");
-        let code = language.and_then(|tag| tag.split('-').next());
-        let model = self.settings().transcription_model();
-        let fields =
-            [("model", Some(model)), ("response_format", Some("json")), ("language", code)];
-        let fields = fields
-            .into_iter()
-            .filter_map(|(name, value)| Some(format!("{part}\"{name}\"\r\n\r\n{}\r\n", value?)));
+        let model = self.settings().transcription_model_at(&self.id.1);
+        let fields = [("model", model), ("response_format", "json")]
+            .map(|(name, value)| format!("{part}\"{name}\"\r\n\r\n{value}\r\n"));
         let start = String::from_iter(fields)
             + &format!("{part}\"file\"; filename=\"message.wav\"\r\n")
             + "Content-Type: audio/wav\r\n\r\n";
@@ -171,7 +235,7 @@ impl Service {
     ) -> Result<Bytes, Problem> {
         let owner = self.id.0.as_deref();
         let database = owner.map_or_else(|| CLUSTER_DATABASE.to_owned(), database_of);
-        let key = web.outbox().secret(&database, self.settings().api_key()).await?;
+        let key = web.outbox().secret(&database, self.key.as_ref()).await?;
         let (target, uri) = target(&endpoint(&self.id.1, route))?;
         let send = async || {
             let mut request = head(Method::POST, &uri);
@@ -246,7 +310,7 @@ mod tests {
         let preferences = fields(json!({ "languages": {
             "de_at": { "model": "expensive", "male_voice": "at" },
         } }));
-        let service = Service { id: ServiceId::default(), settings, preferences };
+        let service = Service { settings, preferences, ..Service::default() };
         let voice = |language, voice| {
             service.voice(&Utterance::new("a", voice, Some(language), None).unwrap())
         };

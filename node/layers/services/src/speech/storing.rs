@@ -10,7 +10,6 @@ use fipple_base::Error;
 use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_callflow::{FixedTexts, Utterance};
-use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Audio as StoredAudio, Document, Engine, Fields, Media, Spoken};
 use fipple_pbx::speech::{Renderer, SPOKEN, spoken_id};
 use fipple_store::documents::{
@@ -39,6 +38,9 @@ const BATCH: usize = 20;
 /// A turn also ends after this long, so that one account's slow service does not hold up the rest.
 const BATCH_TIME: Duration = Duration::from_secs(5);
 
+/// How long audio stays after its text has gone. An import or a restore can bring the audio first.
+const UNNEEDED_FOR: Duration = Duration::from_secs(30);
+
 /// The most texts of an account: some 200 MB. Further ones are rendered during calls.
 const TEXTS_MAX: usize = 2_000;
 
@@ -54,14 +56,19 @@ pub struct Progress {
     pub problem: Option<Message>,
 }
 
+/// Since when each of an account's `spoken` documents has had no text, by ID.
+type Unneeded = BTreeMap<String, Instant>;
+
 /// An account's texts, and what is stored for them.
 struct Survey {
+    begun: Instant,
     service: Option<Service>,
     texts: Vec<Utterance>,
     /// By ID.
     stored: BTreeMap<String, Fields>,
     /// The ID and the text of each typed greeting.
     greetings: Vec<(String, Utterance)>,
+    language: Option<String>,
 }
 
 /// The field `sound` of a media document whose text has this audio.
@@ -77,6 +84,7 @@ impl Synthesizer {
         let (mut changed, mut count) = (documents.changed(), None);
         // When to look at each account, and the pause after its next failure.
         let mut due: BTreeMap<String, (Instant, Duration)> = BTreeMap::new();
+        let mut unneeded: BTreeMap<String, Unneeded> = BTreeMap::new();
         loop {
             changed.borrow_and_update();
             let (next, places) = documents.changed_since(count);
@@ -89,6 +97,9 @@ impl Synthesizer {
                         let known = due.get(&account).map_or(at, |(known, _)| at.min(*known));
                         if rank > 0 || !is_progress {
                             due.insert(account, (if is_progress { at } else { known }, RETRY_MIN));
+                        } else {
+                            // An import may have replaced the audio of a typed greeting.
+                            due.entry(account).or_insert((at, RETRY_MIN));
                         }
                     }
                 }
@@ -111,8 +122,15 @@ impl Synthesizer {
                 () = sleep_until(at) => {}
                 _ = changed.changed() => continue,
             }
-            match Box::pin(self.store_some(&account)).await {
-                Ok(true) => due.remove(&account),
+            let mut waiting = unneeded.remove(&account).unwrap_or_default();
+            let outcome = Box::pin(self.store_some(&account, &mut waiting)).await;
+            let deletion_at = waiting.values().min().map(|since| *since + UNNEEDED_FOR);
+            unneeded.extend(deletion_at.map(|_| (account.clone(), waiting)));
+            match outcome {
+                Ok(true) => match deletion_at {
+                    Some(at) => due.insert(account, (at, RETRY_MIN)),
+                    None => due.remove(&account),
+                },
                 Ok(false) => due.insert(account, (Instant::now(), RETRY_MIN)),
                 Err(problem) => {
                     tracing::warn!(account, problem = problem.value, "cannot render a text yet");
@@ -172,6 +190,7 @@ impl Synthesizer {
 
     /// None if this node does not have all of the account.
     async fn survey(&self, account: &str) -> Result<Option<Survey>, Error> {
+        let begun = Instant::now();
         let database = database_of(account);
         let fields = self.outbox.fields(&database, account).await?;
         let Some(fields) = fields.filter(|_| self.outbox.documents.keeps_whole(&database)) else {
@@ -186,14 +205,15 @@ impl Synthesizer {
                     .extend(Utterance::of_media(Media(&document), language).map(|it| (id, it)));
             }
         }
-        let service = Service::of(&self.outbox, account).await?;
+        let service = Service::for_speech(&self.outbox, account).await?;
         let stored = self.all(&database, SPOKEN).await?;
         // Another member may have a command that this one lacks.
         let is_good = |engine: Option<Engine>| engine.is_some_and(|it| it != Engine::Espeak);
         let good_voice = is_good(self.preferred(service.as_ref()))
             || stored.values().any(|it| is_good(Spoken(it).engine()));
         let texts = texts.finish(good_voice).into_iter().take(TEXTS_MAX).collect();
-        Ok(Some(Survey { service, texts, stored, greetings }))
+        let language = language.map(str::to_owned);
+        Ok(Some(Survey { begun, service, texts, stored, greetings, language }))
     }
 
     /// Whether this node would improve on what is stored. Members with different commands must not
@@ -211,12 +231,13 @@ impl Synthesizer {
     }
 
     /// Renders the next few texts. Returns whether nothing is left.
-    async fn store_some(&self, account: &str) -> Result<bool, Message> {
+    async fn store_some(&self, account: &str, unneeded: &mut Unneeded) -> Result<bool, Message> {
+        let known = std::mem::take(unneeded);
         if self.engine(account).await.is_none() {
             return Ok(true);
         }
         let failed = |error: Error| error.message();
-        let Some(mut survey) = self.survey(account).await.map_err(failed)? else { return Ok(true) };
+        let Some(survey) = self.survey(account).await.map_err(failed)? else { return Ok(true) };
         let (is_first, mut texts) = (self.rank(account) == Some(0), survey.texts.clone());
         texts.retain(|text| self.is_outdated(&survey, text, is_first));
         // Callers miss a text without audio more than a better voice.
@@ -242,24 +263,26 @@ impl Synthesizer {
                 failed_languages.extend((!has_failed).then_some(&text.language));
             }
             if let Some(audio) = audio.ok().filter(|it| it.problem.is_none() || !has_audio) {
-                survey.stored.insert(spoken_id(text), self.store(account, text, &audio).await?);
+                self.store(account, text, &audio, survey.stored.get(&spoken_id(text))).await?;
                 rendered += 1;
             }
         }
-        self.tidy(account, &survey).await.map_err(failed)?;
+        self.update_greetings(account, &survey).await.map_err(failed)?;
+        *unneeded = self.delete_unneeded(account, &survey, known).await.map_err(failed)?;
         match problem {
             Some(problem) if !is_cut => Err(problem),
             _ => Ok(!is_cut),
         }
     }
 
-    /// Returns the new document.
+    /// Stores a text's audio, unless its document is no longer as it was `seen` before rendering.
     async fn store(
         &self,
         account: &str,
         text: &Utterance,
         audio: &Audio,
-    ) -> Result<Fields, Message> {
+        seen: Option<&Fields>,
+    ) -> Result<(), Message> {
         let sound = self.sounds.keep_within_limit(account, &audio.wav).await;
         let fields = json!({
             TYPE_INDEX: SPOKEN,
@@ -270,32 +293,52 @@ impl Synthesizer {
             "text": text.text,
         });
         let (database, id) = (database_of(account), spoken_id(text));
-        let written = self.outbox.documents.put(&database, &id, fields.clone()).await;
-        written.map_err(|error| error.message())?;
-        Ok(fields.as_object().cloned().unwrap_or_default())
+        let written = self.outbox.documents.put_if_unchanged(&database, &id, seen, fields).await;
+        written.map(drop).map_err(|error| error.message())
     }
 
     /// Gives each typed greeting the audio of its text, for players, hold music and older nodes.
-    /// Then deletes what no text needs.
-    async fn tidy(&self, account: &str, survey: &Survey) -> Result<(), Error> {
-        let (database, documents) = (database_of(account), &self.outbox.documents);
+    async fn update_greetings(&self, account: &str, survey: &Survey) -> Result<(), Error> {
+        let database = database_of(account);
         for (id, text) in &survey.greetings {
-            let Some(stored) = survey.stored.get(&spoken_id(text)) else { continue };
-            // Somebody may have uploaded a recording while the texts were rendered.
-            let media = self.outbox.fields(&database, id).await?.unwrap_or_default();
-            if Media(&media).is_typed() && StoredAudio(&media).hash() != StoredAudio(stored).hash()
-            {
-                let change = json!({ SOUND_INDEX: replaceable(StoredAudio(stored)) });
-                self.outbox.change(&database, id, change).await?;
-            }
-        }
-        let needed: Vec<_> = survey.texts.iter().map(spoken_id).collect();
-        if self.rank(account) == Some(0) && !documents.is_catching_up(&self.outbox.cluster) {
-            for id in survey.stored.keys().filter(|id| !needed.contains(id)) {
-                self.outbox.write(Write::new(&*database, &**id, Edit::Delete)).await?;
-            }
+            let Some(stored) = self.outbox.fields(&database, &spoken_id(text)).await? else {
+                continue;
+            };
+            // Somebody may have typed another text or uploaded a recording meanwhile.
+            let update = |media: &Fields| {
+                let current = Utterance::of_media(Media(media), survey.language.as_deref());
+                let is_outdated = Media(media).is_typed()
+                    && current.as_ref() == Some(text)
+                    && StoredAudio(media).hash() != StoredAudio(&stored).hash();
+                is_outdated.then(|| json!({ SOUND_INDEX: replaceable(StoredAudio(&stored)) }))
+            };
+            self.outbox.documents.amend(&database, id, &update).await?;
         }
         Ok(())
+    }
+
+    /// Deletes the audio that no text has needed for a while. Returns what still has to wait.
+    async fn delete_unneeded(
+        &self,
+        account: &str,
+        survey: &Survey,
+        known: Unneeded,
+    ) -> Result<Unneeded, Error> {
+        let documents = &self.outbox.documents;
+        let mut waiting = Unneeded::new();
+        if self.rank(account) != Some(0) || documents.is_catching_up(&self.outbox.cluster) {
+            return Ok(waiting);
+        }
+        let needed: Vec<_> = survey.texts.iter().map(spoken_id).collect();
+        for (id, seen) in survey.stored.iter().filter(|(id, _)| !needed.contains(id)) {
+            let since = known.get(id).copied().unwrap_or(survey.begun);
+            if survey.begun >= since + UNNEEDED_FOR {
+                documents.delete_if_unchanged(&database_of(account), id, seen).await?;
+            } else {
+                waiting.insert(id.clone(), since);
+            }
+        }
+        Ok(waiting)
     }
 
     /// Renders a greeting that is being saved. Returns its field `sound`, and why the service has
@@ -308,13 +351,16 @@ impl Synthesizer {
         account: &str,
         text: &Utterance,
     ) -> Result<(Option<Value>, Option<Message>), Message> {
-        let stored = self.outbox.fields(&database_of(account), &spoken_id(text)).await;
-        if let Ok(Some(stored)) = stored {
-            return Ok((replaceable(StoredAudio(&stored)), None));
+        let database = database_of(account);
+        let id = spoken_id(text);
+        let sound = |stored: Option<Fields>| replaceable(StoredAudio(&stored?));
+        if let Ok(stored @ Some(_)) = self.outbox.fields(&database, &id).await {
+            return Ok((sound(stored), None));
         }
         let audio = self.audio(account, text).await?;
-        let stored = self.store(account, text, &audio).await?;
-        Ok((replaceable(StoredAudio(&stored)), audio.problem))
+        self.store(account, text, &audio, None).await?;
+        let stored = self.outbox.fields(&database, &id).await.map_err(|error| error.message())?;
+        Ok((sound(stored), audio.problem))
     }
 
     /// # Errors

@@ -22,7 +22,8 @@ use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
-use super::service::Service;
+use super::allowance::Allowance;
+use super::service::{NoTranscript, Service};
 use crate::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
 use crate::streams::{TRANSCRIPT_MAX, transcribe_by_stream};
 use crate::webhooks::WebClient;
@@ -58,6 +59,7 @@ pub(crate) struct Transcriber {
     outbox: Outbox,
     sounds: Sounds,
     shares: Shares,
+    allowance: Allowance,
     /// When each message may be tried again; none while it is being tried.
     attempts: Arc<Mutex<BTreeMap<DocumentId, Option<Instant>>>>,
 }
@@ -81,8 +83,11 @@ impl Preparation for Transcriber {
             recognizer.filter(|_| !is_retry || message.folder() != Folder::Deleted)
         else {
             if is_retry {
-                let change = json!({ "transcription": { "retrying": null } });
-                self.outbox.change(&place.0, &place.1, change).await?;
+                let give_up = |current: &Fields| {
+                    let change = json!({ "transcription": { "retrying": null } });
+                    Message(current).awaits_transcript().then_some(change)
+                };
+                self.outbox.documents.amend(&place.0, &place.1, &give_up).await?;
             }
             return Ok(true);
         };
@@ -98,7 +103,7 @@ impl Preparation for Transcriber {
         };
         if is_full {
             let busy = Problem::Later("too many messages are waiting".into());
-            self.finish(place, message, Err(busy)).await;
+            self.finish(place, message, Err(busy.into())).await;
         } else {
             let limit = if is_retry { RETRY_TIMEOUT } else { FIRST_TIMEOUT };
             let attempt = self.clone().attempt(place.clone(), fields.clone(), recognizer, limit);
@@ -119,14 +124,16 @@ impl Synthesizer {
     /// # Errors
     /// If the documents cannot be read.
     pub async fn transcribes(&self, account: &str) -> Result<Option<bool>, Error> {
-        Ok(Service::of(&self.outbox, account).await?.map(|service| service.transcribes()))
+        let service = Service::for_transcription(&self.outbox, account).await?;
+        Ok(service.map(|service| service.transcribes()))
     }
 }
 
 impl Transcriber {
-    pub(crate) fn new(outbox: Outbox, sounds: Sounds) -> Self {
+    pub(crate) fn new(speech: &Synthesizer) -> Self {
+        let Synthesizer { outbox, sounds, allowance, .. } = speech.clone();
         let shares = Shares::new("transcripts", SENDING_MAX, 0);
-        Self { outbox, sounds, shares, attempts: Arc::default() }
+        Self { outbox, sounds, shares, allowance, attempts: Arc::default() }
     }
 
     async fn recognizer(
@@ -138,7 +145,7 @@ impl Transcriber {
             Some(url) if is_url(url) => Some(Recognizer::Service(Service::at(account, url))),
             Some(url) => Some(Recognizer::Stream(url.to_owned())),
             None => {
-                let service = Service::of(&self.outbox, account).await?;
+                let service = Service::for_transcription(&self.outbox, account).await?;
                 let is_wanted = |it: &Service| mailbox.transcribes().unwrap_or(it.transcribes());
                 service.filter(is_wanted).map(Recognizer::Service)
             }
@@ -153,14 +160,22 @@ impl Transcriber {
         limit: Duration,
     ) {
         let asked = Box::pin(self.ask(&place, &message, &recognizer));
-        let asked = timeout(limit, asked).await.unwrap_or(Err(Problem::TimedOut));
+        let asked = timeout(limit, asked).await.unwrap_or(Err(Problem::TimedOut.into()));
         let outage = match &recognizer {
             Recognizer::Service(service) => service.outage(Kind::Transcription, None),
             Recognizer::Stream(url) => {
                 Kind::Program.of(account_of(&place), &without_credentials(url))
             }
         };
-        self.outbox.outages.note_coded(outage, asked.as_ref().err().map(Problem::message));
+        let failure = asked.as_ref().err();
+        let problem = failure.map(|failure| failure.problem.message());
+        let allowance = Kind::Transcription.of(account_of(&place), "");
+        if failure.is_some_and(|failure| failure.is_over_allowance) {
+            self.outbox.outages.note_coded(allowance, problem);
+        } else {
+            self.outbox.outages.note(allowance, None);
+            self.outbox.outages.note_coded(outage, problem);
+        }
         self.finish(&place, Message(&message), asked).await;
     }
 
@@ -168,7 +183,7 @@ impl Transcriber {
         &self,
         place: &DocumentId,
         message: Message<'_>,
-        asked: Result<String, Problem>,
+        asked: Result<String, NoTranscript>,
     ) {
         let (database, document) = place;
         let now_s = self.outbox.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
@@ -176,23 +191,33 @@ impl Transcriber {
         let result = match asked {
             Ok(text) => {
                 let text = String::from_iter(text.chars().take(TRANSCRIPT_MAX));
-                Some(
-                    json!({ "result": "success", "text": text, "problem": null, "retrying": null }),
-                )
+                json!({
+                    "result": "success",
+                    "text": text,
+                    "problem": null,
+                    "retrying": null,
+                    "over_allowance": null,
+                })
             }
-            Err(problem) => {
+            Err(NoTranscript { problem, is_over_allowance }) => {
                 tracing::warn!(database, document, %problem, "a message has no transcript");
                 let retries = age < RETRIED_FOR && !matches!(problem, Problem::Final(_));
-                let (problem, retrying) = (problem.to_string(), retries.then_some(true));
-                let is_known = retries && problem == message.transcription_problem();
-                (!is_known)
-                    .then(|| json!({ "result": "error", "problem": problem, "retrying": retrying }))
+                json!({
+                    "result": "error",
+                    "problem": problem.to_string(),
+                    "retrying": retries.then_some(true),
+                    "over_allowance": is_over_allowance.then_some(true),
+                })
             }
         };
-        if let Some(result) = result
-            && let Err(error) =
-                self.outbox.change(database, document, json!({ "transcription": result })).await
-        {
+        // Another node, an import or a restore may have brought the transcript meanwhile.
+        let note = |current: &Fields| {
+            let is_open =
+                Message(current).transcription().is_none() || Message(current).awaits_transcript();
+            let is_same = Audio(current).hash() == Audio(message.0).hash();
+            (is_open && is_same).then(|| json!({ "transcription": result }))
+        };
+        if let Err(error) = self.outbox.documents.amend(database, document, &note).await {
             tracing::warn!(database, document, %error, "cannot store a transcript yet");
         }
         let next = Instant::now() + (age / 4).clamp(PAUSE_MIN, PAUSE_MAX);
@@ -204,22 +229,22 @@ impl Transcriber {
         place: &DocumentId,
         message: &Fields,
         recognizer: &Recognizer,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, NoTranscript> {
         let ((database, document), account) = (place, account_of(place));
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;
         let id = Audio(message).hash().and_then(|hash| SoundId::new(database, hash));
         let id = id.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
-        let file = self.sounds.read(&id).await?;
+        let file = self.sounds.read(&id).await.map_err(Problem::from)?;
         let file =
             file.ok_or_else(|| Problem::Later("no reachable node has the recording".into()))?;
         match recognizer {
             Recognizer::Stream(url) => {
                 let message = (document.as_str(), Message(message));
-                transcribe_by_stream(&self.outbox, (account, url), message, &file).await
+                Ok(transcribe_by_stream(&self.outbox, (account, url), message, &file).await?)
             }
-            // Callers do not all speak the account's language, and Whisper would translate them.
             Recognizer::Service(service) => {
-                service.transcribe(&WebClient::new(self.outbox.clone()), &file, None).await
+                let web = WebClient::new(self.outbox.clone());
+                service.transcribe_within(&self.allowance, &web, account, &file).await
             }
         }
     }

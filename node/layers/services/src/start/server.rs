@@ -264,9 +264,6 @@ impl Startup<'_> {
         tasks.start("deliveries", (outbox.clone(), couriers), |(outbox, couriers)| {
             Deliveries::run_unless_relieved(outbox, couriers)
         });
-        let preparations: Vec<Arc<dyn Preparation>> =
-            vec![Arc::new(Transcriber::new(outbox.clone(), pbx.sounds.clone()))];
-        tasks.start("outbox", (outbox.clone(), preparations), |(outbox, first)| outbox.run(first));
         self.check(pbx.router.outages().clone());
         outbox
     }
@@ -276,6 +273,10 @@ impl Startup<'_> {
         let synthesizer = for_calls.for_background();
         self.pbx.speech.render_by(Box::new(for_calls));
         self.tasks.start("speech", synthesizer.clone(), Synthesizer::keep_storing);
+        let preparations: Vec<Arc<dyn Preparation>> =
+            vec![Arc::new(Transcriber::new(&synthesizer))];
+        let parts = (outbox.clone(), preparations);
+        self.tasks.start("outbox", parts, |(outbox, first)| outbox.run(first));
         synthesizer
     }
 

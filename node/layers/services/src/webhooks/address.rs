@@ -65,6 +65,7 @@ pub async fn allow(
     addresses: &BTreeSet<SocketAddr>,
 ) -> Result<(), Error> {
     let fields = json!({ "allow": addresses });
+    // Unconditional: the operator asks for it.
     documents.put(CLUSTER_DATABASE, &format!("{FOR_ONE}{account}"), fields).await
 }
 

@@ -35,6 +35,7 @@ mod scope;
 mod secrets;
 mod session_salt;
 mod trust;
+mod updating;
 pub mod voicemail;
 pub mod writing;
 mod zones;

@@ -20,6 +20,7 @@ impl Documents {
     }
 
     /// Creates a document with the fields of an object, or replaces the one that is there.
+    /// This is for requests. A background job uses [`Documents::put_if_unchanged`].
     pub async fn put(&self, database: &str, name: &str, object: Value) -> Result<(), Error> {
         let mut fields = object.as_object().cloned().unwrap_or_default();
         fields.retain(|_, value| !value.is_null());

@@ -186,6 +186,7 @@ impl Accounts {
         let before = self.documents().get(database, id).await.ok().flatten();
         let before = before.map(|entry| entry.fields()).unwrap_or_default();
         let after = edit.target(&before);
+        self.check_transcription_format(id, [&before, after.as_ref().unwrap_or(&before)])?;
         let kind = Document(after.as_ref().unwrap_or(&before)).kind();
         let Some(kind) = TYPES.iter().find(|it| it.name == kind) else { return Ok(()) };
         let (place, before) =
@@ -206,9 +207,10 @@ impl Accounts {
         if before.is_empty() {
             self.check_format(fipple_cluster::SPEECH_FORMAT, "url")?;
         }
+        self.check_transcription_format(SPEECH_SERVICE, [&before, &after])?;
         let shown = after.iter().map(|(name, value)| (name.clone(), redacted(value.clone())));
         let mut problems = validate(&SERVICE_FIELDS, &shown.collect());
-        if SpeechService(&after).url().is_none() {
+        if SpeechService(&after).transcriber().is_none() {
             problems.add_coded("url", "required", "this field is required".into(), None);
         }
         if let Some(problems) = problems.or_none() {

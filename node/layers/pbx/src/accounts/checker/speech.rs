@@ -5,10 +5,14 @@ use fipple_base::message::Message;
 use fipple_callflow::language::{DEFAULT_LANGUAGE, Language, language_tag};
 use fipple_callflow::schema::Finding;
 use fipple_callflow::{FixedTexts, is_url, sample_utterance};
-use fipple_model::{Account, Callflow, Engine, Fields, SpeechService, Step, Voices};
+use fipple_cluster::TRANSCRIPTION_FORMAT;
+use fipple_model::{
+    Account, Callflow, Engine, Fields, Limits, SpeechService, Step, Voices, is_openai,
+};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use crate::accounts::types::CALLFLOW;
+use crate::accounts::types::{CALLFLOW, SPEECH};
+use crate::accounts::{Accounts, Rejection};
 use crate::speech::Speech;
 
 /// The path and the step of each of a callflow's steps.
@@ -42,7 +46,62 @@ pub(in crate::accounts) fn unsupported_step(
     recent(after).into_iter().find(|(_, step)| is_new(step)).map(|(path, _)| path)
 }
 
-/// The speech settings that have no effect. Some only count beside a URL.
+/// The settings of a document that need [`TRANSCRIPTION_FORMAT`]. An older member would send
+/// voicemail to the speech service, and exceed the allowances.
+fn recent_settings(id: &str, fields: &Fields) -> Vec<&'static str> {
+    let paths: &[&str] = match id {
+        SPEECH => &["transcription_service", "transcription_minutes_per_hour"],
+        Limits::ID => &["speech_characters_per_hour", "transcription_minutes_per_hour"],
+        _ => &[],
+    };
+    let is_set = |path: &&str| match *path {
+        "transcription_service" => SpeechService(fields).transcription_url().is_some(),
+        path => fields.get(path).is_some_and(|value| !value.is_null()),
+    };
+    paths.iter().copied().filter(is_set).collect()
+}
+
+impl Accounts {
+    /// Refuses a new speech setting in the document with this ID while a member would mishandle it.
+    pub(in crate::accounts) fn check_transcription_format(
+        &self,
+        id: &str,
+        [before, after]: [&Fields; 2],
+    ) -> Result<(), Rejection> {
+        let had = recent_settings(id, before);
+        let new = recent_settings(id, after).into_iter().find(|path| !had.contains(path));
+        new.map_or(Ok(()), |path| self.check_format(TRANSCRIPTION_FORMAT, path))
+    }
+}
+
+/// The models whose end OpenAI has announced. Stored settings stay valid, so these only advise.
+fn retired_models(service: SpeechService<'_>) -> Vec<Finding> {
+    let mut found = Vec::new();
+    let model = Voices(service.0).model().unwrap_or("tts-1");
+    if service.url().is_some_and(is_openai)
+        && (model.starts_with("tts-1") || model.starts_with("gpt-4o-mini-tts"))
+    {
+        let why = message!(
+            "OpenAI offers {0} only until January 6, 2027: use another service for speech, and \
+             name OpenAI as the transcription service",
+            model
+        );
+        found.push(Finding::new("url", "incomplete", why));
+    }
+    if service.transcriber().is_some_and(|(url, _)| is_openai(url))
+        && let Some(model) = service.transcription_model()
+        && (model == "whisper-1" || model.starts_with("gpt-4o-"))
+    {
+        let why = message!(
+            "OpenAI offers {0} only until February 26, 2027: clear this to use gpt-transcribe",
+            model
+        );
+        found.push(Finding::new("transcription_model", "incomplete", why));
+    }
+    found
+}
+
+/// The speech settings that have no effect, or soon will have none. Some only count beside a URL.
 pub(super) fn service_findings(fields: &Fields) -> Vec<Finding> {
     let service = SpeechService(fields);
     let has_model = |voices: Voices<'_>| voices.model().is_some();
@@ -51,18 +110,24 @@ pub(super) fn service_findings(fields: &Fields) -> Vec<Finding> {
         ("model", has_model(Voices(fields))),
         ("languages", service.languages().any(|(_, voices)| has_model(voices))),
         ("timeout_ms", service.timeout_ms() != SpeechService::default().timeout_ms()),
-        (
-            "transcription_model",
-            service.transcription_model() != SpeechService::default().transcription_model(),
-        ),
     ];
+    let mut unused = Vec::new();
+    if service.url().is_none() {
+        unused.extend(own.into_iter().filter_map(|(path, is_set)| is_set.then_some(path)));
+    }
+    if service.transcription_key().is_some() && service.transcription_url().is_none() {
+        unused.push("transcription_service.api_key");
+    }
+    if service.transcription_model().is_some() && service.transcriber().is_none() {
+        unused.push("transcription_model");
+    }
     let why = message!("has no effect without `url`: the operator chooses it for their service");
-    let unused = own.into_iter().filter(|(_, is_set)| *is_set && service.url().is_none());
     let commands = fields.keys().filter(|name| name.ends_with("command")).map(|name| {
         let why = message!("has no effect: only `speech_command` in fipple.toml names a command");
         Finding::new(name, "no_effect", why)
     });
-    unused.map(|(path, _)| Finding::new(path, "no_effect", why.clone())).chain(commands).collect()
+    let unused = unused.into_iter().map(|path| Finding::new(path, "no_effect", why.clone()));
+    unused.chain(commands).chain(retired_models(service)).collect()
 }
 
 impl Speech {
@@ -158,6 +223,20 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
+
+    #[test]
+    fn only_openai_has_retired_its_models() {
+        const OPENAI: &str = "https://api.openai.com/v1";
+        let advised = |settings: Value| -> Vec<String> {
+            let found = retired_models(SpeechService::of(&settings));
+            found.into_iter().map(|finding| finding.path).collect()
+        };
+        let old = |url| json!({ "url": url, "transcription_model": "whisper-1" });
+        assert_eq!(advised(old(OPENAI)), ["url", "transcription_model"]);
+        assert!(advised(old("http://127.0.0.1:8880/v1")).is_empty());
+        assert!(advised(json!({ "url": OPENAI, "model": "a-successor" })).is_empty());
+        assert!(advised(json!({ "transcription_service": { "url": OPENAI } })).is_empty());
+    }
 
     #[test]
     fn only_a_new_step_waits_for_older_members() {

@@ -184,7 +184,7 @@ const CALLS_MAX: i64 = 1_000_000;
 const UNLIMITED: i64 = -1;
 static QUANTITY: Kind = Kind::Integer { min: 0, max: CALLS_MAX };
 static PERCENT: Kind = Kind::Integer { min: 0, max: 100 };
-static LIMITS_FIELDS: [Field; 18] = [
+static LIMITS_FIELDS: [Field; 20] = [
     integer(
         "resource_consuming_calls",
         "Concurrent call limit",
@@ -192,6 +192,22 @@ static LIMITS_FIELDS: [Field; 18] = [
          do not count. Without it, or with -1, there is no limit. New accounts get 10",
         UNLIMITED,
         CALLS_MAX,
+    ),
+    integer(
+        "speech_characters_per_hour",
+        "Speech characters per hour",
+        "How much text the account and its sub-accounts may have each node send to the operator's \
+         speech service",
+        0,
+        100_000_000,
+    ),
+    integer(
+        "transcription_minutes_per_hour",
+        "Transcription minutes per hour",
+        "How much voicemail the account and its sub-accounts may have each node send to the \
+         operator's transcription service",
+        0,
+        1_000_000,
     ),
     map(
         "quantities",

@@ -56,8 +56,9 @@ const EXCEPTIONS: &[&str] = &[
     // Keys of a free-form map.
     "webhooks.custom_data.action is not declared",
     "webhooks.custom_data.type is not declared",
-    // Only the cluster's document has it.
+    // Only the cluster's document has these.
     "speech.characters_per_hour is not declared",
+    "speech.transcription_minutes_per_hour is not declared",
     // Unset is a third mode: see docs/office/queues.md.
     "queues.enter_when_empty has another default",
 ];
