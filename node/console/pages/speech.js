@@ -62,7 +62,7 @@ function Status({ engine, texts, rendered, problem, transcribes }) {
     <div class="card tone-${tone}" role="status">
       <p class="connection"><span class="dot" />${title ?? t`No speech engine is set up`}</p>
       <p class="hint">${t`Texts rendered: ${rendered} of ${texts}`}</p>
-      ${transcribes && html`<p class="hint">${t`Voicemail is sent to the transcription service.`}</p>`}
+      ${transcribes && html`<p class="hint">${t`Voicemail is sent for transcription.`}</p>`}
       ${problem && html`<p class="refused">${stated(problem)}</p>`}
     </div>`;
 }
