@@ -126,6 +126,7 @@ local function fit_codecs()
     end
   end
   session:setVariable("absolute_codec_string", table.concat(codecs, ","))
+  session:setVariable("fipple_short_offer", "true")
   session:setVariable("verbose_sdp", tostring(is_verbose))
 end
 

@@ -31,12 +31,23 @@ local function shorten_digits()
   session:setVariable("rtp_manual_rtp_bugs", "IGNORE_DTMF_DURATION")
 end
 
+-- The codecs of an `ep_codec_string`, such as mod_opus.opus@48000h@20i@2c. FreeSWITCH copies names
+-- and parameters into it from the peer's SDP, so anything else is dropped.
+---@param listed string
+---@return string[]
+function Offer.codecs(listed)
+  local codecs = {}
+  for entry in listed:gmatch("[^,]+") do
+    codecs[#codecs + 1] = entry:match("^[^~]*"):match("^[%w_]+%.[%w@.-]+$")
+  end
+  return codecs
+end
+
 -- Sets the order for an answer that cannot wait for the called party's codec.
 ---@param names table<string, boolean> the codecs that go first
 local function prefer(names)
   local first, rest = {}, {}
-  -- Such as mod_opus.opus@48000h@20i@2c.
-  for codec in variable("ep_codec_string"):gmatch("[^,]+") do
+  for _, codec in ipairs(Offer.codecs(variable("ep_codec_string"))) do
     table.insert(names[codec:match("(%w+)@")] and first or rest, codec)
   end
   if first[1] then
