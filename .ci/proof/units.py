@@ -94,7 +94,8 @@ def other_tests() -> Iterator[Unit]:
     yield Unit("test/real-switch", Load.WAITS, real)
     yield Unit("test/hundred-switches", Load.WAITS, f"{ignored} a_hundred_switches")
     yield Unit("test/restrictions", Load.COMPUTES, f"{ignored} each_restriction_holds")
-    checks = [f'{TASKS} debian deploy/debian/{it} "$BINARY"' for it in ("check", "check-services")]
+    scripts = ("check", "check-services", "check-two-machines")
+    checks = [f'{TASKS} debian deploy/debian/{script} "$BINARY"' for script in scripts]
     yield Unit("packages", Load.WAITS, " && ".join(checks))
     yield Unit("router", Load.WAITS, f"{TASKS} router")
 

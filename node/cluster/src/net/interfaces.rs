@@ -27,7 +27,8 @@ pub struct InterfaceAddress {
 #[expect(clippy::disallowed_methods, reason = "this is the seam")]
 pub fn interface_addresses() -> io::Result<Vec<InterfaceAddress>> {
     // getifaddrs(3) does not report these flags.
-    let table = std::fs::read_to_string("/proc/net/if_inet6").unwrap_or_default();
+    // Not /proc/net, which the node's systemd unit hides.
+    let table = std::fs::read_to_string("/proc/self/net/if_inet6").unwrap_or_default();
     let unstable: Vec<_> = table.lines().filter_map(unstable_address).collect();
     let all = if_addrs::get_if_addrs()?.into_iter().filter(|one| !one.is_link_local());
     let all = all.map(|one| InterfaceAddress {

@@ -16,6 +16,7 @@ pub mod hex;
 pub mod http_client;
 pub mod message;
 pub mod outages;
+pub mod own_addresses;
 pub mod passwords;
 pub mod peer_requests;
 pub mod pem;

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
-use fipple_cluster::net::{InterfaceAddress, address_towards, interface_addresses};
+use fipple_base::{Error, own_addresses};
+use fipple_cluster::net::{InterfaceAddress, address_towards};
 use fipple_pbx::phone_profiles;
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::{Listener, Profile};
@@ -39,16 +40,16 @@ pub struct Addresses {
 }
 
 impl Interfaces {
-    pub fn now() -> Self {
+    pub fn now() -> Result<Self, Error> {
         let routed = ELSEWHERE.into_iter().flat_map(address_towards).collect();
-        Self { addresses: interface_addresses().unwrap_or_default(), routed, shared: None }
+        Ok(Self { addresses: own_addresses::interfaces()?, routed, shared: None })
     }
 
     /// The same for a switch that may be part of a pair. A takeover changes nothing in it.
-    pub fn of_switch(shared: Option<Ipv4Addr>) -> Self {
-        let mut all = Self { shared, ..Self::now() };
+    pub fn of_switch(shared: Option<Ipv4Addr>) -> Result<Self, Error> {
+        let mut all = Self { shared, ..Self::now()? };
         all.addresses.retain(|own| shared.is_none_or(|shared| own.ip != shared));
-        all
+        Ok(all)
     }
 
     /// The machine's own address in the subnet of a pair's, and that subnet.

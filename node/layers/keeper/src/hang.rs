@@ -66,7 +66,8 @@ pub(super) async fn watch(keeper: &Keeper<'_>, problem: &ProblemSlot) -> Infalli
         let is_watched = matches!(state, State::Serving(_) | State::Unknown);
         has_answered &= is_watched;
         let plan = keeper.folder.read::<Plan>().ok().flatten().filter(|_| is_watched);
-        match plan.filter(|plan| Interfaces::now().has(plan.core.address)) {
+        let is_local = |plan: &Plan| Interfaces::now().is_ok_and(|own| own.has(plan.core.address));
+        match plan.filter(is_local) {
             Some(plan) if !answers(keeper, &plan, number).await => {
                 // A firewall may drop the pings, and an idle switch hardly runs.
                 missed += u32::from(has_answered || state == State::Unknown);

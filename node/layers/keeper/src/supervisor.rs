@@ -95,7 +95,7 @@ impl<'a> Supervisor<'a> {
         let public = Public::of(&desired.settings, lookup, remembered);
         let pair = self.keeper.machine.pair;
         // Without a NAT, STUN finds this machine's own address.
-        let is_own = |address: &Ipv4Addr| Interfaces::now().has((*address).into());
+        let is_own = |ip: &Ipv4Addr| Interfaces::now().is_ok_and(|own| own.has((*ip).into()));
         status.public_address = public.address.map(|it| pair.filter(|_| is_own(&it)).unwrap_or(it));
         status.problems.extend(public.problem);
         let outcome = if self.child.is_alive() || !matches!(folder.pid(Process::Switch), Ok(None)) {
@@ -184,8 +184,8 @@ impl<'a> Supervisor<'a> {
         let Keeper { folder, machine, host, recovery, .. } = self.keeper;
         (self.control, self.installation) = (None, Some(examine(self.keeper)?));
         self.upgraded = None;
-        let (interfaces, mut before) =
-            (Interfaces::of_switch(machine.pair), self.changes.listeners());
+        let interfaces = Interfaces::of_switch(machine.pair)?;
+        let mut before = self.changes.listeners();
         before.retain(|listener| interfaces.has(listener.address));
         let plan = self.plan(desired, &interfaces, &before, status).await;
         if !self.child.may_start() {
@@ -239,7 +239,7 @@ impl<'a> Supervisor<'a> {
         }
         status.problems.extend(self.upgraded.map(|_| Problem::upgrade_pending()));
         status.problems.extend(databases::problem(self.keeper.folder, &self.keeper.machine));
-        let interfaces = Interfaces::of_switch(self.keeper.machine.pair);
+        let interfaces = Interfaces::of_switch(self.keeper.machine.pair)?;
         if let (Some(control), Some(running), None) =
             (&self.control, &self.changes.applied, self.keeper.machine.pair)
         {

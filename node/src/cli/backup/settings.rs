@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
+use fipple_base::own_addresses;
 use fipple_cluster::net::Host;
 use fipple_services::backup::machines::Files;
 use serde_json::json;
@@ -16,14 +17,9 @@ use crate::config::{CONFIG_FILE, Settings};
 /// The file as it was, for the operator to compare.
 const ORIGINAL: &str = "fipple.toml.restored";
 
-pub(super) fn is_local(ip: IpAddr) -> bool {
-    #[cfg(unix)]
-    if fipple_cluster::net::interface_addresses()
-        .is_ok_and(|all| all.iter().any(|own| own.ip == ip))
-    {
-        return true;
-    }
-    ip.is_unspecified() || ip.is_loopback()
+/// `own` are this machine's addresses.
+pub(super) fn is_local(ip: IpAddr, own: &[IpAddr]) -> bool {
+    own.contains(&ip) || ip.is_unspecified() || ip.is_loopback()
 }
 
 impl Plan {
@@ -62,7 +58,8 @@ pub(super) fn install(host: &Host, plan: &Plan) -> Result<(), Error> {
             ("zone", json!(Some(&machine.zone).filter(|zone| !zone.is_empty()))),
             ("record_days", json!(plan.machines.iter().filter_map(|it| it.record_days).max())),
         ];
-        let text = plan.files().config.and_then(adapted).unwrap_or_default();
+        let own = own_addresses::ips()?;
+        let text = plan.files().config.and_then(|text| adapted(text, &own)).unwrap_or_default();
         let known = settings.iter().filter(|(_, value)| !value.is_null());
         let text = known.fold(text, |text, (key, value)| with_setting(&text, key, value));
         write(host, CONFIG_FILE, &text)?;
@@ -71,7 +68,7 @@ pub(super) fn install(host: &Host, plan: &Plan) -> Result<(), Error> {
 }
 
 /// Drops what was true only of the old cluster or machine. None if the rest does not work here.
-fn adapted(text: String) -> Option<String> {
+fn adapted(text: String, own: &[IpAddr]) -> Option<String> {
     let Settings { listen, api, https, streams, .. } = Settings::parse(&text, ORIGINAL).ok()?;
     let mut text =
         ["seeds", "advertise", "keep"].iter().fold(text, |text, key| without_setting(&text, key));
@@ -83,7 +80,7 @@ fn adapted(text: String) -> Option<String> {
         ("api", api, loopback),
         ("streams", streams, loopback),
     ] {
-        if let Some(gone) = address.filter(|address| !is_local(address.ip())) {
+        if let Some(gone) = address.filter(|address| !is_local(address.ip(), own)) {
             text = with_setting(&text, key, &json!(SocketAddr::from((instead, gone.port()))));
         }
     }

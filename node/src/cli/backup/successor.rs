@@ -2,8 +2,10 @@
 //! addresses are.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 
+use fipple_base::own_addresses;
 use fipple_cluster::net::Host;
 use fipple_services::backup::retrying;
 use fipple_services::managed::folder::{Desired, Folder};
@@ -32,10 +34,10 @@ pub(in crate::cli) struct Inheritance {
 }
 
 impl Inheritance {
-    fn of(plan: &Plan) -> Option<Self> {
+    fn of(plan: &Plan, own: &[IpAddr]) -> Option<Self> {
         let machine = plan.machines.first()?;
         let mut settings = Settings::salvage(machine.switch_settings.clone()).customized();
-        relocate(&mut settings, machine.address.is_some_and(is_local));
+        relocate(&mut settings, machine.address.is_some_and(|ip| is_local(ip, own)), own);
         Some(Self { from: machine.switch.clone()?, settings, files: plan.files().switch })
     }
 
@@ -45,12 +47,15 @@ impl Inheritance {
         data_dir: &Path,
     ) -> Result<Option<(Self, String)>, Error> {
         let heir = Folder::of_node(data_dir).machine()?.map(|machine| machine.name);
-        Ok(heir.and_then(|heir| Some((Self::of(plan)?, heir))))
+        let own = own_addresses::ips()?;
+        Ok(heir.and_then(|heir| Some((Self::of(plan, &own)?, heir))))
     }
 
     /// Returns the documents that it replaces.
     pub(super) fn leave_for_up(plan: &Plan, host: &Host) -> Result<Vec<String>, Error> {
-        let Some(inheritance) = Self::of(plan) else { return Ok(Vec::new()) };
+        let Some(inheritance) = Self::of(plan, &own_addresses::ips()?) else {
+            return Ok(Vec::new());
+        };
         let written = host.disk.replace(PENDING, json!(inheritance).to_string().as_bytes());
         written.map_err(Error::file("write", &PENDING))?;
         Ok(vec![format!("switch.{}", inheritance.from)])
@@ -115,10 +120,10 @@ impl Inheritance {
 
 /// Has the addresses detected that belonged to the old machine. A machine with the same local
 /// address is taken to be behind the same NAT.
-fn relocate(settings: &mut Map<String, Value>, is_same_place: bool) {
+fn relocate(settings: &mut Map<String, Value>, is_same_place: bool, own: &[IpAddr]) {
     for name in ADDRESSES {
         let named = settings.get(name).map(addresses_in).unwrap_or_default();
-        let Some(ip) = named.into_iter().find(|ip| !is_local(*ip)) else { continue };
+        let Some(ip) = named.into_iter().find(|ip| !is_local(*ip, own)) else { continue };
         let is_advertised = name == "phone_address" || name.ends_with("public_address");
         if is_advertised && is_same_place {
             eprintln!("note: the switch's {name} is still {ip}. `fipple switch set` changes it");

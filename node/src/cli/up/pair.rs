@@ -77,7 +77,7 @@ pub(super) async fn choose(
     find_keepalived()?;
     // After a reboot the network may not be up yet, and the VRRP process keeps trying.
     if !is_unchanged {
-        if Interfaces::now().has(address.into()) {
+        if Interfaces::now()?.has(address.into()) {
             return usage(
                 "that is this machine's own address. Choose an unused one, or keep this one for \
                  the phones by giving the machine another address first",

@@ -94,7 +94,7 @@ pub(super) async fn prepare(processes: &Processes, up: &Up) -> Result<Prepared, 
         // Later, the keeper reports these and starts what it can.
         let mut problems = Vec::new();
         let addresses =
-            Interfaces::of_switch(pair).choose(&settings, Anchor::default(), &[], &mut problems);
+            Interfaces::of_switch(pair)?.choose(&settings, Anchor::default(), &[], &mut problems);
         let listeners = plan::listeners(&settings, addresses, false);
         ports::available(&host, listeners, &[], &mut problems).await;
         problems.iter().find(|problem| problem.is_critical).map_or(Ok(()), |it| Err(failed(it)))?;

@@ -106,7 +106,15 @@ async fn follow(
     let (mut announcing, mut were_sent) = (Announcing::default(), Vec::new());
     while is_wanted(folder, address) {
         keepalived.check()?;
-        let (role, has_address) = (role(folder), Interfaces::now().has(address.into()));
+        let role = role(folder);
+        let has_address = match Interfaces::now() {
+            Ok(interfaces) => interfaces.has(address.into()),
+            // Taking that for the loss of the address would kill the switch.
+            Err(error) => {
+                tracing::warn!(%error, "assuming that the shared address has not moved");
+                state != Address::Absent
+            }
+        };
         let serves = role.rank >= Rank::Serving;
         // Without its keeper, a switch keeps the calls that it has, and takes no others.
         let is_attended = runs(folder, Process::Keeper) || serves && runs(folder, Process::Switch);

@@ -67,7 +67,7 @@ impl Segment {
     /// If a pair cannot share this address on this machine's network.
     pub(crate) fn of(address: Ipv4Addr) -> Result<Self, Error> {
         let refused = |why: &str| Error::Usage(format!("a pair cannot share {address}: {why}"));
-        let (own, subnet) = Interfaces::now().beside(address).ok_or_else(|| {
+        let (own, subnet) = Interfaces::now()?.beside(address).ok_or_else(|| {
             refused("choose an unused address in the same subnet as this machine's own")
         })?;
         if [subnet.network(), subnet.broadcast()].contains(&address.into()) {

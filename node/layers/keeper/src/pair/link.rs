@@ -102,7 +102,9 @@ pub(super) async fn run(keeper: &Keeper<'_>, shared: Ipv4Addr, identity: &Identi
         let is_paired =
             !matches!(*keeper.recovery.state.borrow(), State::Unknown | State::Serving(0));
         let partner = keeper.partner().filter(|_| is_paired);
-        let Some((partner, (own, _))) = partner.zip(Interfaces::now().beside(shared)) else {
+        // The supervisor reports that.
+        let Ok(interfaces) = Interfaces::now() else { continue };
+        let Some((partner, (own, _))) = partner.zip(interfaces.beside(shared)) else {
             keeper.half.0.locked().link_failure = None;
             continue;
         };

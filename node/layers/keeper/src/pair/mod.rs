@@ -205,7 +205,7 @@ impl Driver<'_> {
         // A phone whose connection closes here would reconnect at once, be refused, and wait for a
         // minute. Without the address, it is the new machine that closes it.
         let released = async {
-            while Interfaces::now().has(self.address.into()) {
+            while !Interfaces::now().is_ok_and(|own| !own.has(self.address.into())) {
                 sleep(ROUND / 4).await;
             }
         };
@@ -226,7 +226,8 @@ impl Driver<'_> {
 
     fn step(&mut self) -> Option<Action> {
         let Keeper { folder, recovery, half, .. } = self.keeper;
-        let interfaces = Interfaces::now();
+        // Not knowing is no reason to give up the calls. The supervisor reports it.
+        let interfaces = Interfaces::now().ok()?;
         let own = interfaces.beside(self.address).map(|(own, _)| own);
         let runs = matches!(folder.pid(Process::Vrrp), Ok(Some(_)));
         let vrrp = runs.then(|| folder.read::<Vrrp>().ok().flatten()).flatten();

@@ -1,7 +1,8 @@
 //! The settings that a new switch starts with. They are copied once.
 
-use fipple_base::Error;
-use fipple_cluster::net::interface_addresses;
+use std::net::IpAddr;
+
+use fipple_base::{Error, own_addresses};
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_store::documents::Documents;
 use serde_json::{Map, Value};
@@ -36,7 +37,9 @@ pub(super) async fn changes(
     if let Some(before) = document::chosen(documents, Place::of(new)).await? {
         let reset = ADDRESSES.map(|name| (name.to_owned(), Value::Null));
         let changes = reset.into_iter().chain(shared(before.clone(), true));
-        return Ok(changes.filter(|(name, _)| !before.get(name).is_some_and(is_here)).collect());
+        let own = own_addresses::ips()?;
+        let stays = |name: &str| before.get(name).is_some_and(|value| is_here(value, &own));
+        return Ok(changes.filter(|(name, _)| !stays(name)).collect());
     }
     // An edge must not choose whose calls a switch elsewhere accepts.
     let is_trusted = |it: &&Listed| it.edge.is_none() || new.edge.is_some() && it.zone == new.zone;
@@ -52,10 +55,9 @@ pub(super) async fn changes(
 }
 
 /// Whether a setting names addresses of this machine, as after a reinstallation.
-fn is_here(value: &Value) -> bool {
-    let is_own = |ip| interface_addresses().is_ok_and(|all| all.iter().any(|own| own.ip == ip));
+fn is_here(value: &Value, own: &[IpAddr]) -> bool {
     let named = addresses_in(value);
-    !named.is_empty() && named.into_iter().all(is_own)
+    !named.is_empty() && named.iter().all(|ip| own.contains(ip))
 }
 
 fn shared(chosen: Map<String, Value>, is_same_zone: bool) -> Map<String, Value> {

@@ -79,6 +79,15 @@ impl Finding {
 impl HealthCheck for Reachability {
     fn on_node(&self, node: &str) -> Vec<Notice> {
         let latest = self.latest.borrow();
+        if let Some(failure) = &latest.failure {
+            return vec![Notice::new(
+                "port_check_failed",
+                message!("Node {0} cannot check its ports: {1}", node, Message::plain(failure)),
+                "A firewall in front of this machine would go unnoticed until a failover.",
+                "Let the node use netlink. Under systemd, add AF_NETLINK to \
+                 RestrictAddressFamilies in fipple.service, and restart it.",
+            )];
+        }
         let confirmed = latest.finding.as_ref().filter(|_| latest.follows_fault);
         let notice = |fault: Message| {
             Notice::new(

@@ -95,6 +95,8 @@ struct Latest {
     finding: Option<Finding>,
     /// Whether the check before it found a fault too.
     follows_fault: bool,
+    /// Why no check can be made.
+    failure: Option<String>,
 }
 
 /// Cloning is cheap: clones share their state.

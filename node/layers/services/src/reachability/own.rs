@@ -3,8 +3,8 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use fipple_base::own_addresses;
 use fipple_base::peer_requests::ANSWER_TIMEOUT;
-use fipple_cluster::net::interface_addresses;
 use fipple_cluster::{Member, MemberState};
 use fipple_pbx::catalog::{Listed, Sip};
 use fipple_protocol::NodeId;
@@ -42,22 +42,26 @@ impl Reachability {
     /// Checks this machine until it is canceled.
     pub(crate) async fn watch(self, local: LocalSwitch) {
         loop {
-            let (began, finding) = (Some(Instant::now()), self.check(&local).await);
+            let began = Some(Instant::now());
+            let (finding, failure) = match own_addresses::ips() {
+                Ok(own) => (self.check(&local, &own).await, None),
+                Err(error) => (None, Some(error.to_string())),
+            };
             self.latest.send_modify(|last| {
                 let follows_fault = last.finding.as_ref().and_then(Finding::fault).is_some();
-                *last = Latest { began, finding, follows_fault };
+                *last = Latest { began, finding, follows_fault, failure };
             });
             let _elapsed = timeout(INTERVAL, self.wanted.notified()).await;
         }
     }
 
-    async fn check(&self, local: &LocalSwitch) -> Option<Finding> {
+    async fn check(&self, local: &LocalSwitch, own: &[IpAddr]) -> Option<Finding> {
         let (all, host) = (self.catalog.now(), &self.host);
         let switch = switch_on(&all, self.cluster.local())?;
         if switch.pair.is_none() && all.iter().nth(1).is_none() {
             return None;
         }
-        let (witnesses, status) = (self.witnesses(switch)?, local.status());
+        let (witnesses, status) = (self.witnesses(switch, own)?, local.status());
         let runs = |profile| status.profiles.iter().any(|it| it.profile == profile);
         let standby = match status.pair {
             Some(pair) if !pair.is_active => Some(local.pair_claim()?.machine?.address.into()),
@@ -104,13 +108,13 @@ impl Reachability {
     }
 
     /// Members on other machines: those with a switch at this site, and the rest.
-    fn witnesses(&self, switch: &Listed) -> Option<[Vec<NodeId>; 2]> {
-        let (members, own) = (self.cluster.members().borrow().clone(), interface_addresses().ok()?);
+    fn witnesses(&self, switch: &Listed, own: &[IpAddr]) -> Option<[Vec<NodeId>; 2]> {
+        let members = self.cluster.members().borrow().clone();
         let is_here = |member: &Member| {
             let address = member.address.as_ref().and_then(|it| it.parse::<SocketAddr>().ok());
             let ip = address.map(|it| it.ip().to_canonical());
             member.id == self.cluster.local()
-                || ip.is_some_and(|ip| ip.is_loopback() || own.iter().any(|it| it.ip == ip))
+                || ip.is_some_and(|ip| ip.is_loopback() || own.contains(&ip))
         };
         let others = members.all.values().filter(|it| it.state != MemberState::Down);
         let mut others: Vec<_> = others.filter(|it| !is_here(it)).collect();

@@ -1,11 +1,10 @@
 //! Collects the facts from the members, the switches and the documents.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::time::Duration;
 
-use fipple_base::Error;
 use fipple_base::message::Coded;
+use fipple_base::{Error, own_addresses};
 use fipple_cluster::{MemberState, Role};
 use fipple_control::switch::is_trunk;
 use fipple_model::{Account, Limits};
@@ -84,7 +83,8 @@ impl Failover {
         let Notices { cluster, documents, catalog, calls, health, .. } = &self.notices;
         let (members, catalog) = (cluster.members().borrow().clone(), catalog.now());
         let registry = cluster.registry().borrow().clone();
-        let places = Places::new(&members, cluster.local(), own_addresses());
+        // A lone node has not learned its address from any peer.
+        let places = Places::new(&members, cluster.local(), own_addresses::ips()?);
         for (id, enrolled) in registry.members().collect::<Vec<_>>() {
             let member = members.all.get(&id);
             let zone = member.map(|member| member.zone.clone()).or(enrolled.zone.clone());
@@ -232,16 +232,4 @@ fn add_xml_gateways(facts: &mut Facts) {
         (placed.gateway, placed.active, placed.succession) = (gateway, switches.clone(), switches);
         facts.trunks.push(trunk);
     }
-}
-
-/// A lone node has not learned its address from any peer.
-fn own_addresses() -> Vec<IpAddr> {
-    #[cfg(unix)]
-    return fipple_cluster::net::interface_addresses()
-        .into_iter()
-        .flatten()
-        .map(|it| it.ip)
-        .collect();
-    #[cfg(not(unix))]
-    Vec::new()
 }
