@@ -157,6 +157,13 @@ pub enum Error {
         /// The names of the members that keep all of it.
         keepers: String,
     },
+    /// The node is new, or its store was damaged. Nothing was read or written.
+    #[error(
+        "this node is still fetching its documents, so it cannot tell what exists: use another \
+         node, or start a full member that has them. If none is left, delete \
+         documents.incomplete in this node's data directory, and run `fipple restore`"
+    )]
+    CatchingUp,
     /// Too many writes are waiting for the disk; this one was not done.
     #[error("too many writes are waiting for the disk: try again, more slowly")]
     StoreBusy,

@@ -75,7 +75,11 @@ pub(in crate::cli) async fn run(data_dir: &Path, wanted: Restore, json: bool) ->
         return Box::pin(super::empty_machine::restore(data_dir, plan)).await;
     }
     let client = Client::open(data_dir)?;
-    let own_keys = read(&client.get("/v2/backup/keys").await?)?;
+    let own_keys = match client.get("/v2/backup/keys").await {
+        // It has lost them with its documents, which may be why it is being restored.
+        Err(Error::Answer { code, .. }) if code == "catching_up" => Vec::new(),
+        answer => read(&answer?)?,
+    };
     let mut plan = Plan::read(wanted, own_keys, json).await?;
     let destination = match client.get(&plan.path()).await {
         // Such a node restores only documents.

@@ -137,14 +137,17 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
     let members = state.cluster.members().borrow().clone();
     // The list matters most when something is broken, such as the disk.
     let drained = drained_switches(&state.documents).await.unwrap_or_default();
-    let catalog = state.catalog.now();
+    let provisional = state.catalog.provisional(&state.cluster);
+    let is_partial = provisional.is_some();
+    let catalog = provisional.unwrap_or_else(|| state.catalog.now());
     let controls = catalog.controls(&members, state.cluster.local());
     let mut entries: Vec<_> = controls.iter().map(switch_entry).collect();
     for entry in &mut entries {
         entry.is_drained = drained.contains(&entry.name);
         entry.profiles_down = reports.remove(&entry.name).unwrap_or_default().profiles_down;
     }
-    Success::ok(&entries)
+    let list = Success::ok(&entries)?;
+    Ok(if is_partial { list.with("truncated", true) } else { list })
 }
 
 fn switch_entry(control: &Control<'_>) -> Switch {

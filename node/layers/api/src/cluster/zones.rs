@@ -51,6 +51,7 @@ async fn zone(state: &ApiState, name: String) -> Zone {
 
 /// `GET /v2/cluster/zones`
 async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    state.documents.check_complete().await?;
     let mut zones = Vec::new();
     for name in names(&state) {
         zones.push(zone(&state, name).await);
@@ -70,6 +71,7 @@ async fn change(
         let message = format!("An edge cannot choose its accounts. Ask a full member: {others}.");
         return Err(Failure::new(StatusCode::CONFLICT, "not_a_full_member", message));
     }
+    state.documents.check_complete().await?;
     if !names(&state).contains(&name) {
         return Err(missing(
             "unknown_zone",

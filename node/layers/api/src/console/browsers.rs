@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::kind;
 use crate::http::outcome::{Failure, Success};
+use crate::http::refusal::concealed;
 use crate::http::route::Access::{AccountUser, Open};
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
@@ -58,7 +59,11 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
 async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("call_buttons")?));
     let unknown = || Rejection::Unknown("such call button with the number of a callflow".into());
-    state.accounts.stored(&Rights::All, place).await.map_err(|_| unknown())?;
+    state
+        .accounts
+        .stored(&Rights::All, place)
+        .await
+        .map_err(|error| concealed(error, unknown()))?;
     let random = state.accounts.new_id()?;
     let login =
         state.phones.lookups.directory.visit_login(place.account, place.id, &random[..16]).await?;

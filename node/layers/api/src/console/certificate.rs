@@ -28,6 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// `GET /v2/https`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
+    request.state.documents.check_complete().await?;
     let mut shown = request.state.server.https.shown();
     shown.value["url"] = json!(listener::url(&request.state));
     shown.value["listen"] = json!(request.state.https_address);

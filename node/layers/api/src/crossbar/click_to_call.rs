@@ -20,6 +20,7 @@ use crate::accounts::request::AccountRequest;
 use crate::applications::steering::PHONE_CONTEXT;
 use crate::calls::dry_run::authorize_call;
 use crate::http::outcome::{Failure, Success};
+use crate::http::refusal::concealed;
 use crate::http::route::Access::{AccountAdmin, Open};
 use crate::http::route::Content::List;
 use crate::http::route::{Route, account_route};
@@ -175,7 +176,7 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
     let unknown = || Rejection::Unknown("such click-to-call button".to_owned());
     let place = request.place(kind(CLICK_TO_CALL)?);
     let found = request.state.accounts.stored(&Rights::All, place).await;
-    let button = found.map_err(|_| unknown())?;
+    let button = found.map_err(|error| concealed(error, unknown()))?;
     let button = ClickToCall(&button);
     if button.requires_token() {
         request.authenticate().await?;

@@ -29,6 +29,7 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn show(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
+    state.documents.check_complete().await?;
     let FormatState { format, newest, behind } = state.documents.format();
     let audio = AudioFormat {
         is_upgraded: state.documents.has_audio_files(),

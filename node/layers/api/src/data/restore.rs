@@ -77,6 +77,7 @@ async fn restore(
     Data(Restore { documents, keys, trial }): Data<Restore>,
 ) -> Result<Success, Failure> {
     if !trial {
+        state.documents.give_up_if_alone();
         state.documents.import_keys(&keys).await?;
     }
     let run = &Run { state: &state, is_same_cluster: origin.is_same_cluster(&state), trial };
@@ -85,7 +86,11 @@ async fn restore(
     let mut entries = Vec::new();
     for group in [first, others] {
         #[cfg(feature = "server")]
-        state.retention.refresh().await?;
+        match state.retention.refresh().await {
+            // A trial has to work on the node that needs the restore. It has its erasures on file.
+            Err(Error::CatchingUp) if trial => {}
+            refreshed => refreshed?,
+        }
         for (_, saved) in &group {
             run.revive_payments(saved).await?;
         }

@@ -108,6 +108,7 @@ async fn recording_days(state: &ApiState, account: &str) -> Result<Option<u16>, 
 }
 
 async fn show(state: &ApiState, account: &str) -> Result<Success, Failure> {
+    state.documents.check_complete().await?;
     if state.retention.rules().periods.lacks(account) {
         state.retention.refresh().await?;
     }

@@ -33,6 +33,12 @@ pub(crate) fn try_again(code: &'static str, message: String) -> Failure {
         .retry_after(API_RETRY_AFTER_SECONDS)
 }
 
+/// Hides from an unauthenticated client why a document was not found, unless the node cannot tell.
+pub(crate) fn concealed(error: impl Into<Failure>, unknown: Rejection) -> Failure {
+    let failure: Failure = error.into();
+    if failure.status.is_server_error() { failure } else { unknown.into() }
+}
+
 fn too_many(code: &'static str, message: String) -> Failure {
     Failure::new(StatusCode::TOO_MANY_REQUESTS, code, message).retry_after(API_RETRY_AFTER_SECONDS)
 }
@@ -221,6 +227,7 @@ impl From<Error> for Failure {
                 try_again("disk_failed", format!("{message} Ask another node, or try again."))
             }
             Error::Leaving => try_again("not_ready", message),
+            Error::CatchingUp => try_again("catching_up", message),
             Error::SecretsLocked => try_again("secrets_locked", message),
             Error::NotKept { .. } | Error::NotAllKept { .. } => {
                 not_found("database_elsewhere", message)

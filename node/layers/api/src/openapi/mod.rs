@@ -78,8 +78,8 @@ const ERRORS: [(u16, &str, &str); 9] = [
         "NotNow",
         "Nothing was done; try again. switch_unavailable, node_unreachable: the connection is \
          down. owner_moved, fenced: another node is taking over the call. not_understood: a node \
-         on the way runs an older version. disk_failed, secrets_locked, not_ready: this node \
-         cannot do it now",
+         on the way runs an older version. disk_failed, secrets_locked, not_ready, catching_up: \
+         this node cannot do it now",
     ),
     (
         504,

@@ -80,7 +80,7 @@ async fn add(
     Data(new): Data<NewSwitch>,
 ) -> Result<Success, Failure> {
     check_full_member(&state)?;
-    let known = state.catalog.now().get(&new.name).cloned();
+    let known = state.catalog.known().await?.get(&new.name).cloned();
     if known.as_ref().is_some_and(|known| known.home().or(known.edge).is_some()) {
         return Err(conflict("name_taken", format!("Another switch is named {}.", new.name)));
     }
@@ -173,7 +173,7 @@ async fn remove(
         local.remove()?;
         return Success::ok(&RemovedSwitch { name, was_managed: true });
     }
-    let how = match state.catalog.now().get(&name).map(|switch| switch.origin) {
+    let how = match state.catalog.known().await?.get(&name).map(|switch| switch.origin) {
         Some(Origin::Added) => None,
         Some(Origin::Managed(_)) => Some(
             "Run this on the switch's own machine. If that is gone, use `fipple members remove`.",

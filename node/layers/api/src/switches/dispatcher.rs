@@ -53,7 +53,8 @@ async fn list(
         let message = "Add ?format=kamailio or ?format=opensips.";
         return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
     };
-    let addresses = dispatcher::destinations(&state.catalog.now(), state.cluster.local());
+    let switches = state.catalog.known().await?;
+    let addresses = dispatcher::destinations(&switches, state.cluster.local());
     if addresses.is_empty() {
         let message = "This node knows no SIP address of a switch: set `sip` in each [[switch]].";
         return Err(conflict("no_switches", message.to_owned()));

@@ -50,8 +50,8 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Long enough for the catalog to follow the documents, and for one comparison with a member.
-const CATCH_UP_PAUSE: Duration = Duration::from_secs(1);
+/// Long enough for the catalog to follow the documents.
+const CATALOG_PAUSE: Duration = Duration::from_secs(1);
 
 fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
     state.server.local_switch.as_ref().filter(|local| local.name == name)
@@ -70,7 +70,8 @@ async fn settings(state: &ApiState, place: Place<'_>) -> Result<Settings, Error>
 }
 
 async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Failure> {
-    let (all, local) = (state.catalog.now(), local(state, name));
+    let all = state.catalog.known().await?;
+    let local = local(state, name);
     let settings = settings(state, place(state, &all, name)?).await?;
     let seen = match (local, all.get(name).and_then(Listed::home)) {
         (Some(local), _) => {
@@ -92,7 +93,7 @@ async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Fail
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let switches = request.state.catalog.now();
+    let switches = request.state.catalog.known().await?;
     let managed = switches.iter().filter(|switch| switch.home().is_some());
     let all = try_join_all(managed.map(|switch| read(&request.state, &switch.name))).await?;
     Ok(Success::coded(Coded::<Vec<_>>::from_iter(all))?.into_response())
@@ -110,12 +111,8 @@ async fn first_start<'a>(
 ) -> Result<Option<&'a LocalSwitch>, Failure> {
     let new = local(state, name).filter(|local| local.is_new());
     if new.is_some() && state.cluster.registry().borrow().members().count() > 1 {
-        let is_behind = state.documents.is_catching_up(&state.cluster);
-        sleep(CATCH_UP_PAUSE).await;
-        if is_behind {
-            let message = "This node is still receiving the cluster's configuration.";
-            return Err(Failure::new(StatusCode::SERVICE_UNAVAILABLE, "catching_up", message));
-        }
+        state.catalog.known().await?;
+        sleep(CATALOG_PAUSE).await;
     }
     Ok(new)
 }
@@ -133,7 +130,7 @@ struct Move {
 
 async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
     let (state, name) = (&request.state, name(&request));
-    place(state, &state.catalog.now(), name)?;
+    place(state, &*state.catalog.known().await?, name)?;
     let force = !request.optional_fields()?.is_empty() && request.data::<Move>()?.force;
     let is_tested = super::moving::to_standby(state, name, force).await?;
     let moved = Success::coded(read(state, name).await?)?;
@@ -143,7 +140,7 @@ async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
     let first_start = first_start(state, switch).await?;
-    let all = state.catalog.now();
+    let all = state.catalog.known().await?;
     let place = place(state, &all, switch)?;
     let old = settings(state, place).await?;
     let new = old.with(&changes).map_err(Error::from)?;

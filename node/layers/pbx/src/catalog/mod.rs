@@ -17,19 +17,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use control::{Control, examples};
+use fipple_base::Error;
 use fipple_cluster::Cluster;
 use fipple_store::documents::{CLUSTER_DATABASE, Documents};
 pub use pair::{PairClaim, PairMachine};
 use stored::{Announced, Stored};
 pub use switches::{Listed, Origin, Sip, Switches};
 use tokio::sync::watch;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 /// The shortest time between two updates, so that an import of many documents makes few.
 const UPDATE_PAUSE: Duration = Duration::from_millis(100);
 
 /// The pause after the documents could not be read or written.
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
+
+/// How long a request waits for the first update, which takes milliseconds.
+const KNOWN_WAIT: Duration = Duration::from_secs(1);
 
 /// Cloning is cheap: clones share their state.
 #[derive(Clone)]
@@ -38,16 +42,36 @@ pub struct Catalog {
     /// The switches in this node's settings.
     own: watch::Sender<Vec<Announced>>,
     all: watch::Sender<Arc<Switches>>,
+    /// False before the first update, and while the node is fetching its documents.
+    is_known: watch::Sender<bool>,
 }
 
 impl Catalog {
     pub(crate) fn new(documents: Documents, own: Vec<Announced>) -> Self {
-        Self { documents, own: watch::Sender::new(own), all: watch::Sender::default() }
+        let own = watch::Sender::new(own);
+        Self { documents, own, all: watch::Sender::default(), is_known: watch::Sender::default() }
     }
 
     /// The switches at this moment.
     pub fn now(&self) -> Arc<Switches> {
         self.all.borrow().clone()
+    }
+
+    /// The same for an answer in which a missing switch does not exist.
+    ///
+    /// # Errors
+    /// If this node is still fetching its documents.
+    pub async fn known(&self) -> Result<Arc<Switches>, Error> {
+        let mut is_known = self.is_known.subscribe();
+        let is_late = timeout(KNOWN_WAIT, is_known.wait_for(|is_known| *is_known)).await.is_err();
+        if is_late { Err(Error::CatchingUp) } else { Ok(self.now()) }
+    }
+
+    /// The switches that members name in their facts, for an operator whose node does not know the
+    /// others yet. None if it does.
+    pub fn provisional(&self, cluster: &Cluster) -> Option<Arc<Switches>> {
+        let named = || Arc::new(Switches::of(claims::all(cluster, &Stored::default())));
+        (!*self.is_known.borrow()).then(named)
     }
 
     /// The switches, now and whenever they change.
@@ -64,6 +88,13 @@ impl Catalog {
             Some(None) => true,
             None => self.own.borrow().iter().any(|own| own.name == switch),
         }
+    }
+
+    /// Whether a switch is known not to serve an account. Unlike `!may_serve`, this is false on a
+    /// node that is starting or is fetching its documents.
+    pub fn excludes(&self, switch: &str, account: &str) -> bool {
+        let edge = self.all.borrow().get(switch).and_then(|switch| switch.edge);
+        edge.is_some_and(|edge| self.documents.denies_report(edge, account))
     }
 
     /// Tells the cluster where one of this node's own switches takes SIP.
@@ -88,18 +119,23 @@ impl Catalog {
         let (mut own, mut changes) = (self.own.subscribe(), self.documents.changed());
         let (mut stored, mut count) = (Stored::default(), None);
         loop {
+            let mut is_known = true;
             if self.documents.has_changed(CLUSTER_DATABASE, &mut count)
                 && let Err(error) = self.refresh(&cluster, &mut stored).await
             {
                 tracing::debug!(%error, "cannot update the list of switches");
                 count = None;
+                is_known = !matches!(error, Error::CatchingUp);
             }
-            let claims = claims::all(&cluster, &stored);
-            let mut all = Switches::of(claims);
-            all.choices.clone_from(&stored.choices);
-            all.add_observations(&stored.observed, &registry.borrow());
-            let all = Arc::new(all);
-            self.all.send_if_modified(|known| std::mem::replace(known, all) != *known);
+            // The members' facts alone lack switches, and the tie lines to those would be removed.
+            if is_known {
+                let mut all = Switches::of(claims::all(&cluster, &stored));
+                all.choices.clone_from(&stored.choices);
+                all.add_observations(&stored.observed, &registry.borrow());
+                let all = Arc::new(all);
+                self.all.send_if_modified(|known| std::mem::replace(known, all) != *known);
+            }
+            self.is_known.send_replace(is_known);
             sleep(UPDATE_PAUSE).await;
             tokio::select! {
                 biased;
@@ -112,11 +148,7 @@ impl Catalog {
         }
     }
 
-    async fn refresh(
-        &self,
-        cluster: &Cluster,
-        stored: &mut Stored,
-    ) -> Result<(), fipple_base::Error> {
+    async fn refresh(&self, cluster: &Cluster, stored: &mut Stored) -> Result<(), Error> {
         let registry = cluster.registry().borrow().clone();
         *stored = Stored::read(&self.documents, &registry).await?;
         let own = self.own.borrow().clone();

@@ -56,7 +56,6 @@ struct Gaps {
 impl Engine {
     /// Begins a backup. An edge can give only its documents.
     pub async fn gather(&self) -> Result<Gathering, Error> {
-        self.catch_up().await?;
         let is_full = self.cluster.is_full(self.cluster.local());
         let machines = if is_full { self.machine_items().await? } else { Vec::new() };
         let head = Head {
@@ -76,22 +75,6 @@ impl Engine {
             searches: VecDeque::new(),
             unanswered: BTreeSet::new(),
         })
-    }
-
-    /// Waits for a new member's first documents, if any member is there to send them.
-    async fn catch_up(&self) -> Result<(), Error> {
-        let cluster = &self.cluster;
-        for _ in 0..ATTEMPTS {
-            let members = cluster.members().borrow().clone();
-            let can_send = |node: &NodeId| {
-                *node != cluster.local() && cluster.is_full(*node) && members.is_alive(*node)
-            };
-            if !members.all.keys().any(can_send) || !self.documents.is_catching_up(cluster) {
-                return Ok(());
-            }
-            tokio::time::sleep(RETRY_PAUSE).await;
-        }
-        Err(Error::Usage("this node is still receiving documents: try again shortly".into()))
     }
 
     /// An audio file from any node, or from the S3 store.

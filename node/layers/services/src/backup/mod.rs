@@ -58,7 +58,10 @@ where
     for _ in 1..ATTEMPTS {
         match step().await {
             Err(
-                Error::StoreBusy | Error::SecretsLocked | Error::Answer { status: 429 | 503, .. },
+                Error::StoreBusy
+                | Error::CatchingUp
+                | Error::SecretsLocked
+                | Error::Answer { status: 429 | 503, .. },
             ) => {}
             done => return done,
         }

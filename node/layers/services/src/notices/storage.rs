@@ -12,12 +12,27 @@ impl Notices {
         up.filter_map(|member| self.cannot_store(member)).collect()
     }
 
-    /// Adds the notice about this node, for which there may be no healthy lead.
+    /// Adds the notices about this node, for which there may be no healthy lead.
     pub(super) fn add_own_storage(&self, notices: &mut Vec<Notice>) {
         let members = self.cluster.members().borrow().clone();
         let own = members.all.get(&self.cluster.local()).and_then(|own| self.cannot_store(own));
         let missing = own.filter(|own| notices.iter().all(|listed| listed.key != own.key));
-        notices.extend(missing.map(|own| own.since(self.log.now_ms())));
+        let all = missing.into_iter().chain(self.lacks_documents());
+        notices.extend(all.map(|own| own.since(self.log.now_ms())).collect::<Vec<_>>());
+    }
+
+    fn lacks_documents(&self) -> Option<Notice> {
+        let members = self.cluster.members().borrow().clone();
+        let own = members.all.get(&self.cluster.local()).filter(|_| self.documents.is_overdue())?;
+        let notice = Notice::new(
+            format!("documents_incomplete/{}", own.id),
+            message!("Node {0} is waiting for its documents", &own.name),
+            "Calls, texts and requests that only this node can handle wait or fail. Phones still \
+             register, and emergency calls work.",
+            "Start a full member that has the documents. If none is left, delete \
+             documents.incomplete in this node's data directory, and run `fipple restore`.",
+        );
+        Some(notice.critical())
     }
 
     fn cannot_store(&self, Member { id, name, .. }: &Member) -> Option<Notice> {

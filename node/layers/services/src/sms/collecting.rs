@@ -64,7 +64,7 @@ impl Consumer for Collector<'_> {
             tracing::warn!(switch, "discarding an unreadable text message");
             return Ok(vec![Fate::Delete]);
         };
-        if !self.sms.stewards.may_serve(switch, &draft.account) {
+        if self.sms.stewards.catalog.excludes(switch, &draft.account) {
             tracing::warn!(
                 switch,
                 account = draft.account,
@@ -73,7 +73,7 @@ impl Consumer for Collector<'_> {
             return Ok(vec![Fate::Delete]);
         }
         let phone = (draft.account.clone(), draft.device.clone());
-        if !self.stuck.contains(&phone) {
+        if self.sms.stewards.may_serve(switch, &draft.account) && !self.stuck.contains(&phone) {
             let Err(error) = self.sms.take(&draft).await else { return Ok(vec![Fate::Delete]) };
             tracing::warn!(switch, account = phone.0, %error, "a message has to wait");
             self.stuck.push(phone);

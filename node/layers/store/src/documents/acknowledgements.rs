@@ -22,25 +22,6 @@ pub(super) fn ask(cluster: &Cluster, member: NodeId) {
 }
 
 impl Documents {
-    /// Whether this node has just joined, and has not yet had the same cluster database as a full
-    /// member. If so, it compares them.
-    pub fn is_catching_up(&self, cluster: &Cluster) -> bool {
-        /// After this, a node is established, and works without the others.
-        const NEW_MS: u64 = 3_600_000;
-        let (own, registry) = (cluster.local(), cluster.registry().borrow().clone());
-        let Some(enrolled) = registry.member(own) else { return false };
-        let age_ms = self.inner.host.clock.unix_ms().saturating_sub(enrolled.enrolled_at_ms);
-        let mut full = others_alive(&cluster.members().borrow(), own);
-        full.retain(|member| cluster.is_full(*member));
-        let is_behind = enrolled.enrolled_by != own
-            && age_ms < NEW_MS
-            && full.iter().all(|member| self.inner.heard_by(*member, CLUSTER_DATABASE) == 0);
-        if let Some(member) = full.first().filter(|_| is_behind) {
-            ask(cluster, *member);
-        }
-        is_behind
-    }
-
     /// Whether this node has had the same cluster database as a full member that is up, or is the
     /// only full member. If not, it compares them.
     pub fn is_in_touch(&self, cluster: &Cluster) -> bool {

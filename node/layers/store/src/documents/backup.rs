@@ -108,13 +108,14 @@ impl Documents {
         Ok(self.in_bulk(work).await)
     }
 
-    /// What this node has in a saved document's place, and whether that was deleted lately.
+    /// What this node has in a saved document's place, and whether that was deleted lately. It also
+    /// answers for an incomplete replica, for the trial run of the restore that it needs.
     pub async fn present(
         &self,
         saved: &SavedDocument,
     ) -> Result<(Option<Arc<Entry>>, bool), Error> {
         let (database, document) = (saved.database.clone(), saved.document.clone());
-        self.on_store_thread(move |store| {
+        self.on_replica(move |store| {
             Ok((store.get(&database, &document)?, store.is_deleted(&database, &document)?))
         })
         .await

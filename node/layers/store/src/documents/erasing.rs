@@ -43,7 +43,7 @@ impl Documents {
     /// # Errors
     /// As for [`Documents::write`].
     pub async fn erase_history(&self, database: &str, document: &str) -> Result<Erasure, Error> {
-        self.check_place(database, document)?;
+        self.check_place(database, document).await?;
         let Some(cluster) = self.cluster() else { return Ok(Erasure::NotAcknowledged) };
         let (inner, scope, now_ms) = (self.inner.clone(), self.scope(&cluster), self.now_ms());
         let (database, document) = (database.to_owned(), document.to_owned());

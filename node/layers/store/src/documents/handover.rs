@@ -55,8 +55,8 @@ impl Documents {
         let mut all: Vec<(String, u64)> = Vec::new();
         loop {
             let after = all.last().map(|(database, _)| database.clone());
-            let page = self
-                .on_store_thread(move |store| store.not_forgotten(after.as_deref(), usize::MAX));
+            let page =
+                self.on_replica(move |store| store.not_forgotten(after.as_deref(), usize::MAX));
             let page = page.await?;
             if page.is_empty() {
                 return Ok(all);

@@ -53,9 +53,10 @@ impl Documents {
         self.inner.pulls.locked()
     }
 
-    /// Whether this node may write a document: it keeps the database, and other members would
-    /// accept the change.
-    pub(super) fn check_place(&self, database: &str, document: &str) -> Result<(), Error> {
+    /// Whether this node may write a document: it keeps the database, has fetched it, and other
+    /// members would accept the change.
+    pub(super) async fn check_place(&self, database: &str, document: &str) -> Result<(), Error> {
+        self.inner.completeness.check_soon().await?;
         let Some(cluster) = self.cluster() else { return Ok(()) };
         let (own, scope) = (cluster.local(), self.scope(&cluster));
         let is_wanted = database == CLUSTER_DATABASE
@@ -259,7 +260,7 @@ impl Documents {
         let is_entitled =
             cluster.is_full(from) && self.scope(cluster).keeps_all(cluster.local(), &database);
         let is_awaited = self.pulls().get(&database).is_some_and(|pull| pull.from == from);
-        if !(if is_asked { is_entitled } else { is_awaited }) {
+        if !self.is_complete() || !(if is_asked { is_entitled } else { is_awaited }) {
             return Ok(());
         }
         let Some(message) = message else {
@@ -312,8 +313,12 @@ impl Documents {
         if *told == wanted || !scope.keeps(own, CLUSTER_DATABASE) {
             return Ok(());
         }
-        if is_edge {
+        // A new member says what it keeps at once, or it would be sent everything.
+        if is_edge || !self.is_complete() && *told == Kept::All {
             return self.tell_kept(&wanted).await;
+        }
+        if !self.is_complete() {
+            return Ok(());
         }
         let (mut given_up, mut stale) = (Vec::new(), Vec::new());
         let mut page = self.databases(None, usize::MAX).await?;
@@ -344,7 +349,7 @@ impl Documents {
 
     /// Writes what this node keeps into the document about it.
     async fn tell_kept(&self, wanted: &Kept) -> Result<(), Error> {
-        self.set_own_field(KEEPS_FIELD, wanted.to_field()).await
+        self.write_own_field(KEEPS_FIELD, wanted.to_field()).await
     }
 
     pub async fn discard(&self, databases: Vec<String>) -> Result<(), Error> {

@@ -28,6 +28,12 @@ impl Lately {
         self.count += 1;
     }
 
+    /// Makes every reader start again.
+    pub(super) fn forget(&mut self) {
+        self.places.clear();
+        self.count += 1;
+    }
+
     fn since(&self, count: u64) -> Option<Vec<(String, String)>> {
         let missed = usize::try_from(self.count.checked_sub(count)?).ok()?;
         let first = self.places.len().checked_sub(missed)?;

@@ -27,7 +27,9 @@ impl Documents {
             Ok(()) | Err(Error::Documents(fipple_crdt::Error::WritesRefused { .. })) => {}
             Err(error) => tracing::warn!(%error, "document maintenance failed, retrying"),
         }
-        if let Err(error) = self.share_keys(cluster).await {
+        if self.is_complete()
+            && let Err(error) = self.share_keys(cluster).await
+        {
             tracing::warn!(
                 %error,
                 "cannot share the keys for secrets with other members, retrying"
@@ -60,7 +62,7 @@ impl Documents {
         last: &mut Option<String>,
     ) -> Result<(), Error> {
         let (inner, now_ms) = (self.inner.clone(), self.expiry_ms());
-        self.on_store_thread(move |store| {
+        self.on_replica(move |store| {
             if !inner.said().former_zones.is_empty() {
                 former_zones::expire(&inner.host, now_ms);
             }
@@ -71,6 +73,9 @@ impl Documents {
             store.recover()
         })
         .await?;
+        if !self.is_complete() {
+            return self.watch_incomplete_file().await;
+        }
         self.forget_deleted(&self.scope(cluster), last).await?;
         let conflicts = self.on_store_thread(fipple_crdt::Store::conflicts).await?;
         self.inner.metrics.conflicts.set(conflicts.len() as u64);

@@ -4,11 +4,12 @@
 //! One thread writes to the disk and another reads from it, so that no call waits for an fsync, and
 //! recent reads are cached. Local writes are pushed at once to every live member that they concern
 //! (`scope`); `replication` finds what the pushes missed. A damaged record or file is set aside,
-//! and restored from the other members.
+//! and restored from the other members; `completeness` says what the node does meanwhile.
 
 mod acknowledgements;
 mod backup;
 mod bulk;
+mod completeness;
 mod conflicts;
 mod edge_keys;
 mod erasing;
@@ -46,8 +47,9 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 pub use backup::{BACKUP_FORMAT, Backup, BackupKeys, Restored, SavedDocument};
+use completeness::{Cause, Completeness};
 use fipple_base::Error;
-use fipple_cluster::net::{Host, Locked, StoreJob, StoreThread};
+use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, EARLIEST_UNIX_MS, Identity, Shared};
 use fipple_crdt::{ChangeId, Edit, Origin, SignedChange, Store, Write, Written};
 use fipple_protocol::NodeId;
@@ -100,6 +102,7 @@ pub struct Documents {
 struct Inner {
     host: Host,
     store: Store,
+    completeness: Completeness,
     signer: trust::NodeSigner,
     keyring: secrets::Keyring,
     metrics: Metrics,
@@ -136,6 +139,14 @@ type Acknowledged = BTreeMap<String, BTreeMap<NodeId, u64>>;
 /// A job on the store, whatever it returns.
 type AnyJob = Box<dyn Fn(&Store) -> Result<Box<dyn Any + Send>, fipple_crdt::Error> + Send>;
 
+/// What a job on the store is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Lane {
+    Read,
+    Write,
+    Replication,
+}
+
 /// The replication that runs.
 struct Running {
     cluster: Cluster,
@@ -155,11 +166,13 @@ impl Documents {
             let disk = host.disk.clone();
             Store::open(move || disk.open_storage(STORE_FILE), schema::SCHEMA)
         };
+        let completeness = Completeness::load(host, identity.id())?;
         let store = match open() {
             Err(
                 error @ (fipple_crdt::Error::DamagedStore { .. }
                 | fipple_crdt::Error::DamagedRecord { .. }),
             ) => {
+                completeness.lose(host, Cause::Damaged);
                 let renamed = set_aside(host, &error.to_string());
                 renamed.map_err(Error::file("rename", &STORE_FILE))?;
                 open()?
@@ -181,6 +194,7 @@ impl Documents {
         let inner = Inner {
             host: host.clone(),
             store,
+            completeness,
             signer: trust::NodeSigner::new(identity)?,
             keyring: secrets::Keyring::new(
                 identity.id().to_string(),
@@ -280,7 +294,7 @@ impl Documents {
         write: Write,
         entry: Option<Write>,
     ) -> Result<Written, Error> {
-        self.check_place(&write.database, &write.document)?;
+        self.check_place(&write.database, &write.document).await?;
         self.reserve(&write).await?;
         self.commit(self.seal(write).await?, entry).await
     }
@@ -316,7 +330,7 @@ impl Documents {
 
     async fn commit(&self, write: Write, entry: Option<Write>) -> Result<Written, Error> {
         let (database, document) = (write.database.clone(), write.document.clone());
-        self.check_place(&database, &document)?;
+        self.check_place(&database, &document).await?;
         if matches!(write.edit, Edit::Create(_)) {
             self.check_known(&database, &document).await?;
         }
@@ -394,47 +408,62 @@ impl Documents {
         self.inner.reservations.locked()
     }
 
-    /// Runs `job` on the store thread, where it may block, and returns its result.
+    /// Runs `job` on the store thread, where it may block, and returns its result. It fails while
+    /// the replica is incomplete.
     async fn on_store_thread<T: Send + 'static>(
         &self,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
     ) -> Result<T, Error> {
-        self.on_thread(|threads, job| threads.run(job), job).await
+        self.on_thread(Lane::Write, job).await
     }
 
-    /// The same for a job that only reads: steps of calls wait for it, so it must not wait for the
-    /// fsync of a write.
+    /// The same for replication and upkeep, which also work on an incomplete replica.
+    async fn on_replica<T: Send + 'static>(
+        &self,
+        job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
+    ) -> Result<T, Error> {
+        self.on_thread(Lane::Replication, job).await
+    }
+
+    /// [`Documents::on_store_thread`] for a job that only reads: steps of calls wait for it, so it
+    /// must not wait for the fsync of a write.
     async fn on_read_thread<T: Send + 'static>(
         &self,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
     ) -> Result<T, Error> {
-        self.on_thread(|threads, job| threads.read(job), job).await
+        self.on_thread(Lane::Read, job).await
     }
 
     async fn on_thread<T: Send + 'static>(
         &self,
-        run: fn(&dyn StoreThread, StoreJob) -> Result<(), StoreJob>,
+        lane: Lane,
         job: impl Fn(&Store) -> Result<T, fipple_crdt::Error> + Send + 'static,
     ) -> Result<T, Error> {
-        let result = self.run_job(run, Box::new(move |store| Ok(Box::new(job(store)?)))).await?;
+        let result = self.run_job(lane, Box::new(move |store| Ok(Box::new(job(store)?)))).await?;
         // The job above has boxed a `T`, so this cannot fail.
         result.downcast().map(|result| *result).map_err(|_| Error::StoreBusy)
     }
 
     /// Not generic, because a copy for each job would take room in the programs for routers.
-    async fn run_job(
-        &self,
-        run: fn(&dyn StoreThread, StoreJob) -> Result<(), StoreJob>,
-        job: AnyJob,
-    ) -> Result<Box<dyn Any + Send>, Error> {
+    async fn run_job(&self, lane: Lane, job: AnyJob) -> Result<Box<dyn Any + Send>, Error> {
+        if lane != Lane::Replication {
+            self.inner.completeness.check_soon().await?;
+        }
         let (sender, receiver) = oneshot::channel();
         let inner = self.inner.clone();
         let job = Box::new(move || {
             // The caller may have been cancelled; the write still takes effect.
             let _nobody_waits = sender.send(inner.with_store(job));
         });
-        run(&*self.inner.host.store_thread, job).map_err(|_| Error::StoreBusy)?;
-        Ok(receiver.await.map_err(|_| Error::StoreBusy)??)
+        let threads = &self.inner.host.store_thread;
+        let queued = if lane == Lane::Read { threads.read(job) } else { threads.run(job) };
+        queued.map_err(|_| Error::StoreBusy)?;
+        let result = receiver.await.map_err(|_| Error::StoreBusy)?;
+        if lane != Lane::Replication {
+            // The file may have been found damaged meanwhile, and the job run on an empty one.
+            self.inner.completeness.check()?;
+        }
+        Ok(result?)
     }
 }
 
@@ -464,6 +493,7 @@ impl Inner {
             // The store is intact: a peer may just have sent data that this program cannot handle.
             fipple_crdt::Error::DamagedStore { .. } if self.store.check().is_ok() => return false,
             fipple_crdt::Error::DamagedStore { detail } => {
+                self.completeness.lose(&self.host, Cause::Damaged);
                 self.store.replace(|| set_aside(&self.host, detail))
             }
             _ => return false,
@@ -573,9 +603,8 @@ impl Inner {
 fn set_aside(host: &Host, detail: &str) -> std::io::Result<()> {
     tracing::error!(
         detail,
-        "{STORE_FILE} was damaged and has been renamed to {DAMAGED_FILE}. This node fetches the \
-         documents again from the other members; if there are none, restore a backup with `fipple \
-         restore`"
+        "{STORE_FILE} was damaged and has been renamed to {DAMAGED_FILE}: {}",
+        Error::CatchingUp
     );
     host.disk.rename(STORE_FILE, DAMAGED_FILE)
 }

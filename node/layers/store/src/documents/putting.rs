@@ -4,19 +4,30 @@ use fipple_base::Error;
 use fipple_crdt::{Edit, Write};
 use serde_json::Value;
 
-use super::{CLUSTER_DATABASE, Documents, document_of};
+use super::{CLUSTER_DATABASE, Documents, document_of, writing};
 
 impl Documents {
     /// Patches one field of the document about this node. Several tasks may be the first to do so.
     pub async fn set_own_field(&self, name: &str, value: Value) -> Result<(), Error> {
+        self.check_place(CLUSTER_DATABASE, &document_of(self.inner.signer.id())).await?;
+        self.write_own_field(name, value).await
+    }
+
+    /// The same, also while the replica is incomplete.
+    pub(super) async fn write_own_field(&self, name: &str, value: Value) -> Result<(), Error> {
         let fields = serde_json::Map::from_iter([(name.to_owned(), value)]);
         let own = document_of(self.inner.signer.id());
-        let write = |edit| self.write_sealed(Write::new(CLUSTER_DATABASE, &own, edit));
-        let is_new = self.get(CLUSTER_DATABASE, &own).await?.is_none();
-        if is_new && write(Edit::Create(fields.clone())).await.is_ok() {
-            return Ok(());
+        let write = async |edit| -> Result<(), Error> {
+            let group = vec![Write::new(CLUSTER_DATABASE, &own, edit)];
+            writing::write(self, group).await?.pop().ok_or(Error::StoreBusy)??;
+            Ok(())
+        };
+        match write(Edit::Create(fields.clone())).await {
+            Err(Error::Documents(fipple_crdt::Error::AlreadyExists { .. })) => {
+                write(Edit::Patch(fields)).await
+            }
+            written => written,
         }
-        write(Edit::Patch(fields)).await.map(drop)
     }
 
     /// Creates a document with the fields of an object, or replaces the one that is there.

@@ -21,10 +21,12 @@ impl Documents {
     /// Reads a document; none if it does not exist.
     ///
     /// # Errors
-    /// If the disk cannot be read or is overloaded; or if this node does not keep the database, and
-    /// has no copy with the document.
+    /// If the disk cannot be read or is overloaded; if this node is still fetching its documents;
+    /// or if it does not keep the database, and has no copy with the document.
     pub async fn get(&self, database: &str, document: &str) -> Result<Option<Arc<Entry>>, Error> {
-        if let Some(entry) = self.inner.store.cached(database, document) {
+        if let Some(entry) = self.inner.store.cached(database, document)
+            && self.is_complete()
+        {
             return Ok(Some(entry));
         }
         let (place, name) = (database.to_owned(), document.to_owned());

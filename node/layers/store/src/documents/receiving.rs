@@ -13,8 +13,8 @@ impl Documents {
     /// is dropped, and the next round of replication makes up for it.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
         let incoming = match read(message).map_err(|error| error.to_string()) {
-            Ok(Message::Sync(message)) => SyncMessage::from_bytes(&message)
-                .map(Incoming::Sync)
+            Ok(Message::Sync(message, cause)) => SyncMessage::from_bytes(&message)
+                .map(|message| Incoming::Sync(message, cause))
                 .map_err(|error| error.to_string()),
             Ok(Message::Ask { number, claims }) => Ok(Incoming::Ask { number, claims }),
             Ok(Message::Pull { database, message }) => {
@@ -51,7 +51,7 @@ impl Documents {
         message: SyncMessage,
     ) -> Result<Received, Error> {
         let (verifier, inner) = (self.verifier(cluster, from), self.inner.clone());
-        let received = self.on_store_thread(move |store| {
+        let received = self.on_replica(move |store| {
             let received = store.receive(message.clone(), &verifier)?;
             let mut acknowledged = inner.acknowledged();
             for (database, sequence) in &received.in_step {
@@ -84,7 +84,7 @@ impl Documents {
         next: Cursor,
     ) -> Result<SyncMessage, Error> {
         let verifier = self.verifier(cluster, from);
-        self.on_store_thread(move |store| match store.refusal() {
+        self.on_replica(move |store| match store.refusal() {
             None => store.go_on(next.clone(), &verifier),
             Some(detail) => Err(fipple_crdt::Error::WritesRefused { detail }),
         })
@@ -98,6 +98,6 @@ impl Documents {
         peer: NodeId,
     ) -> Result<SyncMessage, Error> {
         let verifier = self.verifier(cluster, peer);
-        self.on_store_thread(move |store| store.overview(&verifier)).await
+        self.on_replica(move |store| store.overview(&verifier)).await
     }
 }

@@ -12,12 +12,14 @@ use fipple_protocol::NodeId;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
+use super::acknowledgements;
+use super::completeness::{Cause, Listing};
 use super::fetching::Fetching;
 use super::reservations::Claim;
 use super::scope::Extent;
-use super::{Documents, Scope};
+use super::{CLUSTER_DATABASE, Documents, Scope};
 use crate::documents::{PUSHED_CHANGES, REPLICATION_QUEUE_MESSAGES};
 
 /// How often the documents are compared with one live member, round robin. Pushes carry nearly
@@ -28,6 +30,10 @@ pub const REPLICATION_INTERVAL: Duration = Duration::from_secs(5);
 /// How soon the next round begins when a member may need keys: until then, it cannot tell a switch
 /// about phones. Changes within this time share the round.
 const KEYS_DELAY: Duration = Duration::from_millis(200);
+
+/// How soon after an exchange has ended an incomplete replica asks whether it now has everything.
+/// The pause doubles up to [`REPLICATION_INTERVAL`], because all members may be incomplete.
+const RECHECK_PAUSE: Duration = Duration::from_millis(100);
 
 /// The longest message about values, in bytes: some hundred numbers that are written at once.
 pub const RESERVATION_MESSAGE_BYTES: usize = 64 * 1024;
@@ -41,9 +47,10 @@ pub const PUSH_BRANCHES: usize = 8;
 /// What members send each other about documents.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(super) enum Message {
-    /// Part of an exchange of documents.
+    /// Part of an exchange of documents. A reply says if the sender's replica is incomplete, which
+    /// older releases skip.
     #[n(0)]
-    Sync(#[n(0)] ByteVec),
+    Sync(#[n(0)] ByteVec, #[n(1)] Option<Cause>),
     /// Asks whether unique values are free.
     #[n(1)]
     Ask {
@@ -72,7 +79,7 @@ pub(super) enum Message {
 
 /// An item in the store's queue.
 pub(super) enum Incoming {
-    Sync(SyncMessage),
+    Sync(SyncMessage, Option<Cause>),
     Ask { number: u64, claims: Vec<Claim> },
     Pull { database: String, message: Option<SyncMessage> },
 }
@@ -103,6 +110,16 @@ pub(super) async fn run(
     let mut last = cluster.local();
     let mut fetching = Fetching::default();
     let (mut maintained, mut is_round_early) = (None, false);
+    let mut recheck_pause = RECHECK_PAUSE;
+    let mut last_source = cluster.local();
+    // Equal replicas exchange no lists, unless one asks.
+    let mut recheck = || {
+        let sources = documents.possible_sources(&cluster);
+        if let Some(source) = next_after(&sources, last_source) {
+            acknowledgements::ask(&cluster, source);
+            last_source = source;
+        }
+    };
     loop {
         let ask = tokio::select! {
             biased;
@@ -112,6 +129,9 @@ pub(super) async fn run(
                     let now = others_alive(&members.borrow_and_update(), cluster.local());
                     let new: Vec<_> = now.difference(&alive).copied().collect();
                     alive = now;
+                    if !new.is_empty() {
+                        recheck_pause = RECHECK_PAUSE;
+                    }
                     new
                 }
             },
@@ -124,16 +144,21 @@ pub(super) async fn run(
             _ = rounds.tick() => {
                 is_round_early = false;
                 documents.maintain(&cluster, &mut maintained).await;
-                let after_last = (Bound::Excluded(last), Bound::Unbounded);
-                let next = alive.range(after_last).next().or(alive.first());
-                last = next.copied().unwrap_or(last);
-                next.copied().into_iter().chain(fetching.next(Instant::now())).collect()
+                recheck();
+                let next = next_after(&alive, last);
+                last = next.unwrap_or(last);
+                next.into_iter().chain(fetching.next(Instant::now())).collect()
             }
             count = incoming.recv_many(&mut received, REPLICATION_QUEUE_MESSAGES) => {
                 if count == 0 {
                     return;
                 }
                 take(&documents, &cluster, &mut fetching, received.drain(..)).await
+            }
+            () = sleep(recheck_pause), if !documents.is_complete() => {
+                recheck_pause = REPLICATION_INTERVAL.min(2 * recheck_pause);
+                recheck();
+                Vec::new()
             }
         };
         for peer in ask {
@@ -145,6 +170,11 @@ pub(super) async fn run(
             }
         }
     }
+}
+
+/// The member whose turn it is, round robin.
+fn next_after(members: &BTreeSet<NodeId>, last: NodeId) -> Option<NodeId> {
+    members.range((Bound::Excluded(last), Bound::Unbounded)).next().or(members.first()).copied()
 }
 
 /// Handles incoming messages. Pushes from full members are committed together, as if they came from
@@ -161,11 +191,11 @@ async fn take(
     let mut others = Vec::new();
     for (from, message) in messages {
         match message {
-            Incoming::Sync(SyncMessage::Changes { changes, next: None, .. }) => {
+            Incoming::Sync(SyncMessage::Changes { changes, next: None, .. }, _) => {
                 let sender = if cluster.is_full(from) { cluster.local() } else { from };
                 pushed.entry(sender).or_default().extend(changes);
             }
-            Incoming::Sync(other) => others.push((from, other)),
+            Incoming::Sync(other, cause) => others.push((from, other, cause)),
             // An edge learns nothing of other zones, and takes nothing away from them.
             Incoming::Ask { claims, .. }
                 if !claims
@@ -196,8 +226,8 @@ async fn take(
         }
     }
     let mut next = Vec::new();
-    for (from, message) in others {
-        match converse(documents, cluster, fetching, from, message).await {
+    for (from, message, cause) in others {
+        match converse(documents, cluster, fetching, from, message, cause).await {
             Ok(member) => next.extend(member),
             Err(error) => {
                 tracing::error!(%from, %error, "cannot handle a replication message")
@@ -215,7 +245,16 @@ async fn converse(
     fetching: &mut Fetching,
     from: NodeId,
     mut message: SyncMessage,
+    cause: Option<Cause>,
 ) -> Result<Option<NodeId>, Error> {
+    // This node shares nothing with a member that it does not know yet, and must not call that all.
+    if !documents.scope(cluster).keeps(from, CLUSTER_DATABASE) {
+        return Ok(None);
+    }
+    let send_reply = |reply: &SyncMessage| {
+        let own_cause = documents.inner.completeness.cause();
+        send(cluster, from, &Message::Sync(reply.to_bytes().into(), own_cause));
+    };
     let mut next_member = None;
     if let SyncMessage::Changes { next, .. } = &mut message
         && let Some(next) = next.take()
@@ -227,14 +266,24 @@ async fn converse(
             next_member = fetching.finish(from);
         }
         if !is_more || fetching.go_on(from, Instant::now()) {
-            send_sync(cluster, from, &reply);
+            send_reply(&reply);
         }
     }
+    let listing = match &message {
+        SyncMessage::Compare { after, databases, complete, .. } if !documents.is_complete() => {
+            let databases = databases.clone();
+            Some(Listing { after: after.clone(), databases, is_last: *complete, cause })
+        }
+        _ => None,
+    };
     let received = documents.merge(cluster, from, message).await?;
+    if let Some(listing) = listing {
+        documents.note_listing(cluster, from, &listing, &received.in_step);
+    }
     if let Some(reply) = received.reply {
         let is_first = matches!(reply, SyncMessage::Want { .. });
         if !is_first || fetching.begin(from, Instant::now()) {
-            send_sync(cluster, from, &reply);
+            send_reply(&reply);
         }
     }
     Ok(next_member)
@@ -321,7 +370,7 @@ fn receivers(all: &[NodeId], author: NodeId, local: NodeId) -> Vec<NodeId> {
 }
 
 pub(super) fn send_sync(cluster: &Cluster, to: NodeId, message: &SyncMessage) {
-    send(cluster, to, &Message::Sync(message.to_bytes().into()));
+    send(cluster, to, &Message::Sync(message.to_bytes().into(), None));
 }
 
 /// Sends a message if a connection has room; the next round makes up for a lost one.
@@ -343,7 +392,7 @@ pub(super) fn others_alive(members: &Members, local: NodeId) -> BTreeSet<NodeId>
 pub fn examples() -> Vec<Vec<u8>> {
     let overview = || ByteVec::from(SyncMessage::Overview { digest: 7 }.to_bytes());
     let messages = [
-        Message::Sync(overview()),
+        Message::Sync(overview(), None),
         Message::Ask { number: 1, claims: Vec::new() },
         Message::Answer { number: 1, taken: None },
         Message::Pull { database: "account.a".to_owned(), message: Some(overview()) },
@@ -354,6 +403,20 @@ pub fn examples() -> Vec<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_previous_release_and_this_one_read_each_others_exchanges() {
+        #[derive(Debug, PartialEq, Encode, Decode)]
+        enum Previous {
+            #[n(0)]
+            Sync(#[n(0)] ByteVec),
+        }
+        let bytes = || ByteVec::from(vec![7]);
+        let new = minicbor::to_vec(Message::Sync(bytes(), Some(Cause::Damaged))).unwrap();
+        assert_eq!(minicbor::decode::<Previous>(&new).unwrap(), Previous::Sync(bytes()));
+        let old = minicbor::to_vec(Previous::Sync(bytes())).unwrap();
+        assert_eq!(read(&old).unwrap(), Message::Sync(bytes(), None));
+    }
 
     #[test]
     fn everybody_gets_a_change_once_however_many_they_are() {

@@ -20,6 +20,11 @@ impl Documents {
             || self.scope(&cluster).keeps(member, &database_of(account))
     }
 
+    /// Whether a member is known not to be trusted with an account. That follows from documents.
+    pub fn denies_report(&self, member: NodeId, account: &str) -> bool {
+        self.is_complete() && self.cluster().is_some() && !self.may_report(member, account, "")
+    }
+
     /// The zones that need a database.
     pub fn zones_needing(&self, database: &str) -> BTreeSet<String> {
         self.inner.said().zones.get(database).cloned().unwrap_or_default()

@@ -311,7 +311,7 @@ impl Documents {
             let claims = claims.iter().cloned().map(|claim| claim.with_owner(store));
             Ok((claims.collect::<Result<_, _>>()?, revision, void))
         };
-        let (claims, revision, void) = self.on_store_thread(look).await?;
+        let (claims, revision, void) = self.on_replica(look).await?;
         if !void.is_empty() {
             self.reservations().promised.retain(|_, promise| !void.contains(promise));
         }

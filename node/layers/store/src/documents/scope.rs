@@ -316,6 +316,19 @@ impl Scope {
         self.said.kept.get(&member).unwrap_or(&Kept::All)
     }
 
+    /// The databases among which a member's are, besides the cluster's and the operators'. None if
+    /// it keeps all that there are.
+    pub(super) fn bounded_databases(&self, member: NodeId) -> Option<impl Iterator<Item = &str>> {
+        let kept = self.kept_by(member);
+        let parts = match kept {
+            Kept::Parts { parts, .. } => Some(parts.keys()),
+            _ => None,
+        };
+        let is_edge = self.registry.standing(member) == Standing::Enrolled(Role::Edge);
+        let names = self.said.kept_apart().chain(parts.into_iter().flatten());
+        (is_edge || *kept != Kept::All).then_some(names.map(String::as_str))
+    }
+
     /// How much this is of a database.
     pub(super) fn extent_in<'a>(&self, kept: &'a Kept, database: &str) -> Extent<'a> {
         let is_whole = match kept {

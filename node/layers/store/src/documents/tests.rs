@@ -44,8 +44,26 @@ async fn a_damaged_store_is_put_aside_and_the_node_starts() {
     let disk = directory.host().disk;
     disk.replace(STORE_FILE, &[7; 8192]).unwrap();
     let documents = open(&directory);
-    documents.write(write("account.1", "a", json!({"x": 1}))).await.unwrap();
     assert_eq!(disk.read(DAMAGED_FILE).unwrap().unwrap(), [7; 8192]);
+
+    // Its new file is sound, and still says nothing about what exists.
+    drop(documents);
+    let documents = open(&directory);
+    let new = || write("account.1", "a", json!({"x": 1}));
+    let outcomes = [
+        documents.get("account.1", "a").await.map(drop),
+        documents.list("account.1", None, 1).await.map(drop),
+        documents.find_all("account.1", TYPE_INDEX, "user").await.map(drop),
+        documents.claimants("realm", CLUSTER_DATABASE, "a").await.map(drop),
+        documents.databases(None, 1).await.map(drop),
+        documents.back_up().await.map(drop),
+        documents.write(new()).await.map(drop),
+    ];
+    assert!(outcomes.iter().all(|outcome| matches!(outcome, Err(Error::CatchingUp))));
+
+    disk.remove(completeness::INCOMPLETE_FILE).unwrap();
+    documents.watch_incomplete_file().await.unwrap();
+    documents.write(new()).await.unwrap();
 }
 
 #[tokio::test]
