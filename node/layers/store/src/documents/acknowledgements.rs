@@ -16,9 +16,10 @@ use super::{CLUSTER_DATABASE, Documents, Inner};
 const KEY_ASKS_MAX: u32 = 20;
 const KEY_PAUSE: Duration = Duration::from_millis(100);
 
-/// Makes a member say what it has. It would not answer an overview that is equal to its own.
+/// Makes a member say what it has. It would not answer an overview that is equal to its own, and
+/// that of an empty store is 0.
 pub(super) fn ask(cluster: &Cluster, member: NodeId) {
-    send_sync(cluster, member, &SyncMessage::Overview { digest: Default::default() });
+    send_sync(cluster, member, &SyncMessage::Overview { digest: u128::MAX });
 }
 
 impl Documents {
