@@ -5,6 +5,7 @@ import hashlib
 import hmac
 import threading
 import time
+from pathlib import Path
 from urllib.request import Request, urlopen
 
 import pytest
@@ -272,3 +273,28 @@ def test_a_request_that_dies_with_its_node_is_repeated_as_it_was(office, app):
     assert first.fields == second.fields and first.fields["Digits"] == "4711"
     for name in ("Cookie", "I-Twilio-Idempotency-Token"):
         assert first.headers[name] and first.headers[name] == second.headers[name]
+
+
+# Limits
+
+
+def test_a_long_announcement_repeats(office, app) -> None:
+    text = "ambulance " * 100 + "music " * 17
+    call = office.call("customer", app.answers(f'<Say loop="0">{text}</Say>'))
+    # The second part has a second of music.
+    hears(call, "music", 2.5, within=40)
+    hears(call, "ambulance", 2.5)
+    call.hang_up()
+
+
+def test_a_long_repeated_text_does_not_fill_the_memory(office, app) -> None:
+    def peak_mb() -> int:
+        lines = Path(f"/proc/{office.cluster.at().process.pid}/status").read_text().splitlines()
+        return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) // 1024
+
+    before = peak_mb()
+    for loops, why in [(0, "too large"), (1_000, "more than 200 steps")]:
+        twiml = f'<Response><Say loop="{loops}">{"We are open. " * 14_000}</Say></Response>'
+        with pytest.raises(TwilioRestException, match=why):
+            app.client().calls.create(to=MOBILE, from_=f"{office.did}101", twiml=twiml)
+    assert peak_mb() - before < 40

@@ -35,6 +35,7 @@ mod speech;
 mod stream;
 mod text;
 mod time;
+mod tone;
 mod trail;
 mod users;
 mod vacant;

@@ -6,6 +6,7 @@ use crate::engine::{Fields, Turn, Wanted};
 use crate::prompts::Prompter;
 use crate::speech::{Pace, Utterance, speech};
 use crate::text::is_plain;
+use crate::tone;
 
 /// How the name of several files in a row begins.
 const LIST: &str = "file_string://";
@@ -36,7 +37,11 @@ pub(crate) fn is_tone(id: &str) -> bool {
     let made =
         ["tone_stream://", "silence_stream://"].iter().find_map(|kind| id.strip_prefix(kind));
     // `path=` would read the tones from a file.
-    made.is_some_and(|made| is_plain(made, "%(),;=.+-_*#<>"))
+    made.is_some_and(|made| is_plain(made, "%(),;=.+-_*#<>")) && !is_overlong_tone(id)
+}
+
+pub(crate) fn is_overlong_tone(id: &str) -> bool {
+    id.strip_prefix("tone_stream://").is_some_and(|script| !tone::is_bounded(script))
 }
 
 /// Whether the node downloads this audio.

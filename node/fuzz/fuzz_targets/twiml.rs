@@ -2,6 +2,9 @@
 
 #![no_main]
 
+#[path = "../../twiml/tests/capped/mod.rs"]
+mod capped;
+
 use fipple_twiml::{Context, cookies, translate};
 
 libfuzzer_sys::fuzz_target!(|text: &str| {

@@ -7,13 +7,19 @@ use serde_json::{Value, json};
 use url::Url;
 
 use crate::element::{Element, Warnings, short};
+use crate::repeats::{Repeat, unrolled};
 use crate::verbs;
 
 /// The most steps of one response. Each nests in the one before it, and so takes some stack.
-const STEPS_MAX: usize = 200;
+pub(crate) const STEPS_MAX: usize = 200;
 
 /// The most elements in a response. The XML reader recurses into each that is open.
 const ELEMENTS_MAX: usize = 500;
+
+/// The most attributes, and the most namespaces among them. The XML reader compares each attribute
+/// with all others of its element, and copies all namespaces into each element that adds one.
+const ATTRIBUTES_MAX: usize = 10 * ELEMENTS_MAX;
+const NAMESPACES_MAX: usize = ELEMENTS_MAX;
 
 /// As long as a pivot can wait, in milliseconds. Twilio waits for 15 s.
 const TIMEOUT_MS: u64 = 10_000;
@@ -48,6 +54,7 @@ pub(crate) struct Step {
     module: &'static str,
     data: Value,
     then: Then,
+    pub(crate) repeat: Option<Repeat>,
 }
 
 /// Where a step leads.
@@ -63,7 +70,7 @@ impl Step {
     /// Settings that are null are left out.
     pub(crate) fn new(module: &'static str, mut data: Value) -> Self {
         data.as_object_mut().into_iter().for_each(|all| all.retain(|_, value| !value.is_null()));
-        Self { module, data, then: Then::Next }
+        Self { module, data, then: Then::Next, repeat: None }
     }
 
     /// No verb after it runs.
@@ -149,6 +156,9 @@ pub fn translate(xml: &str, context: Context<'_>) -> Result<Translation, Message
     }
     let unreadable =
         |why: &dyn ToString| message!("the response is not TwiML: {0}", why.to_string());
+    if xml.matches('=').count() > ATTRIBUTES_MAX || xml.matches("xmlns").count() > NAMESPACES_MAX {
+        return Err(unreadable(&"too many attributes"));
+    }
     let document = Document::parse(xml).map_err(|error| unreadable(&short(&error.to_string())))?;
     let warnings = Warnings::default();
     let root = Element::new(document.root_element(), &warnings);
@@ -164,6 +174,7 @@ pub fn translate(xml: &str, context: Context<'_>) -> Result<Translation, Message
             break;
         }
     }
+    let steps = unrolled(steps).ok_or_else(too_long)?;
     let first = steps.into_iter().rev().fold(None, |next, step| Some(step.linked(next)));
     Ok(Translation { first: first.unwrap_or_default(), warnings: warnings.take() })
 }

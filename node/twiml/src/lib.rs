@@ -9,6 +9,7 @@ mod document;
 mod element;
 mod parameters;
 mod prompts;
+mod repeats;
 pub mod sid;
 #[cfg(test)]
 mod tests;

@@ -7,10 +7,14 @@ use serde_json::json;
 
 use crate::document::{Context, Step};
 use crate::element::{Element, short};
+use crate::repeats::Repeat;
 use crate::sid;
 
 /// How often `loop="0"` plays, as at Twilio.
 const LOOPS_MAX: u64 = 1_000;
+
+/// The longest language tag, as in RFC 5646. Each step of a text has a copy.
+const LANGUAGE_MAX_BYTES: usize = 35;
 
 /// The longest pause, in seconds.
 const PAUSE_MAX_S: u64 = 86_400;
@@ -28,8 +32,13 @@ pub(crate) fn steps(
     context: Context<'_>,
     is_question: bool,
 ) -> Result<Option<Vec<Step>>, Message> {
-    let all = match element.name() {
-        "Say" => say(element),
+    let mut bytes = 0;
+    let mut all = match element.name() {
+        "Say" => {
+            let parts = parts(element);
+            bytes = parts.iter().map(String::len).sum();
+            say(element, parts)
+        }
         "Play" => vec![play(element, context)?],
         "Pause" => {
             let seconds = element.number("length", 0..=PAUSE_MAX_S).unwrap_or(1);
@@ -38,26 +47,31 @@ pub(crate) fn steps(
         _ => return Ok(None),
     };
     let loops = element.number("loop", 0..=LOOPS_MAX).unwrap_or(1);
-    let loops = if loops == 0 { LOOPS_MAX } else { loops };
-    let all = match all.len() {
-        _ if loops == 1 => all,
-        1 => all.into_iter().map(|step| step.with("loop_count", loops)).collect(),
-        count => all.into_iter().cycle().take(count * loops as usize).collect(),
-    };
+    let steps = all.len();
+    if loops != 1
+        && let Some(mut last) = all.pop()
+    {
+        if steps == 1 {
+            last = last.with("loop_count", if loops == 0 { LOOPS_MAX } else { loops });
+        } else {
+            let times = (loops > 0).then_some(loops as usize);
+            last.repeat = Some(Repeat { steps, bytes, times, is_question });
+        }
+        all.push(last);
+    }
     let whole = |step: Step| if is_question { step } else { step.with("terminators", json!([])) };
     Ok(Some(all.into_iter().map(whole).collect()))
 }
 
-fn say(element: &Element<'_>) -> Vec<Step> {
+fn say(element: &Element<'_>, parts: Vec<String>) -> Vec<Step> {
     let name = element.filled("voice").unwrap_or_default();
     let name = name.trim_start_matches("Polly.").split('-').next().unwrap_or_default();
     let voice = MALE_VOICES.contains(&name).then_some("male");
-    let language = element.filled("language");
-    let mut text = String::new();
-    spoken(element, element.node(), &mut text);
+    let language =
+        element.parsed("language", |tag| (tag.len() <= LANGUAGE_MAX_BYTES).then_some(tag));
     let step =
         |text| Step::new("tts", json!({ "text": text, "voice": voice, "language": language }));
-    parts(&text).into_iter().map(step).collect()
+    parts.into_iter().map(step).collect()
 }
 
 /// Adds the text in SSML. No engine gets the markup.
@@ -87,7 +101,9 @@ fn spoken(say: &Element<'_>, node: Node<'_, '_>, text: &mut String) {
 }
 
 /// Divides a text into parts that one step can say, at the end of a sentence if there is one.
-fn parts(text: &str) -> Vec<String> {
+fn parts(say: &Element<'_>) -> Vec<String> {
+    let mut text = String::new();
+    spoken(say, say.node(), &mut text);
     let text = Vec::from_iter(text.split_whitespace()).join(" ");
     let (mut rest, mut parts) = (text.as_str(), Vec::new());
     while let Some((limit, _)) = rest.char_indices().nth(SPEECH_MAX) {

@@ -137,6 +137,40 @@ fn a_text_is_said_whole() {
     assert_eq!((parts.len(), parts.join(" ")), (4, long.trim().to_owned()));
 }
 
+fn texts(flow: &Value) -> Vec<&str> {
+    let steps = std::iter::successors(Some(flow), |step| step["children"].get("_"));
+    steps.filter_map(|step| step["data"]["text"].as_str()).collect()
+}
+
+#[test]
+fn a_text_of_several_steps_repeats_whole() {
+    let text = "We are open from nine. ".repeat(48);
+    let said = |loops: u32| flow(&format!(r#"<Say loop="{loops}">{text}</Say><Say>Bye</Say>"#));
+    assert_eq!(texts(&said(3)).join(" "), text.repeat(3) + "Bye");
+    assert_eq!(texts(&said(0)).join(" "), text.repeat(60) + "Bye");
+    let question = flow(&format!(r#"<Gather><Say loop="0">{text}</Say></Gather>"#));
+    assert_eq!(texts(&question).join(" "), text.repeat(11).trim());
+    let two = flow(&format!(r#"<Say loop="0">{text}</Say>"#).repeat(2));
+    assert_eq!(texts(&two).join(" "), text.repeat(60).trim());
+}
+
+#[test]
+fn what_would_expand_beyond_the_limits_is_refused() {
+    let long = format!(r#"<Say loop="99">{}</Say>"#, "word ".repeat(250));
+    let namespaces: String = (0..600).map(|at| format!(r#" xmlns:n{at}="u""#)).collect();
+    let attributes: String = (0..6_000).map(|at| format!(r#" a{at}="1""#)).collect();
+    for (verbs, why) in [
+        (long.repeat(2), "more than 200 steps"),
+        (format!("<Gather>{}</Gather>", long.repeat(40)), "more than 200 steps"),
+        (format!("<Say{namespaces}/>"), "too many attributes"),
+        (format!("<Say{attributes}/>"), "too many attributes"),
+    ] {
+        assert!(translated(&format!("<Response>{verbs}</Response>")).unwrap_err().contains(why));
+    }
+    let entities = r#"<!DOCTYPE r [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]><Response>&b;</Response>"#;
+    assert!(translated(entities).unwrap_err().contains("not TwiML"));
+}
+
 #[test]
 fn a_recording_of_the_account_plays_without_a_download() {
     let id = |account| {

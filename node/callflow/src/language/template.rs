@@ -1,6 +1,10 @@
 //! Fills in the values of an email, whose text may be an account's own.
 
-/// Replaces `{word}` and `{{word}}`. Words that do not exist stay as they are.
+/// How long a text may grow, in bytes: several times the longest transcript. A template could name
+/// that thousands of times.
+const FILLED_MAX_BYTES: usize = 256 * 1024;
+
+/// Replaces `{word}` and `{{word}}`. Words that do not exist or do not fit stay as they are.
 pub fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
     // One pass, so that a caller's name cannot contain another word in braces.
     let mut filled = String::new();
@@ -9,7 +13,9 @@ pub fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
         filled.push_str(before);
         let is_double = after.starts_with('{');
         let (inner, end) = if is_double { (&after[1..], "}}") } else { (after, "}") };
-        match inner.split_once(end).and_then(|(word, next)| Some((value(word.trim())?, next))) {
+        let (word, closing) = inner.split_at(inner.find(['{', '}']).unwrap_or(inner.len()));
+        let next = closing.strip_prefix(end).filter(|_| filled.len() < FILLED_MAX_BYTES);
+        match next.and_then(|next| Some((value(word.trim())?, next))) {
             Some((value, next)) => {
                 filled.push_str(&value);
                 rest = next;
@@ -26,6 +32,12 @@ pub fn fill(template: &str, value: impl Fn(&str) -> Option<String>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_template_cannot_multiply_a_long_value() {
+        let filled = fill(&"{transcript}".repeat(20_000), |_| Some("x".repeat(12_000)));
+        assert!(filled.len() < 2 * FILLED_MAX_BYTES, "{}", filled.len());
+    }
 
     #[test]
     fn only_known_words_are_replaced() {

@@ -6,7 +6,8 @@ use fipple_model::{is_media_id, name_meant};
 use crate::language::{is_prompt, language_tag};
 use crate::number::{NATIONAL_MIN, has_possible_length, normalized};
 use crate::routing::{NO_MATCH, pattern};
-use crate::sound::{is_tone, is_url};
+use crate::sound::{is_overlong_tone, is_tone, is_url};
+use crate::tone::TONE_MAX_MS;
 
 /// Returns what is wrong with a text, and what to do.
 pub type Advice = fn(&str) -> Option<Message>;
@@ -122,12 +123,22 @@ pub fn national_pattern(text: &str, country: &str) -> Option<Message> {
 
 /// For what is to be played.
 pub fn media(text: &str) -> Option<Message> {
+    if is_overlong_tone(text) {
+        let seconds = TONE_MAX_MS / 1_000;
+        return Some(message!(
+            "a tone must be valid and last at most {0} seconds: repeat it with `;loops=`",
+            seconds
+        ));
+    }
     (!is_media_id(text) && !is_tone(text))
         .then(|| message!("a URL or file cannot be played: upload it as media, and use its ID"))
 }
 
 /// For `play`, which also takes a URL.
 pub fn media_or_url(text: &str) -> Option<Message> {
+    if is_overlong_tone(text) {
+        return media(text);
+    }
     (!is_url(text) && media(text).is_some())
         .then(|| message!("a file cannot be played: upload it as media, or use an HTTP URL"))
 }

@@ -15,6 +15,11 @@ use crate::engine::step_findings;
 /// The most findings in a document. A strict write compares each with the stored document's.
 pub const FINDINGS_MAX: usize = 1_000;
 
+/// How much memory findings may take, counted at the current path. Each has a copy of its path, in
+/// which clients choose the names.
+const FINDINGS_MAX_BYTES: usize = 1024 * 1024;
+const FINDING_BYTES: usize = 256;
+
 /// How many texts of a document get advice. Each can be a regular expression to compile.
 pub const ADVISED_MAX: usize = 2_000;
 
@@ -32,6 +37,11 @@ pub fn errors(
 ) -> Vec<(Finding, Option<Value>)> {
     let mut walk = Walk::new(usable);
     walk.fields(declared, document, Scope { refuses: true, ..Scope::default() });
+    if walk.is_cut_short {
+        // At the top, so that it counts even if the faults before it were already stored.
+        let why = message!("has too many faults to list them all");
+        walk.errors.push((Finding::new("", "invalid", why), None));
+    }
     walk.errors
 }
 
@@ -71,20 +81,36 @@ struct Walk {
     errors: Vec<(Finding, Option<Value>)>,
     found: Vec<Finding>,
     advised: usize,
+    is_cut_short: bool,
 }
 
 impl Walk {
     fn new(usable: Usable) -> Self {
-        Self { usable, path: String::new(), errors: Vec::new(), found: Vec::new(), advised: 0 }
+        Self {
+            usable,
+            path: String::new(),
+            errors: Vec::new(),
+            found: Vec::new(),
+            advised: 0,
+            is_cut_short: false,
+        }
     }
 
     fn below(&mut self, name: &str, visit: impl FnOnce(&mut Self)) {
         let length = self.path.len();
         self.path.extend([if length == 0 { "" } else { "." }, name]);
-        if self.found.len() < FINDINGS_MAX {
+        if self.found.len() < FINDINGS_MAX && self.room() > 0 {
             visit(self);
+        } else {
+            self.is_cut_short = true;
         }
         self.path.truncate(length);
+    }
+
+    /// How many more findings fit at this path.
+    fn room(&self) -> usize {
+        let most = FINDINGS_MAX_BYTES / (FINDING_BYTES + self.path.len());
+        most.saturating_sub(self.found.len() + self.errors.len())
     }
 
     fn finding(&self, rule: &'static str, message: Message, cause: &Value) -> Finding {
@@ -229,7 +255,7 @@ impl Walk {
         };
         let settings: Vec<_> = declared.fields().copied().collect();
         self.below("data", |walk| walk.fields(&settings, step.data().0, scope));
-        for own in step_findings(step).into_iter().take(FINDINGS_MAX) {
+        for own in step_findings(step).into_iter().take(FINDINGS_MAX.min(self.room())) {
             // The module knows better why.
             let own = own.below(&self.path);
             self.found.retain(|other| other.path != own.path);

@@ -74,6 +74,8 @@ fn repeats(closure: Closure<'_>, today: Date) -> Result<Vec<String>, String> {
     const DAYS_MAX: usize = 1_000;
     const YEARS_MAX: i16 = 30;
     const YEARS_MIN: i16 = 10;
+    /// The most days before last year, each of which has to be computed: a century of daily ones.
+    const PAST_DAYS_MAX: usize = 36_600;
     const WITHIN_A_DAY: [&str; 6] =
         ["HOURLY", "MINUTELY", "SECONDLY", "BYHOUR", "BYMINUTE", "BYSECOND"];
 
@@ -95,7 +97,11 @@ fn repeats(closure: Closure<'_>, today: Date) -> Result<Vec<String>, String> {
     let mut days = set.into_iter().map(|time| time.date_naive().to_string()).peekable();
     days.peek().ok_or("no day fits it")?;
     let (since, until) = (year(-1), year(YEARS_MAX + 1));
-    let days = days.skip_while(|day| *day < since).take_while(|day| *day < until);
+    let mut past = std::iter::from_fn(|| days.next_if(|day| *day < since));
+    if past.nth(PAST_DAYS_MAX).is_some() {
+        return Err("began too long ago: give it a later first day".to_owned());
+    }
+    let days = days.take_while(|day| *day < until);
     let mut days: Vec<_> = days.take(DAYS_MAX + 1).collect();
     if days.len() > DAYS_MAX && days.pop().is_some_and(|day| day < year(YEARS_MIN)) {
         return Err("repeats too often: give it an end, or change the business hours".to_owned());
@@ -126,6 +132,17 @@ mod tests {
             let days = days(rule).unwrap();
             assert_eq!((days.len(), days.last().unwrap().as_str()), (count, last), "{rule}");
         }
+    }
+
+    #[test]
+    fn a_rule_is_not_followed_through_two_thousand_years() {
+        let since = |from: &str, rule: &str| {
+            let closure = json!({ "from": from, "rrule": rule });
+            repeats(Closure::of(&closure), jiff::civil::date(2031, 1, 1))
+        };
+        let refused = since("0001-01-01", "FREQ=DAILY;UNTIL=20310101").unwrap_err();
+        assert!(refused.contains("too long ago"), "{refused}");
+        assert_eq!(since("1601-12-24", "FREQ=YEARLY").unwrap()[0], "2030-12-24");
     }
 
     #[test]

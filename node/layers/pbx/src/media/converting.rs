@@ -13,7 +13,7 @@ use symphonia::core::formats::{FormatOptions, TrackType};
 use symphonia::core::io::MediaSourceStream;
 use symphonia::core::meta::MetadataOptions;
 
-use super::{SOUND_MAX_BYTES, wav};
+use super::{SOUND_MAX_BYTES, codebooks, wav};
 
 /// Samples a second: what the best telephones play.
 const RATE: u32 = 16_000;
@@ -38,6 +38,12 @@ pub(super) fn convert(file: Vec<u8>) -> Result<Vec<u8>, Message> {
         .map_err(|_| unsupported.clone())?;
     let track = reader.default_track(TrackType::Audio).ok_or("it contains no audio")?;
     let codec = track.codec_params.as_ref().and_then(|parameters| parameters.audio());
+    if codec
+        .and_then(|codec| codec.extra_data.as_deref())
+        .is_some_and(|headers| !codebooks::fit(headers))
+    {
+        return Err("it is damaged or incomplete. Save it again".into());
+    }
     let decoder = symphonia::default::get_codecs()
         .make_audio_decoder(codec.ok_or("it contains no audio")?, &AudioDecoderOptions::default());
     let mut decoder = decoder.map_err(|_| unsupported)?;

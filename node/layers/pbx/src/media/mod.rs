@@ -12,6 +12,8 @@
 
 #[cfg(feature = "server")]
 mod bucket;
+#[cfg(feature = "server")]
+mod codebooks;
 mod collecting;
 #[cfg(feature = "server")]
 mod converting;

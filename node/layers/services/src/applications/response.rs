@@ -13,6 +13,10 @@ use url::Url;
 const REQUESTING: [&str; 2] = ["pivot", "record_caller"];
 const URLS: [&str; 2] = ["voice_url", "status_url"];
 
+/// The longest URL that others may be relative to: twice as long as a step may have. Each relative
+/// URL becomes a copy of it.
+const BASE_MAX_BYTES: usize = 4_096;
+
 /// The first step, and the mistakes in all. An empty response has no step, and ends the call.
 pub(super) fn read(
     body: &[u8],
@@ -21,7 +25,7 @@ pub(super) fn read(
 ) -> Result<(Fields, Vec<(String, Message)>), Message> {
     // PHP sends the byte order mark of a script that was saved on Windows.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body).trim_ascii();
-    let url = Url::parse(&request.uri).ok();
+    let url = Url::parse(&request.uri).ok().filter(|url| url.as_str().len() <= BASE_MAX_BYTES);
     if body.is_empty() {
         return Ok(Default::default());
     } else if request.is_twiml {
@@ -96,6 +100,16 @@ mod tests {
         for (body, why) in [("<Response/>", "TwiML"), ("[]", "JSON"), (r#"{"a":1}"#, "module")] {
             assert!(step(body).unwrap_err().contains(why), "{body}");
         }
+    }
+
+    #[test]
+    fn a_huge_url_is_not_copied_into_each_step() {
+        let uri = format!("https://a.example/{}/", "x".repeat(60_000));
+        let request = Request { uri, ..Request::default() };
+        let body = br#"{"module":"pivot","data":{"voice_url":"next"}}"#;
+        let (step, warnings) = read(body, "a", &request).unwrap();
+        assert_eq!(step["data"]["voice_url"], "next");
+        assert_eq!(warnings[0].0, "data.voice_url");
     }
 
     #[test]
