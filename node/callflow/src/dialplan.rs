@@ -83,6 +83,14 @@ pub(crate) fn is_emergency_call(turn: &Turn<'_>, number: &str) -> bool {
         && !is_alias_in_range(turn, bare)
 }
 
+/// Whether an application's steps lead to a number that only the switch knows as an emergency
+/// number, such as that of a campus. Other calls never wait for this lookup.
+pub(crate) fn is_barred_at_site(turn: &Turn<'_>, number: &str) -> bool {
+    turn.route.is_from_application
+        && !number.starts_with('+')
+        && !turn.look(Wanted::SiteEmergency(number.to_owned())).is_empty()
+}
+
 /// [`Ranges::takes_alias`](crate::policy::Ranges::takes_alias), from a call's lookups.
 fn is_alias_in_range(turn: &Turn<'_>, number: &str) -> bool {
     let account = &turn.program.account;
@@ -98,7 +106,8 @@ fn is_alias_in_range(turn: &Turn<'_>, number: &str) -> bool {
 /// The step that replaces whatever callflow an emergency number has selected, if it needs one.
 pub(crate) fn emergency_step(turn: &Turn<'_>) -> Option<Fields> {
     let is_bare = Step::is_trunk_module(&turn.node.module) && turn.data.is_empty();
-    let may_dial = turn.route.is_trusted || turn.acting_device().is_some();
+    let is_trusted = turn.route.is_trusted || turn.acting_device().is_some();
+    let may_dial = is_trusted && !turn.route.is_from_application;
     (!is_bare && may_dial && is_emergency_call(turn, &turn.route.number))
         .then(|| Fields::from_iter([("module".to_owned(), "resources".into())]))
 }

@@ -17,3 +17,8 @@ pub use status::Status;
 /// The channel variable of a call that an API key with scopes has placed or moved. Such a key
 /// cannot change settings, so neither can the call's steps.
 pub const LIMITED: &str = "fipple_limited";
+
+/// The channel variable with a number that an application sends through the dialplan. The route
+/// that begins there [is the application's](crate::engine::Route::is_from_application). It names
+/// the number, so that it means nothing if a phone later transfers the call elsewhere.
+pub const CHOSEN_NUMBER: &str = "fipple_chosen_number";

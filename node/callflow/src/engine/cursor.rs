@@ -33,6 +33,9 @@ pub struct Route {
     /// How often a callflow has sent the call to another number. A phone that forwards the call to
     /// a callflow counts as several times.
     pub hops: u32,
+    /// Whether an application has chosen these steps, or any that have led here. They cannot reach
+    /// an emergency number. A phone that transfers the call begins a new route.
+    pub is_from_application: bool,
 }
 
 impl Route {
@@ -87,16 +90,18 @@ fn encode(text: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
 
 impl fmt::Display for Cursor {
     /// `program.node.route.memory`. A route is its hops, `t` if it is trusted or else `u`, in upper
-    /// case if there are variables, and the number: `0u1002`.
+    /// case if there are variables, and the number: `0u1002`. An application's route has a zero
+    /// before its hops, which earlier releases read as the same number.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Route { number, is_trusted, has_variables, hops } = &self.route;
+        let Route { number, is_trusted, has_variables, hops, is_from_application } = &self.route;
+        let origin = if *is_from_application { "0" } else { "" };
         let trust = match (is_trusted, has_variables) {
             (true, false) => 't',
             (false, false) => 'u',
             (true, true) => 'T',
             (false, true) => 'U',
         };
-        write!(f, "{}.{}.{hops}{trust}", self.program, self.node)?;
+        write!(f, "{}.{}.{origin}{hops}{trust}", self.program, self.node)?;
         encode(number, f)?;
         write!(f, ".")?;
         encode(&self.memory, f)
@@ -118,6 +123,7 @@ impl FromStr for Cursor {
                 is_trusted: rest.starts_with(['t', 'T']),
                 has_variables: rest.starts_with(['T', 'U']),
                 hops: hops.parse().ok()?,
+                is_from_application: hops.len() > 1 && hops.starts_with('0'),
             };
             Some(Self { program, node, route, memory: decoded(parts.next()?)? })
         };
@@ -151,11 +157,31 @@ mod tests {
     fn a_cursor_survives_the_switch() {
         for text in ["", "2", "try=2,digits=1*#", "O'Brien; ${x}\n", "grüß"] {
             let (is_trusted, has_variables) = (text.len() == 1, text.len() < 5);
-            let route = Route { number: text.into(), is_trusted, has_variables, hops: 7 };
+            let route = Route {
+                number: text.into(),
+                is_trusted,
+                has_variables,
+                hops: 7,
+                is_from_application: text.len() > 3,
+            };
             let cursor = Cursor { program: "0a1b".into(), node: 17, route, memory: text.into() };
             let written = cursor.to_string();
             assert!(written.bytes().all(|byte| is_plain(byte) || b".-".contains(&byte)));
             assert_eq!(written.parse(), Ok(cursor), "{written}");
+        }
+    }
+
+    #[test]
+    fn a_leading_zero_marks_the_route_of_an_application() {
+        for (text, hops, is_from_application) in [
+            ("a.1.0u.", 0, false),
+            ("a.1.00u.", 0, true),
+            ("a.1.10u.", 10, false),
+            ("a.1.010u.", 10, true),
+        ] {
+            let cursor: Cursor = text.parse().unwrap();
+            assert_eq!(cursor.route, Route { hops, is_from_application, ..Route::default() });
+            assert_eq!(cursor.to_string(), text);
         }
     }
 

@@ -69,6 +69,9 @@ pub enum Wanted {
     Speech(SpeechRequest),
     /// The audio at this URL. Give files on the call's switch as the IDs.
     Download(String),
+    /// Whether the dialplan of the call's switch takes this number for an emergency number. Give
+    /// the number as the ID if it does.
+    SiteEmergency(String),
 }
 
 impl Wanted {

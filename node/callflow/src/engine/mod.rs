@@ -142,6 +142,8 @@ pub(crate) enum Move {
     Forward(String, u32),
     /// Continue with these steps, which no callflow has.
     Follow(Fields),
+    /// The same for steps that an application has sent: see [`Route::is_from_application`].
+    FollowApplication(Fields),
     /// Hang up with this cause.
     HangUp(String),
 }
@@ -295,7 +297,8 @@ fn next_among(
     let route = |number, is_trusted, hops| {
         let has_variables = uses_variables(program, cursor);
         let hops = cursor.route.hops.saturating_add(hops);
-        Route { number, is_trusted, has_variables, hops }
+        let is_from_application = cursor.route.is_from_application;
+        Route { number, is_trusted, has_variables, hops, is_from_application }
     };
     for _ in 0..MOVES_MAX {
         let Some(at) = program.nodes.get(node as usize) else { break };
@@ -342,6 +345,10 @@ fn next_among(
             Move::Follow(step) if cursor.route.hops < HOPS_MAX => {
                 Then::Follow(step, route(cursor.route.number.clone(), cursor.route.is_trusted, 1))
             }
+            Move::FollowApplication(step) if cursor.route.hops < HOPS_MAX => {
+                let route = route(cursor.route.number.clone(), cursor.route.is_trusted, 1);
+                Then::Follow(step, Route { is_from_application: true, ..route })
+            }
             Move::Forward(number, times) => {
                 Then::Route(route(number, true, times * HOPS_OF_FORWARDING))
             }
@@ -361,7 +368,9 @@ fn next_among(
             }
             Move::Failed(cause) => hang_up(node, cause),
             Move::Child(_) => hang_up(node, "NORMAL_CLEARING".to_owned()),
-            Move::Route(..) | Move::Follow(_) | Move::Write(..) => break,
+            Move::Route(..) | Move::Follow(_) | Move::FollowApplication(_) | Move::Write(..) => {
+                break;
+            }
         };
         return Decision { writes, then, passed };
     }

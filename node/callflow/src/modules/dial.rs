@@ -10,12 +10,12 @@ use super::device::RING_MAX_S;
 use super::pivot::after_hangup;
 use super::resources::try_route;
 use super::{Module, Problem};
-use crate::application::{LIMITED, results};
+use crate::application::{CHOSEN_NUMBER, LIMITED, results};
 use crate::attempts::Attempts;
 use crate::caller::Caller;
 use crate::carriers::meant;
 use crate::dial::{Leg, Target};
-use crate::dialplan::{is_emergency_call, outside_number};
+use crate::dialplan::{is_barred_at_site, is_emergency_call, outside_number};
 use crate::engine::{Application, Cursor, Fields, Move, Node, Route, Stored, Turn, Wanted, states};
 use crate::phones::{Member, add, devices_called_by, ringing};
 use crate::policy::{Actor, Call, Purpose, Verdict, ask, check_caller_id};
@@ -95,7 +95,7 @@ pub fn placed_call(to: &str, from: &str, ring_seconds: u64, steps: Fields) -> Fi
 
 /// Where both halves begin in that flow.
 pub fn placed_cursor(program: &str, to: &str) -> Cursor {
-    let route = Route { number: to.to_owned(), ..Route::default() };
+    let route = Route { number: to.to_owned(), is_from_application: true, ..Route::default() };
     Cursor { memory: State::Placing.stored(), ..Cursor::start(program, route) }
 }
 
@@ -184,6 +184,8 @@ impl Parties {
             let login = || turn.look(Wanted::Login(written.to_owned())).first();
             match first.map(|step| devices_called_by(turn, step)) {
                 Some(Some(devices)) => parties.phones.extend(devices.into_iter().map(member)),
+                // The dialplan would send its loopback to the emergency gateway.
+                Some(None) if is_barred_at_site(turn, &number) => parties.outside.push(number),
                 Some(None) => parties.callflows.push(number),
                 None => match may_be_login.then(login).flatten() {
                     Some((device, _)) => parties.phones.push(member(device.clone())),
@@ -220,6 +222,9 @@ impl Parties {
             if !turn.facts.variable(LIMITED).is_empty() {
                 variables.push(inert!("{}=true", LIMITED));
             }
+            if turn.route.is_from_application {
+                variables.push(format!("{CHOSEN_NUMBER}={number}"));
+            }
             let caller = Some(unaltered_caller(turn));
             add(
                 &mut ringing.legs,
@@ -251,7 +256,7 @@ fn unaltered_caller(turn: &Turn<'_>) -> Caller {
     }
 }
 
-/// No application calls an emergency number: nobody could tell where the caller is.
+/// This step never calls an emergency number, even in a stored callflow.
 fn verdict(turn: &Turn<'_>, number: &str) -> Verdict {
     let actor = turn.acting_device().map_or(Actor::Account, Actor::Member);
     let purpose = match caller_id(turn) {

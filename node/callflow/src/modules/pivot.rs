@@ -124,7 +124,7 @@ impl Module for Pivot {
         }
         match turn.look(Wanted::Pivot(request)).first() {
             Some((_, step)) if step.is_empty() => Move::HangUp("NORMAL_CLEARING".to_owned()),
-            Some((_, step)) => Move::Follow(step.clone()),
+            Some((_, step)) => Move::FollowApplication(step.clone()),
             None => Move::Failed("NORMAL_TEMPORARY_FAILURE".to_owned()),
         }
     }

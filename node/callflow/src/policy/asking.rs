@@ -9,7 +9,7 @@ use super::{
     Actor, Call, Chain, Denial, Identity, Purpose, Rates, Reason, Request, Verdict, authorize,
 };
 use crate::carriers::meant;
-use crate::dialplan::{dials_outside, is_emergency_call};
+use crate::dialplan::{dials_outside, is_barred_at_site, is_emergency_call};
 use crate::engine::{Turn, Wanted};
 use crate::number::{Class, country, is_emergency, with_area_code, withheld, without_end_key};
 use crate::privacy::Privacy;
@@ -24,6 +24,16 @@ pub(crate) fn ask(turn: &Turn<'_>, call: Call<'_>) -> Verdict {
     let number = withheld.as_deref().unwrap_or(dialed);
     let mut destination = destination(turn, number);
     let is_emergency = destination.is_emergency();
+    if turn.route.is_from_application
+        && (is_emergency || is_barred_at_site(turn, &meant(turn, number)))
+    {
+        return Err(refuse(
+            turn,
+            destination.number,
+            Class::Emergency,
+            Reason::ApplicationEmergency,
+        ));
+    }
     // An emergency call must not wait for a lookup that it does not need.
     let look = |wanted| if is_emergency { &[] } else { turn.look(wanted) };
     let mut chain = Chain::new(&account.id, look(Wanted::Accounts));
@@ -106,14 +116,16 @@ pub(crate) fn check_caller_id(turn: &Turn<'_>, caller_id: &str) -> Result<(), De
     if is_callers || limits.is_none_or(|limits| is_own(turn, limits, &number)) {
         return Ok(());
     }
-    let denial = Denial { number, class: Class::Internal, reason: Reason::ForeignCallerId };
-    turn.note(&Err(denial.clone()));
-    Err(denial)
+    Err(refuse(turn, number, Class::Internal, Reason::ForeignCallerId))
+}
+
+pub(crate) fn refuse_vacant(turn: &Turn<'_>, number: String) -> Denial {
+    refuse(turn, number, Class::Internal, Reason::VacantExtension)
 }
 
 /// Notes the denial for timelines and dry runs.
-pub(crate) fn refuse_vacant(turn: &Turn<'_>, number: String) -> Denial {
-    let denial = Denial { number, class: Class::Internal, reason: Reason::VacantExtension };
+fn refuse(turn: &Turn<'_>, number: String, class: Class, reason: Reason) -> Denial {
+    let denial = Denial { number, class, reason };
     turn.note(&Err(denial.clone()));
     denial
 }

@@ -38,6 +38,8 @@ pub enum Reason {
     NoActor,
     /// Nobody on the call has asked for help.
     AutomaticEmergency,
+    /// An application's steps have led to an emergency number.
+    ApplicationEmergency,
     /// The restrictions of a deleted device or user are unknown.
     Deleted(Holder),
     /// So are those of an account that this node does not have.
@@ -91,6 +93,7 @@ impl Reason {
             Self::AutomaticEmergency => {
                 "call forwarding, faxes and probes cannot call an emergency number".into()
             }
+            Self::ApplicationEmergency => "applications cannot call an emergency number".into(),
             Self::UnknownNumber => {
                 "the number is not valid, and no route is configured for it".into()
             }
@@ -124,7 +127,7 @@ impl Reason {
     pub fn code(&self) -> &'static str {
         match self {
             Self::NoActor => "no_actor",
-            Self::AutomaticEmergency => "automatic_emergency",
+            Self::AutomaticEmergency | Self::ApplicationEmergency => "automatic_emergency",
             Self::Deleted(_) => "deleted",
             Self::Unreadable(_) => "unreadable",
             Self::Disabled(_) => "disabled",

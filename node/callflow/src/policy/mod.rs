@@ -4,7 +4,8 @@
 //! one. In order:
 //!
 //! 1. Somebody in the account must have chosen the number.
-//! 2. An emergency call then passes, whatever else is configured.
+//! 2. An emergency call then passes, whatever else is configured, unless an application's steps
+//!    have led to it.
 //! 3. `rights`: the device, its user, the account and every ancestor must allow the call.
 //! 4. `trunks`: a trunk must take it, at a known rate wherever a rate deck applies. `destination`
 //!    says how a number is judged that is not in the numbering plan.

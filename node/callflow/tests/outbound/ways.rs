@@ -92,7 +92,7 @@ impl Way {
 
     /// Whether nobody on the call has asked for the number.
     pub(crate) fn is_automatic(self) -> bool {
-        FORWARDINGS.contains(&self) || [Callback, Fax, Probe].contains(&self)
+        FORWARDINGS.contains(&self) || [Callback, Fax, Pivot, Probe].contains(&self)
     }
 
     /// A keypad has only digits, and a feature code is followed by no punctuation.

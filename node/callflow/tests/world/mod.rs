@@ -142,6 +142,9 @@ impl World {
             Wanted::DefaultRoute => {
                 self.all("callflow", |one| fipple_model::Callflow(one).has_number("no_match"))
             }
+            Wanted::SiteEmergency(number) => {
+                Vec::from_iter((number == "2222").then(|| (number.clone(), Fields::new())))
+            }
             Wanted::Speaker if self.documents.contains_key("no-flite") => Vec::new(),
             Wanted::Speaker => vec![(FLITE.to_owned(), Fields::new())],
             Wanted::Speech(request) => self.render(request),

@@ -15,6 +15,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::Router;
 use crate::ancestors::{line_of, trunks_of};
+use crate::carriers::emergency::Site;
 use crate::media::SoundId;
 use crate::rates::Found;
 use crate::stream_ticket::seal;
@@ -133,6 +134,10 @@ impl Router {
                 let ticket = self.ticket(account, wish, call).await?;
                 ticket.map(|ticket| (ticket, Fields::new())).into_iter().collect()
             }
+            Wanted::SiteEmergency(number) => {
+                let is_taken = Site::intercepts(&call.switch, number).await?;
+                Vec::from_iter(is_taken.then(|| (number.clone(), Fields::new())))
+            }
             Wanted::Speaker => {
                 let speaker = super::speaking::speaker(call).await?;
                 speaker.map(|speaker| (speaker, Fields::new())).into_iter().collect()
@@ -195,6 +200,7 @@ impl Router {
             | Wanted::Variable(_)
             | Wanted::Ticket(_)
             | Wanted::Speaker
+            | Wanted::SiteEmergency(_)
             | Wanted::Speech(_)
             | Wanted::Download(_)
             | Wanted::Pivot(_) => {

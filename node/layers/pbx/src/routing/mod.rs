@@ -230,17 +230,18 @@ impl Router {
         let ((mut program, mut cursor), mut variables) = match &call.place {
             Some(place) => (self.resume(call, &place.cursor).await?, Vec::new()),
             None => {
-                let number = call.channel.destination_number.clone();
-                let route = Route { number, ..Route::default() };
+                let (route, cleared) = placing::first_route(call).await?;
                 let Origin { account, device, actor, .. } = &call.origin;
                 // A transferred caller has already talked to somebody in the account.
                 if account.is_empty() || (device.is_empty() && actor.is_empty()) {
                     match Box::pin(self.receive(call, route)).await? {
-                        Entry::Callflow(position, variables) => (position, variables),
+                        Entry::Callflow(position, variables) => {
+                            (position, [cleared, variables].concat())
+                        }
                         Entry::Steps(steps) => return Ok(steps),
                     }
                 } else {
-                    (self.begin(call, &self.account(account).await?, route).await?, Vec::new())
+                    (self.begin(call, &self.account(account).await?, route).await?, cleared)
                 }
             }
         };

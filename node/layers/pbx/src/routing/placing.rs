@@ -4,9 +4,10 @@
 //! their cursor. So no node has to stay up for them.
 
 use fipple_base::Error;
+use fipple_callflow::application::CHOSEN_NUMBER;
 use fipple_callflow::engine::{Cursor, Fields, Program, Route};
 use fipple_callflow::{placed_call, placed_cursor};
-use fipple_control::calls::SwitchStore;
+use fipple_control::calls::{AccountCall, SwitchStore};
 use fipple_control::switch::scripts::Link;
 use fipple_protocol::call::Place;
 use fipple_protocol::inert;
@@ -73,6 +74,19 @@ impl Staged {
     }
 }
 
+/// The route of a call that has just come from the dialplan, and the variables to clear on it.
+pub(super) async fn first_route(
+    call: &AccountCall<'_>,
+) -> Result<(Route, Vec<(String, String)>), Refusal> {
+    let number = call.channel.destination_number.clone();
+    // An application cannot have touched a new SIP call, so most calls need no lookup.
+    let is_new_sip_call = call.channel.epoch <= 1 && !call.origin.realm.is_empty();
+    let chosen = if is_new_sip_call { None } else { call.switch.variable(CHOSEN_NUMBER).await? };
+    let is_from_application = chosen.as_ref() == Some(&number);
+    let cleared = Vec::from_iter(chosen.map(|_| (CHOSEN_NUMBER.to_owned(), String::new())));
+    Ok((Route { number, is_from_application, ..Route::default() }, cleared))
+}
+
 impl Router {
     async fn compile_for(&self, account: &str, steps: Fields) -> Result<Program, Error> {
         self.compile_step(&Program::unallocated(self.account(account).await?), steps).await
@@ -89,7 +103,12 @@ impl Router {
         steps: Fields,
     ) -> Result<Staged, Error> {
         let (name, text) = programs::encode_for(&self.compile_for(account, steps).await?, call)?;
-        let route = Route { number: number.to_owned(), has_variables: true, ..Route::default() };
+        let route = Route {
+            number: number.to_owned(),
+            has_variables: true,
+            is_from_application: true,
+            ..Route::default()
+        };
         Ok(Staged { call: call.to_owned(), text, cursor: Cursor::start(&name, route) })
     }
 

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_callflow::pattern;
-use fipple_control::calls::Calls;
+use fipple_control::calls::{Calls, SwitchStore};
 use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, states_of_gateways};
 use fipple_protocol::inert;
+use fipple_protocol::peer::Refusal;
 use tokio::time::timeout;
 
 use super::HAS_FILES;
@@ -14,6 +15,10 @@ use crate::carriers::state::GATEWAYS;
 
 /// How long a switch may take for its replies. They normally take milliseconds.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The global variables with its emergency numbers, and with its carrier's test number.
+const NUMBERS: &str = "fipple_emergency_numbers";
+const TEST_NUMBER: &str = "fipple_emergency_test_number";
 
 /// What a switch says about emergency calls.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -39,9 +44,7 @@ impl Site {
     async fn read(calls: Calls, switch: String) -> Option<Self> {
         let [first, second] = EMERGENCY_GATEWAYS;
         let mut values = Vec::new();
-        for name in
-            [first, second, "fipple_emergency_numbers", "fipple_emergency_test_number", HAS_FILES]
-        {
+        for name in [first, second, NUMBERS, TEST_NUMBER, HAS_FILES] {
             let reply = calls.ask_switch(&switch, inert!("global_getvar {}", name)).await.ok()?;
             let value = Some(reply.trim()).filter(|it| !it.is_empty() && !it.starts_with('-'));
             values.push(value.map(str::to_owned));
@@ -54,6 +57,16 @@ impl Site {
             states: states_of_gateways(&calls.ask_switch(&switch, GATEWAYS).await.ok()?),
             has_files: files.is_some(),
         })
+    }
+
+    /// [`Self::takes`] for the switch of a call.
+    pub(crate) async fn intercepts(
+        switch: &SwitchStore<'_>,
+        number: &str,
+    ) -> Result<bool, Refusal> {
+        let numbers = switch.global(NUMBERS).await?;
+        let test_number = Some(switch.global(TEST_NUMBER).await?);
+        Ok(!number.is_empty() && Self { numbers, test_number, ..Self::default() }.takes(number))
     }
 
     /// Whether every phone's calls to this number take the emergency path.
