@@ -36,6 +36,7 @@ mod commands_give_the_admin_key_to_their_node_only;
 mod data_of_the_first_release_opens_and_can_be_upgraded;
 mod desk_phones_get_their_own_configuration_only;
 mod documents_outlive_nodes_and_disasters;
+mod each_route_serves_only_its_keys;
 mod each_route_serves_only_its_roles;
 mod edges_work_behind_home_routers;
 mod floods_of_bad_handshakes_leave_calls_undisturbed;

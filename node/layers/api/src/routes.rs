@@ -93,17 +93,26 @@ fn of_servers() -> Vec<Route> {
 #[cfg(test)]
 mod tests {
     use axum::http::Method;
-    use fipple_model::Scope;
+
+    use crate::http::action::Action::{ControlCall, FetchRecording, ManageSession, PlaceCall};
 
     #[test]
     fn no_scope_opens_credentials_and_only_calls_changes_anything() {
         for route in super::all() {
-            let (Some(scope), path) = (route.scope, &route.path) else { continue };
+            if route.action.scope().is_none() {
+                continue;
+            }
+            let path = &route.path;
             let secret = ["api_keys", "user_auth", "password", "session", "webhooks", "callflows"];
             assert!(!secret.iter().any(|word| path.contains(word)), "{path}");
             let acts = route.method != Method::GET
                 || ["quickcall", "connect"].iter().any(|word| path.contains(word));
-            assert!(!acts || scope == Scope::Calls || path == "/v2/token_auth", "{path}");
+            assert!(
+                !acts || [PlaceCall, ControlCall, ManageSession].contains(&route.action),
+                "{path}"
+            );
+            let is_recording = path.to_lowercase().contains("recordings");
+            assert_eq!(is_recording, route.action == FetchRecording, "{path}");
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Account, Device, Document, Scope};
+use fipple_model::{Account, Device, Document};
 use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
 use serde_json::{Map, json};
@@ -14,6 +14,7 @@ use super::reach::Reach;
 use super::request::AccountRequest;
 use crate::crossbar::recovery::Welcome;
 use crate::crossbar::{derived, secrets, speech};
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success, to_the_end};
 use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
 use crate::http::route::Content::{Data, List};
@@ -56,7 +57,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .takes("accounts")
             .creates("accounts"),
         account_route(Method::GET, ACCOUNT, AccountUser, read_account, "Get an account")
-            .in_scope(Scope::Read)
+            .does(Action::ReadSettings)
             .returns(Data("accounts")),
         account_route(Method::PUT, ACCOUNT, AccountAdmin, create_child, "Create an account below")
             .with_dry_run()
@@ -92,7 +93,7 @@ pub(crate) fn routes() -> Vec<Route> {
             children,
             "List the accounts directly below",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .parameters(LIST)
         .returns(List("accounts")),
         account_route(
@@ -102,7 +103,7 @@ pub(crate) fn routes() -> Vec<Route> {
             descendants,
             "List all accounts below",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .parameters(LIST)
         .returns(List("accounts")),
         account_route(

@@ -2,19 +2,19 @@
 
 use axum::http::Method;
 use axum::response::Response;
-use fipple_model::Scope;
 use fipple_pbx::accounts::types::{CONTACT, Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
 
 use super::handlers;
 use super::request::AccountRequest;
 use crate::crossbar;
+use crate::http::action::Action;
 use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::{Data, DataOrUnset, List};
 use crate::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
 
 /// The collections that the scope `read` opens. Others have secrets that are not masked, such as a
-/// conference's PINs, or a token in the URL of a webhook or pivot.
+/// conference's PINs.
 const READABLE: [&str; 15] = [
     "blacklists",
     "contacts",
@@ -117,9 +117,9 @@ where
     if route.method != Method::GET {
         route.with_dry_run()
     } else if kind.name == RECORDING {
-        route.in_scope(Scope::Calls)
+        route.does(Action::FetchRecording)
     } else if READABLE.contains(&kind.collection) {
-        route.in_scope(Scope::Read)
+        route.does(Action::ReadSettings)
     } else {
         route
     }

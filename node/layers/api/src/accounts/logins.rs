@@ -2,13 +2,14 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Account, Party, Scope, User};
+use fipple_model::{Account, Party, User};
 use fipple_pbx::accounts::{Caller, Login, Session, UserLogin};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{LoggedIn, Open};
 use crate::http::route::Content::Data;
@@ -26,10 +27,10 @@ pub(crate) fn routes() -> Vec<Route> {
             .takes("KeyLogin")
             .creates("Session"),
         account_route(Method::GET, "/v2/token_auth", LoggedIn, session, "Get your session")
-            .in_scope(Scope::Events)
+            .does(Action::ManageSession)
             .returns(Data("Session")),
         account_route(Method::DELETE, "/v2/token_auth", LoggedIn, log_out, "Log out on all nodes")
-            .in_scope(Scope::Events)
+            .does(Action::ManageSession)
             .returns(Data("Empty")),
     ]
 }

@@ -18,11 +18,12 @@ use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{
     Caller, Page, Place, Query, Rejection, Requester, Rights, Scrutiny, Shown, operator_in,
 };
+use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
+use crate::http::action::Action;
 use crate::http::admin_key::TOKEN_HEADER;
 use crate::http::body::{self, API_BODY_MAX_BYTES};
 use crate::http::capacity::API_TURN_TIMEOUT;
@@ -71,8 +72,8 @@ pub(crate) struct AccountRequest {
     pub(crate) address: String,
     is_encrypted: bool,
     pub(crate) slot: Slot,
-    /// The scope that opens its route to limited API keys.
-    pub(crate) scope: Option<fipple_model::Scope>,
+    /// What its route does.
+    pub(crate) action: Action,
     /// Who sends the request. `None` until [`AccountRequest::authenticate`] has found out.
     caller: Option<Caller>,
     /// The caller's rights in the account. `None` until [`AccountRequest::authorize`] has run.
@@ -156,7 +157,7 @@ impl AccountRequest {
             address,
             is_encrypted,
             slot,
-            scope: None,
+            action: Action::Administer,
             caller: None,
             rights: None,
         })
@@ -173,7 +174,7 @@ impl AccountRequest {
             (None, Some(key)) if self.state.admin_key.matches(key.as_bytes()) => Caller::Operator,
             (None, Some(token)) => accounts.authenticate(token).await?,
         };
-        self.caller = Some(caller.within(self.scope).map_err(|_| out_of_scope(self.scope))?);
+        self.caller = Some(self.action.admit(caller)?);
         if !self.slot.pass_to(self.who()) {
             self.slot.hold(wait(&self.state.places.requests, self.who(), API_TURN_TIMEOUT).await?);
         }
@@ -357,20 +358,17 @@ impl AccountRequest {
         if self.method == Method::GET && has_cached(&self.headers, &tag) {
             return Ok((StatusCode::NOT_MODIFIED, [(ETAG, tag)]).into_response());
         }
-        Ok(Success::ok(&shown.data)?.revision(shown.revision).into_response())
+        let data = self.caller()?.masked(shown.data);
+        Ok(Success::ok(&data)?.revision(shown.revision).into_response())
     }
 
     /// Responds with a page of a list.
     pub(crate) fn page(&self, page: &Page) -> Result<Response, Failure> {
-        self.page_with(page, &page.entries)
+        self.page_with(page, page.entries.clone().into())
     }
 
     /// Responds with a page in another form.
-    pub(crate) fn page_with(
-        &self,
-        page: &Page,
-        data: &impl Serialize,
-    ) -> Result<Response, Failure> {
+    pub(crate) fn page_with(&self, page: &Page, data: Value) -> Result<Response, Failure> {
         if page.next_start_key.is_some() && self.parameter("paginate") == Some("false") {
             let message = format!(
                 "there are more than {UNPAGED_ROWS_MAX}: leave out paginate=false, and ask for \
@@ -378,7 +376,8 @@ impl AccountRequest {
             );
             return Err(Failure::new(StatusCode::RANGE_NOT_SATISFIABLE, "too_many", message));
         }
-        let mut success = Success::ok(data)?.with("page_size", page.entries.len());
+        let data = self.caller()?.masked(data);
+        let mut success = Success::ok(&data)?.with("page_size", page.entries.len());
         if let Some(start) = self.parameter("start_key") {
             success = success.with("start_key", start);
         }
@@ -387,14 +386,6 @@ impl AccountRequest {
         }
         Ok(success.into_response())
     }
-}
-
-fn out_of_scope(needed: Option<fipple_model::Scope>) -> Failure {
-    let message = match needed {
-        Some(scope) => format!("This API key lacks the scope {}.", scope.name()),
-        None => "This needs an API key without scopes.".to_owned(),
-    };
-    Failure::new(StatusCode::FORBIDDEN, "forbidden", message)
 }
 
 /// The account's ID and the credentials, for clients that send them with each request.

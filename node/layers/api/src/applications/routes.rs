@@ -6,7 +6,6 @@ use fipple_base::message;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::Fields;
 use fipple_callflow::schema::check::flow_findings;
-use fipple_model::Scope;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_services::applications::hand_down;
 use serde::Deserialize;
@@ -15,6 +14,7 @@ use serde_json::json;
 use super::requests::{RING_S, Tenant, Wish, invalid, occasions};
 use super::{state, steering};
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::idempotency::key_in;
 use crate::http::outcome::{Failure, Success, to_the_end};
 use crate::http::route::Access::AccountAdmin;
@@ -28,7 +28,7 @@ pub(crate) fn routes() -> Vec<Route> {
     let start = |request| to_the_end(create(request));
     vec![
         account_route(Method::POST, ALL, AccountAdmin, start, "Place a call")
-            .in_scope(Scope::Calls)
+            .does(Action::PlaceCall)
             .describe("Responds before it rings, and with 200 to a repeated `Idempotency-Key`.")
             .parameters(&["IdempotencyKey"])
             .takes("CallToPlace")
@@ -42,18 +42,18 @@ pub(crate) fn routes() -> Vec<Route> {
             status,
             "Get the status of a call, whether it is up or has ended",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(Data("CallStatus"))
         .errors(&[503]),
         account_route(Method::POST, &one, AccountAdmin, redirect, "Run new steps on a call")
-            .in_scope(Scope::Calls)
+            .does(Action::ControlCall)
             .describe("The party that it talks to is hung up.")
             .parameters(&["IdempotencyKey"])
             .takes("CallSteps")
             .returns(Data("CallStatus"))
             .errors(&[409, 503]),
         account_route(Method::DELETE, &one, AccountAdmin, end, "End a call")
-            .in_scope(Scope::Calls)
+            .does(Action::ControlCall)
             .describe("Its records stay.")
             .returns(Data("CallStatus"))
             .errors(&[409, 503]),

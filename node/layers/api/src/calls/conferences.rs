@@ -5,7 +5,6 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::room_name;
 use fipple_control::calls::Calls;
-use fipple_model::Scope;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection};
 use fipple_protocol::inert;
@@ -15,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
@@ -30,7 +30,7 @@ pub(crate) fn routes() -> Vec<Route> {
             participants,
             "List the participants of a conference",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(List("Participant"))
         .errors(&[503]),
         account_route(
@@ -40,7 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
             participant,
             "Get a participant of a conference",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(Data("Participant"))
         .errors(&[503]),
         account_route(
@@ -50,7 +50,7 @@ pub(crate) fn routes() -> Vec<Route> {
             control_participants,
             "Mute or remove all participants of a conference",
         )
-        .in_scope(Scope::Calls)
+        .does(Action::ControlCall)
         .takes("ParticipantAction")
         .returns(Data("Empty"))
         .errors(&[503]),
@@ -61,7 +61,7 @@ pub(crate) fn routes() -> Vec<Route> {
             control_participants,
             "Mute or remove a participant of a conference",
         )
-        .in_scope(Scope::Calls)
+        .does(Action::ControlCall)
         .takes("ParticipantAction")
         .returns(Data("Empty"))
         .errors(&[503]),

@@ -7,7 +7,6 @@ use axum::http::Method;
 use axum::http::header::{CACHE_CONTROL, CONNECTION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
-use fipple_model::Scope;
 use fipple_pbx::accounts::{Caller, Problems, Rejection, Rights};
 use fipple_pbx::events::{EventId, Filter, Listening, LiveEvent};
 use futures_util::stream;
@@ -15,6 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::Failure;
 use crate::http::proxies::UNBUFFERED;
 use crate::http::recheck::Recheck;
@@ -31,7 +31,7 @@ pub(crate) fn routes() -> Vec<Route> {
             listen,
             "Stream live events of calls and phones",
         )
-        .in_scope(Scope::Events)
+        .does(Action::WatchEvents)
         .describe(
             "Sends server-sent events, or lines of JSON with `format=lines`. Needs the admin key, \
              or the token of an admin of the account.",

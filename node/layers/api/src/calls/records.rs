@@ -9,7 +9,6 @@ use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::Scope;
 use fipple_pbx::accounts::filters::LIST_ROWS_DEFAULT;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{History, Owners, Query, user_of};
@@ -24,6 +23,7 @@ use serde_json::{Value, json};
 use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
 use crate::accounts::request::AccountRequest;
 use crate::data::documents::Parameters;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{check_export, check_whole, invalid, log_page, place};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
@@ -81,7 +81,7 @@ pub(crate) fn routes() -> Vec<Route> {
             of_account,
             "List the account's call records",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .describe("Sends CSV if the request accepts `text/csv`.")
         .parameters(CDRS)
         .returns(List("Cdr")),
@@ -92,7 +92,7 @@ pub(crate) fn routes() -> Vec<Route> {
             interactions,
             "List the account's calls, each once",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .parameters(CDRS)
         .returns(List("Cdr")),
         account_route(
@@ -102,7 +102,7 @@ pub(crate) fn routes() -> Vec<Route> {
             legs,
             "List the legs of a call",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -111,7 +111,7 @@ pub(crate) fn routes() -> Vec<Route> {
             of_user,
             "List the call records of a user",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .parameters(LIST)
         .returns(List("Cdr")),
         account_route(
@@ -121,7 +121,7 @@ pub(crate) fn routes() -> Vec<Route> {
             get,
             "Get a call record",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(Data("Cdr")),
     ]
 }

@@ -13,7 +13,6 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
 use fipple_base::fair_share::{Share, Who};
 use fipple_control::calls::Calls;
-use fipple_model::Scope;
 use fipple_pbx::accounts::{Caller, Rights};
 use fipple_pbx::events::{EventId, Filter, LiveEvent, MISSED};
 use fipple_protocol::peer::ChannelCommand;
@@ -26,6 +25,7 @@ use tokio::time::{Instant, interval_at};
 use super::blackhole::{Binding, as_in_kazoo};
 use super::events::group_of;
 use crate::crossbar::control_channel;
+use crate::http::action::Action;
 use crate::http::outcome::Failure;
 use crate::http::server::Peer;
 use crate::state::ApiState;
@@ -196,7 +196,7 @@ impl Client {
                  with * for any"
             ));
         }
-        self.admit(&said.auth_token, account, Scope::Events).await?;
+        self.admit(&said.auth_token, account, Action::WatchEvents).await?;
         if !self.accounts.iter().any(|known| known.id == *account) {
             if self.accounts.len() >= ACCOUNTS_MAX {
                 return Err(format!("a connection can have {ACCOUNTS_MAX} accounts"));
@@ -237,7 +237,7 @@ impl Client {
     /// `/v2/accounts/ID/channels/UUID`.
     async fn command(&mut self, said: &ClientMessage) -> Result<Value, String> {
         let (account, uuid) = (&said.data.account_id, said.data.call_id.clone());
-        self.admit(&said.auth_token, account, Scope::Calls).await?;
+        self.admit(&said.auth_token, account, Action::ControlCall).await?;
         if account.is_empty() {
             let command = Value::Object(said.data.command.clone());
             let command: ChannelCommand =
@@ -277,8 +277,8 @@ impl Client {
     }
 
     /// Fails unless the token belongs to an admin of the account, whose share has room.
-    async fn admit(&mut self, token: &str, account: &str, scope: Scope) -> Result<(), String> {
-        let admin = self.admin(token, account, scope).await.map_err(|error| error.to_string())?;
+    async fn admit(&mut self, token: &str, account: &str, action: Action) -> Result<(), String> {
+        let admin = self.admin(token, account, action).await.map_err(|error| error.to_string())?;
         let Some(admin) = admin else {
             // Monster UI logs in again when it reads these words.
             let is_valid = self.state.accounts.authenticate(token).await.is_ok();
@@ -292,13 +292,18 @@ impl Client {
 
     /// Whom the token belongs to, if that is an admin of the account. An error says that the node
     /// cannot tell at the moment.
-    async fn admin(&self, token: &str, account: &str, scope: Scope) -> Result<Option<Who>, Error> {
+    async fn admin(
+        &self,
+        token: &str,
+        account: &str,
+        action: Action,
+    ) -> Result<Option<Who>, Error> {
         if self.state.admin_key.matches(token.as_bytes()) {
             return Ok(Some(Who::Operator));
         }
         let accounts = &self.state.accounts;
         let admin = async {
-            let caller = accounts.authenticate(token).await?.within(Some(scope))?;
+            let caller = accounts.authenticate(token).await?.within(action.scope())?;
             let is_admin = accounts.rights(&caller, account).await? == Rights::All;
             Ok(is_admin.then(|| caller.who()))
         };
@@ -312,7 +317,7 @@ impl Client {
     async fn check(&mut self) {
         for index in 0..self.accounts.len() {
             let Account { id, token, .. } = &self.accounts[index];
-            if matches!(self.admin(token, id, Scope::Events).await, Ok(None)) {
+            if matches!(self.admin(token, id, Action::WatchEvents).await, Ok(None)) {
                 self.accounts[index].bindings.clear();
             }
         }

@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::http::Method;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Callflow, Device, Party, Scope, no_fields};
+use fipple_model::{Callflow, Device, Party, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
@@ -24,6 +24,7 @@ use super::timezone;
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::query_of;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{check_export, check_whole, log_page};
 use crate::http::route::Access::AccountUser;
@@ -42,7 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
     vec![
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
-            .in_scope(Scope::Events)
+            .does(Action::ReadCalls)
             .describe("With `accept=csv`, the response is a spreadsheet with all calls that fit.")
             .parameters(&[
                 "PageSize",
@@ -62,7 +63,7 @@ pub(super) fn routes() -> Vec<Route> {
             live,
             "List the calls that are up",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(List("Call"))
         .also_for(BOTH_ROLES),
         account_route(
@@ -72,7 +73,7 @@ pub(super) fn routes() -> Vec<Route> {
             today,
             "Count today's calls by hour",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(Data("CallsToday"))
         .also_for(BOTH_ROLES),
         account_route(
@@ -82,7 +83,7 @@ pub(super) fn routes() -> Vec<Route> {
             one,
             "Get a call that has ended",
         )
-        .in_scope(Scope::Events)
+        .does(Action::ReadCalls)
         .returns(Data("Call"))
         .also_for(BOTH_ROLES),
     ]

@@ -5,6 +5,7 @@ use fipple_base::percent::encoded;
 use fipple_callflow::queue_name;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Fields, Queue};
+use fipple_pbx::accounts::Caller;
 use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
 use fipple_protocol::inert::plain_name;
 use serde_json::{Value, json};
@@ -22,7 +23,12 @@ pub(super) async fn current_call(
     let command = Script::QUEUE.verb("call").arg(encoded(agent)).line();
     let answers =
         ask_some(state, &command, |switch| state.catalog.may_serve(switch, account)).await;
-    answers.into_values().find_map(|answer| read(&answer?.ok()?, account, queues))
+    let call = answers.into_values().find_map(|answer| read(&answer?.ok()?, account, queues))?;
+    // The agent's browser opens the link. A supervisor has no use for its token.
+    Some(match request.caller().ok()? {
+        Caller::Member(session) if session.subject == agent => call,
+        other => other.masked(call),
+    })
 }
 
 fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<Value> {

@@ -7,9 +7,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::{AgentChange, GREGORIAN_1970_S, agent_change};
 use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
-use fipple_model::{
-    Account, AgentLogin, AgentStatus, Device, Fields, Queue, Scope, User, pause_reasons,
-};
+use fipple_model::{Account, AgentLogin, AgentStatus, Device, Fields, Queue, User, pause_reasons};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
@@ -21,6 +19,7 @@ use super::registrations::Devices;
 use super::{below, kind};
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
@@ -54,7 +53,7 @@ pub(super) fn routes() -> Vec<Route> {
     };
     vec![
         account_route(GET, &below("agents"), AccountAdmin, list, "List the agents of all queues")
-            .in_scope(Scope::Read)
+            .does(Action::ReadSettings)
             .returns(List("Summary")),
         account_route(
             GET,
@@ -63,7 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
             all_status,
             "Get the status of all agents",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(Data("AgentStatuses"))
         .also_for(SUPERVISORS)
         .errors(&[503]),
@@ -82,7 +81,7 @@ pub(super) fn routes() -> Vec<Route> {
             stats,
             "Count the callers and agents in each queue",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(Data("QueueStats"))
         .also_for(SUPERVISORS)
         .errors(&[503]),

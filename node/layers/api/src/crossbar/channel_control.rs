@@ -1,9 +1,10 @@
 //! What an account's admin can do to a call that is up.
 
 use axum::http::StatusCode;
+use fipple_callflow::application::CHOSEN_NUMBER;
 use fipple_control::calls::Calls;
 use fipple_control::switch::commands::word;
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Fields, view};
 use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::directory::device_of_registration;
@@ -12,8 +13,9 @@ use fipple_protocol::Inert;
 use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 
+use crate::applications::state::Switch;
 use crate::applications::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
-use crate::calls::dry_run::authorize_transfer;
+use crate::calls::dry_run::{authorize_transfer, refuse_emergency};
 #[cfg(feature = "server")]
 use crate::calls::streams::{self, Afterwards};
 use crate::http::outcome::Failure;
@@ -101,9 +103,17 @@ pub(crate) async fn control_channel(
     let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
     if let ChannelCommand::Transfer { extension, .. } = &command {
         word("extension", extension)?;
+        if caller.is_application() {
+            let call = Trial { account, device: None, caller_number: "", number: extension };
+            refuse_emergency(state, call, Some(&own.switch)).await?;
+        }
         pass_on_limits(state, caller, (&own.switch, &uuid)).await?;
         if let Ok(leg) = channel(state, account, &uuid).await {
             prepare_transfer(state, account, leg, extension).await?;
+        }
+        if caller.is_application() {
+            let switch = Switch { state, name: own.switch.clone() };
+            switch.api(format!("uuid_setvar {uuid} {CHOSEN_NUMBER} {extension}")).await?;
         }
     }
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };

@@ -19,6 +19,7 @@ use crate::accounts::request::AccountRequest;
 use crate::applications::placing::{self, NewCall, call_id};
 use crate::applications::steering::limits_of;
 use crate::calls::dry_run::authorize_call;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
@@ -36,6 +37,7 @@ const POST: Method = Method::POST;
 pub(super) fn routes() -> Vec<Route> {
     let list_route = |path: &str, summary: &str| {
         account_route(GET, &below(path), AccountAdmin, list, summary)
+            .does(Action::ReadCalls)
             .returns(List("AccountChannel"))
             .errors(&[503])
     };
@@ -48,6 +50,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Hang up or transfer a channel, pause its recording, or connect it to a program",
         )
         .describe("`transfer` needs a `target`. `stream` and `listen` need a `url`.")
+        .does(Action::ControlCall)
         .takes("ChannelAction")
         .returns(Data("Empty"))
         .errors(&[409, 503])
@@ -61,6 +64,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Ring a phone, and let it dial a number",
         )
         .describe("Users can ring their own phones. POST responds after the answer, GET at once.")
+        .does(Action::PlaceCall)
         .accepts("Empty")
         .errors(&[409, 503])
     };
@@ -75,6 +79,7 @@ pub(super) fn routes() -> Vec<Route> {
             get,
             "Get a channel of the account",
         )
+        .does(Action::ReadCalls)
         .returns(Data("AccountChannel"))
         .errors(&[503]),
         account_route(
@@ -84,6 +89,7 @@ pub(super) fn routes() -> Vec<Route> {
             parked,
             "List the callers that wait in parking places",
         )
+        .does(Action::ReadCalls)
         .returns(Data("ParkedCalls"))
         .errors(&[503]),
         action_route(POST),

@@ -2,13 +2,14 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_callflow::application::CHOSEN_NUMBER;
 use fipple_callflow::number::normalized;
 use fipple_callflow::{GREGORIAN_1970_S, channel_variables, pattern};
 use fipple_model::{ClickToCall, DialFirst, Fields, no_fields, view};
 use fipple_pbx::accounts::types::CLICK_TO_CALL;
 use fipple_pbx::accounts::{Problems, Rejection, Rights};
 use fipple_pbx::changes::of_document;
-use fipple_pbx::emergency_numbers::{is_emergency, may_be_emergency, ranges};
+use fipple_pbx::emergency_numbers::is_emergency;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use fipple_store::journal::{Entry, Kind, Search, Term};
@@ -18,7 +19,8 @@ use super::channels::start_call;
 use super::{below, kind};
 use crate::accounts::request::AccountRequest;
 use crate::applications::steering::PHONE_CONTEXT;
-use crate::calls::dry_run::authorize_call;
+use crate::calls::dry_run::{authorize_call, is_intercepted};
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::refusal::concealed;
 use crate::http::route::Access::{AccountAdmin, Open};
@@ -59,6 +61,7 @@ pub(super) fn routes() -> Vec<Route> {
              when the first phone is answered. With a token, `custom_application_vars` go with the \
              call.",
         )
+        .does(Action::PlaceCall)
         .may_need_token()
         .parameters(&["ContactNumber"])
         .accepts("ClickedCall")
@@ -74,6 +77,7 @@ pub(super) fn routes() -> Vec<Route> {
             history,
             "List the last calls of a click-to-call button",
         )
+        .does(Action::ReadCalls)
         .returns(List("ClickToCallEntry")),
     ]
 }
@@ -188,18 +192,17 @@ async fn connect(mut request: AccountRequest) -> Result<Response, Failure> {
         |why| Rejection::Invalid(Problems::coded("custom_application_vars", "invalid", why));
     // Steps trust them, for example as the caller ID. Kazoo's forms may send them all the same.
     let variables = Connect(&fields).variables().filter(|_| button.requires_token());
-    let variables = channel_variables(variables.unwrap_or(no_fields())).map_err(invalid)?;
+    let mut variables = channel_variables(variables.unwrap_or(no_fields())).map_err(invalid)?;
     let (accounts, account) = (&request.state.accounts, request.account());
     let country = accounts.country(account).await?;
     let contact = normalized(written, &country);
     let is_extension = accounts.has_callflow(account, &contact).await?;
     check_number(button, (&contact, &country), is_extension)?;
-    if !is_extension
-        && may_be_emergency(&contact, &country)
-        && !ranges(&request.state.documents, account, &country).await?.takes_alias(&contact)
-    {
+    let call = Trial { account, device: None, caller_number: "", number: &contact };
+    if is_intercepted(&request.state, call, None).await? {
         return Err(Rejection::Invalid(Problems::one("contact", "invalid", NO_EMERGENCY)).into());
     }
+    variables.push((CHOSEN_NUMBER.to_owned(), contact.clone()));
     if accounts.is_vacant(account, button.extension()).await? {
         let why = Problems::one("extension", "invalid", "nobody has this extension");
         return Err(Rejection::Invalid(why).into());

@@ -36,7 +36,6 @@ mod webhooks;
 
 #[cfg(feature = "server")]
 pub(super) use channel_control::control_channel;
-use fipple_model::Scope;
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::accounts::types::{Type, type_of_collection};
 
@@ -63,8 +62,8 @@ fn for_programs_of_kazoo() -> Vec<Route> {
         apps::routes(),
         branding::routes(),
         carriers::routes(),
-        for_limited_keys(channels::routes()),
-        for_limited_keys(click_to_call::routes()),
+        channels::routes(),
+        click_to_call::routes(),
         connectivity::routes(),
         files::routes(),
         lists::routes(),
@@ -84,16 +83,6 @@ fn for_programs_of_kazoo() -> Vec<Route> {
     .into_iter()
     .flatten()
     .collect()
-}
-
-/// Opens routes about calls to limited API keys. Some of them place a call with GET.
-fn for_limited_keys(routes: Vec<Route>) -> Vec<Route> {
-    let open = |route: Route| {
-        let lists = route.path.contains("/channels") || route.path.ends_with("/parked_calls");
-        let reads = lists && route.method == axum::http::Method::GET;
-        route.in_scope(if reads { Scope::Events } else { Scope::Calls })
-    };
-    routes.into_iter().map(open).collect()
 }
 
 /// A path below an account.

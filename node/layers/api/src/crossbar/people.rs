@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
-use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, Scope, User};
+use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
 use serde_json::json;
 
@@ -13,6 +13,7 @@ use super::registrations::{devices, owned_by};
 use super::{below, kind};
 use crate::accounts::logins::logged_in;
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{List, Other};
@@ -39,7 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
             groups,
             "List the groups of a user",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(List("groups")),
         account_route(
             GET,
@@ -48,7 +49,7 @@ pub(super) fn routes() -> Vec<Route> {
             card,
             "Get the contact details of a user as a vCard",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(Other),
         account_route(
             GET,
@@ -57,7 +58,7 @@ pub(super) fn routes() -> Vec<Route> {
             recordings,
             "List the recordings of a user's calls",
         )
-        .in_scope(Scope::Calls)
+        .does(Action::FetchRecording)
         .describe("Newest first. Without `page_size` or `start_key`, the response has all of them.")
         .parameters(LIST)
         .returns(List("recordings")),
@@ -70,7 +71,7 @@ pub(super) fn routes() -> Vec<Route> {
             contacts,
             "List the users with their numbers",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(List("Contact")),
         guests_at("hotdesks"),
         guests_at("users/{id}/hotdesks"),

@@ -130,7 +130,7 @@ pub(crate) async fn list(
         (id.to_owned(), number)
     };
     let numbers: Map<String, Value> = page.entries.iter().map(shown).collect();
-    request.page_with(&page, &json!({ "cascade_quantity": 0, "numbers": numbers }))
+    request.page_with(&page, json!({ "cascade_quantity": 0, "numbers": numbers }))
 }
 
 fn classifier(class: Class, country: &str) -> Value {

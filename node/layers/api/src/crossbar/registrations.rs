@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::{Account, Device, Fields, Scope};
+use fipple_model::{Account, Device, Fields};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
 use serde_json::json;
 
 use super::{below, kind};
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
@@ -40,7 +41,7 @@ pub(super) fn routes() -> Vec<Route> {
             count,
             "Count the phones that are registered",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .returns(Data("Count"))
         .errors(&[503]),
         account_route(
@@ -78,7 +79,7 @@ pub(super) fn routes() -> Vec<Route> {
             status,
             "List the phones that are registered, and where",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .describe("With `with_unregistered=true`, it also says why each other phone is not.")
         .returns(List("DeviceStatus")),
     ]

@@ -1,5 +1,6 @@
 //! Serves HTTP: connections, authentication, limits, and the form of requests and responses.
 
+pub(super) mod action;
 pub(super) mod admin_key;
 pub(super) mod admission;
 pub(super) mod authentication;

@@ -2,6 +2,7 @@
 
 use fipple_pbx::accounts::{Accounts, Caller, Rights};
 
+use super::action::Action;
 use crate::accounts::request::AccountRequest;
 
 pub(crate) struct Recheck {
@@ -9,14 +10,14 @@ pub(crate) struct Recheck {
     /// None for the admin key, which does not change while the node runs.
     token: Option<String>,
     account: String,
-    scope: Option<fipple_model::Scope>,
+    action: Action,
 }
 
 impl Recheck {
     pub(crate) fn new(request: &AccountRequest, account: String) -> Self {
         let (state, token) = (&request.state, request.credential().unwrap_or_default());
         let token = (!state.admin_key.matches(token.as_bytes())).then(|| token.to_owned());
-        Self { accounts: state.accounts.clone(), token, account, scope: request.scope }
+        Self { accounts: state.accounts.clone(), token, account, action: request.action }
     }
 
     /// Whether the client may still see everything in the account.
@@ -25,7 +26,7 @@ impl Recheck {
         match self.accounts.authenticate(token).await {
             Ok(Caller::Operator) => true,
             Ok(caller) => {
-                let Ok(caller) = caller.within(self.scope) else { return false };
+                let Ok(caller) = self.action.admit(caller) else { return false };
                 matches!(self.accounts.rights(&caller, &self.account).await, Ok(Rights::All))
             }
             Err(_) => false,

@@ -6,9 +6,10 @@ use axum::handler::Handler as AxumHandler;
 use axum::http::Method;
 use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
-use fipple_model::{Role, Scope};
+use fipple_model::Role;
 use futures_util::future::BoxFuture;
 
+use super::action::Action;
 use super::outcome::Failure;
 use crate::accounts::request::AccountRequest;
 use crate::state::ApiState;
@@ -33,8 +34,8 @@ pub(crate) struct Route {
     pub(crate) may_need_token: bool,
     /// Whom it serves like an admin, in their own account.
     pub(crate) roles: &'static [Role],
-    /// The scope that opens it to limited API keys. Without one, it is closed to them.
-    pub(crate) scope: Option<Scope>,
+    /// What it does, which decides whether it serves limited API keys. By default it does not.
+    pub(crate) action: Action,
     pub(crate) handler: Handler,
     /// Whether its handler honors `dry_run`. Other routes refuse it.
     pub(crate) has_dry_run: bool,
@@ -144,7 +145,7 @@ impl Route {
             access,
             may_need_token: false,
             roles: &[],
-            scope: None,
+            action: Action::Administer,
             has_dry_run: false,
             handler,
             description: "",
@@ -169,9 +170,9 @@ impl Route {
         Self { roles, ..self }
     }
 
-    /// Serves limited API keys with this scope like an admin.
-    pub(crate) fn in_scope(self, scope: Scope) -> Self {
-        Self { scope: Some(scope), ..self }
+    /// Serves the limited API keys that may do this like an admin.
+    pub(crate) fn does(self, action: Action) -> Self {
+        Self { action, ..self }
     }
 
     pub(crate) fn with_dry_run(self) -> Self {

@@ -10,9 +10,10 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::any;
-use fipple_model::{Role, Scope};
+use fipple_model::Role;
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
+use super::action::Action;
 use super::idempotency::refuse_key;
 use super::outcome::Failure;
 use super::refusal::missing;
@@ -26,7 +27,8 @@ use crate::state::ApiState;
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, roles, scope, handler, has_dry_run, parameters, .. } in routes
+    for Route { method, path, access, roles, action, handler, has_dry_run, parameters, .. } in
+        routes
     {
         match handler {
             Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
@@ -37,7 +39,7 @@ pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
                     path,
                     access,
                     roles,
-                    scope,
+                    action,
                     handler,
                     has_dry_run,
                     takes_key: parameters.contains(&"IdempotencyKey"),
@@ -119,7 +121,7 @@ struct AccountRoute {
     path: String,
     access: Access,
     roles: &'static [Role],
-    scope: Option<Scope>,
+    action: Action,
     handler: AccountHandler,
     has_dry_run: bool,
     takes_key: bool,
@@ -167,7 +169,7 @@ async fn dispatch(
     if !route.takes_key {
         refuse_key(&request.headers)?;
     }
-    request.scope = route.scope;
+    request.action = route.action;
     if route.access != Access::Open {
         request.authenticate().await?;
     }

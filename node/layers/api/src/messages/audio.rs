@@ -6,7 +6,7 @@ use axum::http::header::{ACCEPT_RANGES, CONTENT_DISPOSITION, CONTENT_RANGE, CONT
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_base::message;
-use fipple_model::{Audio, Scope};
+use fipple_model::Audio;
 use fipple_pbx::accounts::types::{Type, type_of_collection};
 use fipple_pbx::accounts::{Edit, Rejection};
 use fipple_pbx::media::{Refused, SoundId};
@@ -14,6 +14,7 @@ use fipple_store::documents::database_of;
 use serde_json::Map;
 
 use crate::accounts::request::AccountRequest;
+use crate::http::action::Action;
 use crate::http::outcome::Failure;
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, Other};
@@ -29,7 +30,7 @@ pub(crate) fn routes() -> Vec<Route> {
             download_media,
             "Download a media file",
         )
-        .in_scope(Scope::Read)
+        .does(Action::ReadSettings)
         .describe("Sends a WAV file, or a part of it if the request has the header `Range`.")
         .returns(Other),
         account_route(
@@ -39,7 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
             download_recording,
             "Download the recording of a call",
         )
-        .in_scope(Scope::Calls)
+        .does(Action::FetchRecording)
         .describe("Sends a WAV file, or a part of it if the request has the header `Range`.")
         .returns(Other),
         account_route(

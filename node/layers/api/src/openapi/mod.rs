@@ -181,7 +181,7 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
         operation.insert("requestBody".into(), json!({ "required": true, "content": content }));
     }
     operation.insert("x-access".into(), access(route));
-    if let Some(needed) = route.scope {
+    if let Some(needed) = route.action.scope() {
         let scopes = fipple_model::Scope::ALL.into_iter().filter(|scope| scope.includes(needed));
         operation.insert("x-scopes".into(), scopes.map(fipple_model::Scope::name).collect());
     }

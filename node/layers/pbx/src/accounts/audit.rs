@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::collections::Place;
 use super::types::AUDIT;
-use super::{Accounts, Caller, GREGORIAN_S, Requester};
+use super::{Accounts, Caller, GREGORIAN_S, Rejection, Requester};
 
 /// How long entries are kept, in milliseconds: 90 days.
 pub const AUDIT_KEPT_MS: u64 = 90 * 86_400_000;
@@ -84,6 +84,10 @@ impl Accounts {
         (action, fields): (&str, Vec<String>),
         write: Write,
     ) -> Result<(), Error> {
+        // No scope opens a change, whichever route has let the key in.
+        if requester.caller.is_limited() {
+            return Err(Rejection::Forbidden.into());
+        }
         let entry = self.entry_about(requester, place, action, fields)?;
         let write = Write { requester: Some(requester.describe()), ..write };
         let name = entry.document.clone();

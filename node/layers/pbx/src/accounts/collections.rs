@@ -26,7 +26,8 @@ use super::types::{
 };
 use super::validation::{correct, fill_in, validate};
 use super::{
-    Accounts, GREGORIAN_S, Problems, Query, Rejection, Requester, Rights, is_id, webhook_login,
+    Accounts, GREGORIAN_S, Problems, Query, Rejection, Requester, Rights, is_id, secret_urls,
+    webhook_login,
 };
 use crate::location;
 
@@ -395,11 +396,9 @@ impl Accounts {
                 return Err(unknown(place).into());
             }
             if expected.is_some_and(|expected| expected != entry.revision) {
-                let (requested, existing) =
-                    (without_secrets(Value::Object(data)), show(place.id, before));
                 return Err(Rejection::Changed {
-                    requested,
-                    existing,
+                    requested: without_secrets(Value::Object(data)),
+                    existing: requester.caller.masked(show(place.id, before)),
                     revision: entry.revision.to_string(),
                 }
                 .into());
@@ -418,6 +417,7 @@ impl Accounts {
                 });
             }
             merge(&mut after, data.clone());
+            secret_urls::restore(&before, &mut after);
             if place.kind.name == NUMBER {
                 after.remove(PROVISIONAL);
             }
@@ -489,7 +489,8 @@ impl Accounts {
             return Err(Rejection::Forbidden.into());
         }
         if expected.is_some_and(|expected| expected.to_string() != shown.revision) {
-            let Shown { data: existing, revision } = shown;
+            let Shown { data, revision } = shown;
+            let existing = requester.caller.masked(data);
             return Err(Rejection::Changed { requested: Value::Null, existing, revision }.into());
         }
         check_from_above(&requester.caller, place, &Map::new(), &Map::new())?;

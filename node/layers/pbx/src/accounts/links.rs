@@ -85,7 +85,17 @@ impl Accounts {
         let holder = Holder { database: database_of(&account), document: subject.clone() };
         self.check_code(&holder, code).await?;
         let (is_admin, role, scopes, expires_s, id) = Default::default();
-        let session = Session { account, subject, is_admin, role, scopes, name, expires_s, id };
+        let session = Session {
+            account,
+            subject,
+            is_api_key: false,
+            is_admin,
+            role,
+            scopes,
+            name,
+            expires_s,
+            id,
+        };
         let requester = Requester {
             scrutiny: super::Scrutiny::default(),
             caller: Caller::Member(session.clone()),

@@ -58,6 +58,7 @@ mod references;
 pub mod reviews;
 mod rights;
 mod second_factor;
+mod secret_urls;
 pub mod sessions;
 mod sites;
 mod star_codes;

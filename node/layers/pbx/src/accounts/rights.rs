@@ -46,6 +46,11 @@ impl Caller {
         matches!(self, Self::Member(Session { scopes: Some(_), .. }))
     }
 
+    /// Whether it is an application with an API key, and not a person.
+    pub fn is_application(&self) -> bool {
+        matches!(self, Self::Member(session) if session.is_api_key)
+    }
+
     /// Whose share of the node its requests use.
     pub fn who(&self) -> Who {
         match self {

@@ -52,6 +52,8 @@ pub struct Session {
     pub account: String,
     /// The ID of the user or API key.
     pub subject: String,
+    /// Whether that is an API key, which an application uses.
+    pub is_api_key: bool,
     /// Whether it may do everything in the account.
     pub is_admin: bool,
     /// What a user may do beyond that, unless they are an admin.
@@ -478,5 +480,6 @@ fn session_of(
     let role = Principal(&present.0).role();
     let scopes = present.scopes();
     let is_admin = present.is_admin() && scopes.is_none();
-    Session { account, subject, is_admin, role, scopes, name, expires_s, id }
+    let is_api_key = Document(&present.0).kind() == API_KEY;
+    Session { account, subject, is_api_key, is_admin, role, scopes, name, expires_s, id }
 }

@@ -11,13 +11,13 @@ use axum::extract::{RawPathParams, Request, State};
 use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_model::Scope;
 use fipple_pbx::accounts::{Caller, Rejection, Requester, Rights, Scrutiny};
 use fipple_twiml::{API_VERSION, sid};
 use form::Form;
 use serde_json::{Value, json};
 
 use crate::accounts::request::basic_login;
+use crate::http::action::Action;
 use crate::http::body;
 use crate::http::envelope::RequestId;
 use crate::http::outcome::{Failure, to_the_end};
@@ -34,35 +34,35 @@ pub(crate) fn routes() -> Vec<Route> {
     let (call, recording) = ("Calls/{call_sid}", "Recordings/{recording_sid}");
     let of_call = "Calls/{call_sid}/Recordings.json";
     vec![
-        twilio_route(post.clone(), "Calls.json", Scope::Calls, calls::create, "Place a call"),
-        twilio_route(get.clone(), "Calls.json", Scope::Events, calls::list, "List calls"),
-        twilio_route(get.clone(), call, Scope::Events, calls::fetch, "Get a call"),
-        twilio_route(post, call, Scope::Calls, calls::update, "Redirect or end a call"),
+        twilio_route(post.clone(), "Calls.json", Action::PlaceCall, calls::create, "Place a call"),
+        twilio_route(get.clone(), "Calls.json", Action::ReadCalls, calls::list, "List calls"),
+        twilio_route(get.clone(), call, Action::ReadCalls, calls::fetch, "Get a call"),
+        twilio_route(post, call, Action::ControlCall, calls::update, "Redirect or end a call"),
         twilio_route(
             get.clone(),
             of_call,
-            Scope::Calls,
+            Action::FetchRecording,
             recordings::list,
             "List a call's recordings",
         ),
         twilio_route(
             get.clone(),
             "Recordings.json",
-            Scope::Calls,
+            Action::FetchRecording,
             recordings::list,
             "List recordings",
         ),
         twilio_route(
             get,
             recording,
-            Scope::Calls,
+            Action::FetchRecording,
             recordings::fetch,
             "Get a recording or its audio",
         ),
         twilio_route(
             Method::DELETE,
             recording,
-            Scope::Calls,
+            Action::Administer,
             recordings::delete,
             "Delete a recording",
         ),
@@ -85,7 +85,7 @@ struct Asked {
 fn twilio_route<F>(
     method: Method,
     path: &str,
-    scope: Scope,
+    action: Action,
     handler: fn(Asked) -> F,
     summary: &str,
 ) -> Route
@@ -96,7 +96,7 @@ where
                         names: RawPathParams,
                         request: Request| async move {
         let answer =
-            async { to_the_end(handler(read(state, scope, &names, request).await?)).await };
+            async { to_the_end(handler(read(state, action, &names, request).await?)).await };
         answer.await.unwrap_or_else(error)
     };
     let path = format!("/{API_VERSION}/Accounts/{{account_sid}}/{path}");
@@ -106,14 +106,14 @@ where
              keys. A SID in the path ends with `.json`. See docs/developer/twilio.md.",
         )
         .open()
-        .in_scope(scope)
+        .does(action)
         .returns(Other)
         .errors(&[400, 401, 404, 503])
 }
 
 async fn read(
     state: Arc<ApiState>,
-    scope: Scope,
+    action: Action,
     names: &RawPathParams,
     request: Request,
 ) -> Result<Asked, Failure> {
@@ -125,10 +125,7 @@ async fn read(
     let address =
         extensions.get::<Peer>().map(|it| it.address.ip().to_string()).unwrap_or_default();
     let request_id = extensions.get::<RequestId>().map(|id| id.0.clone()).unwrap_or_default();
-    let caller = log_in(&state, &headers, &address).await?.within(Some(scope)).map_err(|_| {
-        let message = format!("This API key lacks the scope {}.", scope.name());
-        Failure::new(StatusCode::FORBIDDEN, "forbidden", message)
-    })?;
+    let caller = action.admit(log_in(&state, &headers, &address).await?)?;
     match state.accounts.rights(&caller, &account).await.map_err(Failure::from) {
         Ok(Rights::All) => {}
         Err(failure) if failure.status.is_server_error() => return Err(failure),

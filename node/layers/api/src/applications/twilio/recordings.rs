@@ -108,6 +108,7 @@ pub(super) async fn fetch(asked: Asked) -> Result<Response, Failure> {
 }
 
 pub(super) async fn delete(asked: Asked) -> Result<Response, Failure> {
+    asked.form.finish()?;
     let id = sid::recording_of(&asked.sid).ok_or_else(unknown)?;
     let place = Place { account: &asked.account, kind: kind()?, id: &id };
     asked.state.accounts.delete(&asked.requester, &Rights::All, place, None).await?;

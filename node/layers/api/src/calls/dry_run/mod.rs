@@ -10,6 +10,7 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use caller::Caller;
 use fipple_base::message::{Coded, Message};
+use fipple_callflow::policy::Reason;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::routing::Trial;
 use fipple_rest::account::RouteRefusal;
@@ -104,6 +105,30 @@ async fn is_emergency(
     Ok(emergency::is_intercepted(state, call.account, &caller, site.as_ref(), call.number).await?)
 }
 
+/// Whether the dialplan would dial a number that an application has chosen before any policy is
+/// asked. No such number has a country code.
+pub(crate) async fn is_intercepted(
+    state: &ApiState,
+    call: Trial<'_>,
+    switch: Option<&str>,
+) -> Result<bool, Failure> {
+    Ok(!call.number.starts_with('+') && is_emergency(state, call, switch).await?)
+}
+
+/// Fails if an application has chosen an emergency number.
+pub(crate) async fn refuse_emergency(
+    state: &ApiState,
+    call: Trial<'_>,
+    switch: Option<&str>,
+) -> Result<(), Failure> {
+    if !is_intercepted(state, call, switch).await? {
+        return Ok(());
+    }
+    let reason = Reason::ApplicationEmergency;
+    let Message { value, codes } = reason.message();
+    Err(Coded { value: RouteRefusal::new(reason.code(), &value), codes }.into())
+}
+
 /// Fails if the outbound policy would refuse a call that an application places.
 #[cfg(feature = "server")]
 pub(crate) async fn authorize_placed(
@@ -111,11 +136,7 @@ pub(crate) async fn authorize_placed(
     call: Trial<'_>,
     run: &fipple_pbx::routing::DryRun,
 ) -> Result<(), Failure> {
-    // The dialplan would dial it before any policy is asked. No such number has a country code.
-    if !call.number.starts_with('+') && is_emergency(state, call, None).await? {
-        let why = "applications cannot call an emergency number";
-        return Err(refusal::coded(RouteRefusal::new("automatic_emergency", why), run).into());
-    }
+    refuse_emergency(state, call, None).await?;
     refusal::of_run(state, call, run).await.map_or(Ok(()), |it| Err(refusal::coded(it, run).into()))
 }
 
