@@ -21,6 +21,13 @@ function commands.create_uuid() return "0a-1b" end
 function commands.strepoch() return tostring(os.time()) end
 function commands.hash(line)
   local verb, key, value = line:match("^(.-)/([^/]*/[^/]*)/?(.*)")
+  if verb == "insert_ifempty" and key:find("copies") then
+    local is_empty = not hash[key]
+    hash[key] = hash[key] or value
+    return is_empty and "+OK" or "-ERR"
+  elseif verb == "delete_ifmatch" then
+    hash[key] = nil
+  end
   hash[key] = verb == "insert" and value or hash[key]
   return verb == "select" and hash[key]
 end
@@ -34,6 +41,7 @@ function commands.lua(line)
   argv, stream = outer[1], outer[2]
   return has_run and answer or "-ERR " .. problem
 end
+function commands.luarun(line) return line:find("^fipple_copies") and commands.lua(line) end
 local function execute(_, name, line) return commands[name] and commands[name](line) or "" end
 freeswitch = {
   API = function() return { execute = execute } end,
@@ -92,6 +100,49 @@ end
 os.execute("touch -t 202001010000 " .. Files.quoted(faxes) .. "/*")
 expect("fax run new", "^$")
 assert(#Files.list(faxes) == 1001)
+assert(logged == "", logged)
+
+-- Copies keep their audio, and make room as the disk fills: the oldest go first.
+local copies, popen, clock = recordings .. "/fipple_copies", io.popen, commands.strepoch
+assert(Files.free_bytes(recordings) > 0)
+local function set_free(megabytes)
+  local fake = { ["df -Pk ."] = ("echo /dev/sda 9000000 1 %d 50%% /"):format(megabytes * 1024) }
+  io.popen = function(command) return popen((command:gsub("df %-Pk %.", fake))) end
+end
+local function copy(number, account)
+  local name, audio = ("media.%s.%d"):format(account, number), ("fipple-%d.wav"):format(number)
+  commands.strepoch = function() return tostring(os.time() + number) end
+  expect("copies add " .. name .. " first", "^%+OK\n$")
+  write(recordings .. "/" .. audio, "audio")
+  sh("touch -t 202001010000", recordings .. "/" .. audio)
+  expect(("copies replace %s second %s 10000000"):format(name, audio), "^%+OK\n$")
+end
+local function kept()
+  return table.concat(Files.list(copies), " ") .. " " .. table.concat(Files.list(recordings), " ")
+end
+set_free(200)
+copy(1, "z")
+copy(2, "y")
+copy(3, "x.y")
+expect("copies add media.z.1 third", "^%+OK\n$")
+expect("copies read media.z.1 media.z.9", "^%+OK\nmedia.z.1 second\n$")
+expect("copies list media.x.y.3", "^%+OK\nmedia.y.2\nmedia.z.1\n$")
+expect("copies replace media.z.9 second", "^%+OK gone")
+for _, words in ipairs({ "add ../a.1 x", "read ../own.wav", "replace media.z.1 x own.wav 1" }) do
+  expect("copies " .. words, "^%-USAGE")
+end
+expect("sounds clean", "^%+OK")
+expect("sounds read fipple-1.wav 0", "^%+OK 5 YXVkaW8=")
+set_free(80)
+expect("copies tick", "^$")
+assert(kept():find("^media.x.y.3 media.y.2 fipple%-2.wav fipple%-3.wav"), kept())
+expect("copies erase w,y", "^%+OK")
+assert(kept():find("^media.x.y.3 fipple%-3.wav"), kept())
+set_free(5)
+expect("copies tick", "^$")
+expect("copies add lines.z.4 first", "^%+OK full")
+assert(kept():find("^ fipple%-played.wav"), kept())
+io.popen, commands.strepoch = popen, clock
 assert(logged == "", logged)
 
 -- What cannot be read is neither empty nor gone, and is logged.

@@ -19,7 +19,7 @@ from rig.peer import Answer
 from rig.ports import address
 from rig.provider import PHONE_HOST, TRUNK_HOST, Endpoint
 from rig.rest import Failed
-from rig.tenant import CUSTOMER, MOBILE, SPREADS_S, step
+from rig.tenant import CUSTOMER, SPREADS_S, step
 from rig.waiting import wait_for
 
 DECOY_HOST = "127.0.63.1"
@@ -61,7 +61,7 @@ REQUIRED = {
 # These decide whether a call gets anywhere. Only the documents beside the call have markers there.
 ROUTING = {"access_lists", "call_forward", "owner_id", "preflow", "realm", "sip", "zone"}
 TRUNK_ROUTING = {"cid_rules", "codecs", "did_source", "flags", "outbound_proxy", "ratedeck_id"}
-TRUNK_ROUTING |= {"formatters", "rules", "server", "smpp", "switches"}
+TRUNK_ROUTING |= {"formatters", "password", "rules", "server", "smpp", "switches", "username"}
 
 
 def strings(schema, path=()):
@@ -282,10 +282,10 @@ class Injection:
         office.rest("GET", f"devices/{device}/quickcall/103?cid-name={name}")
         office.phones["101"].gets_call()
         office.phones["103"].write("101", "Hello")
-        wish = {"to": MOBILE, "from": office.did + "101", "flow": step("echo")}
+        wish = {"to": "103", "from": office.did + "101", "flow": step("echo")}
         wish["custom_application_vars"] = {"note": next(self.markers)}
         office.rest("POST", "calls", wish)
-        self.provider.trunk.gets_call()
+        office.phones["103"].gets_call()
         time.sleep(1)
         assert not self.provider.trunk.received
         self.hang_up()

@@ -1,5 +1,6 @@
 -- Removes what a switch has of erased accounts: phones, trunks, emergency routes, queues, prepaid
--- balances and uncollected recordings. Spooled CDRs and messages pass the nodes' filter instead.
+-- balances, uncollected recordings and copies. Spooled CDRs and messages pass the nodes' filter
+-- instead.
 --
 --   API: lua fipple_erase.lua accounts <account>[,<account>]...
 --          Answers +OK only if none of their files is left. It changes nothing if there are none.
@@ -155,6 +156,8 @@ elseif argv[1] == "accounts" and argv[2] then
   remove_shared_logins()
   remove_balances()
   remove_recordings()
+  local reply = api:execute("lua", "fipple_copies.lua erase " .. argv[2])
+  checked(reply:find("^%+OK"), reply:match("^%S* ?([^\n]*)"))
   if has_changed then
     unload()
   end

@@ -130,9 +130,9 @@ function Files.listing(folder)
 end
 
 -- Deletes the matching files that were last "read" or "written" over a week ago, but spares so many
--- of the latest. OpenWrt has no stat, and its find has neither -atime nor -delete. So ls sorts the
--- files together with a marker of that age.
-function Files.prune(folder, pattern, last, spared)
+-- of the latest, and the keys of `is_needed`. OpenWrt has no stat, and its find has neither -atime
+-- nor -delete. So ls sorts the files together with a marker of that age.
+function Files.prune(folder, pattern, last, spared, is_needed)
   if Files.is_windows or Files.is_missing(folder) then
     return true
   end
@@ -147,7 +147,7 @@ function Files.prune(folder, pattern, last, spared)
     is_old = is_old or name == marker
     if name:find(pattern) then
       count = count + 1
-      if is_old and count > spared then
+      if is_old and count > spared and not (is_needed and is_needed[name]) then
         Files.remove(folder .. "/" .. name)
       end
     end
@@ -156,6 +156,14 @@ function Files.prune(folder, pattern, last, spared)
     return failed("clean up", folder .. ": " .. output:sub(-200))
   end
   return true
+end
+
+-- The free space on a folder's disk; nil if it is unknown.
+---@param folder string
+---@return number?
+function Files.free_bytes(folder)
+  local kilobytes = not Files.is_windows and run_in(folder, "df -Pk ."):match("(%d+)%s+%d+%%")
+  return kilobytes and tonumber(kilobytes) * 1024 or nil
 end
 
 -- Whether an IP address and port accept a TCP connection within two seconds. Debian has bash, and

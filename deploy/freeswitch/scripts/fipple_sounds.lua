@@ -4,7 +4,7 @@
 --   API: lua fipple_sounds.lua read <name> <offset> [hex]
 --          Answers +OK <size> <base64>, with 48 KB of the file <recordings_dir>/fipple/<name> from
 --          this offset, or +OK <size> hex <digits> with 96 KB. Hexadecimal digits take half of the
---          time.
+--          time. A name like fipple-<hash>.wav is that of a copy, in <recordings_dir> itself.
 --   API: lua fipple_sounds.lua write <name> <offset> <base64>
 --          Adds this to the file <recordings_dir>/<name>.part, and answers +OK. Offset 0 truncates
 --          the file first.
@@ -17,7 +17,8 @@
 --   API: lua fipple_sounds.lua remove <name>
 --          Deletes <recordings_dir>/<name>, which starts with fipple, if it exists.
 --   API: lua fipple_sounds.lua clean
---          Deletes copies that nobody has played or looked for in a week. Nodes have originals.
+--          Deletes copies that nobody has played or looked for in a week, except those that
+--          fipple_copies.lua keeps. Nodes have originals.
 --   API: lua fipple_sounds.lua version
 
 local VERSION = "fipple_sounds 1"
@@ -90,7 +91,8 @@ end
 
 local function read(name, offset, format)
   local size
-  local data, problem = Files.read(folder() .. "/fipple/" .. name, function(file)
+  local within = name:find("^fipple%-%x+%.wav$") and "/" or "/fipple/"
+  local data, problem = Files.read(folder() .. within .. name, function(file)
     size = file:seek("end")
     file:seek("set", offset)
     return file:read(format and HEX_PIECE_BYTES or PIECE_BYTES)
@@ -147,7 +149,14 @@ local function remove(name)
 end
 
 local function clean()
-  local is_done, problem = Files.prune(folder(), "^fipple%-.*%.wav", "read", 0)
+  local kept, is_needed = api:execute("lua", "fipple_copies.lua audio"), {}
+  if not kept:find("^%+OK") then
+    return kept
+  end
+  for name in kept:gmatch("%S+") do
+    is_needed[name] = true
+  end
+  local is_done, problem = Files.prune(folder(), "^fipple%-.*%.wav", "read", 0, is_needed)
   return is_done and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 

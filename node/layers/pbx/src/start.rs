@@ -147,6 +147,10 @@ impl Pbx {
         self.routes.run(cluster);
         self.records.run(cluster.watchdog());
         self.sounds.run(cluster.clone());
+        let parts = (self.sounds.clone(), calls.clone());
+        tasks.start("audio on switches", parts, |(sounds, calls)| {
+            sounds.reach_switches_through(calls)
+        });
         events.metrics().register(metrics);
         self.directory.guard.register(metrics);
         tasks.start_with_cluster("catalog", catalog.clone(), Catalog::run);

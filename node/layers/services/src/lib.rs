@@ -46,6 +46,8 @@ mod stewards;
 #[cfg(feature = "server")]
 pub mod streams;
 #[cfg(feature = "server")]
+mod switch_copies;
+#[cfg(feature = "server")]
 mod trunk_certificates;
 #[cfg(feature = "server")]
 pub mod webhooks;

@@ -5,10 +5,11 @@ use fipple_base::packed;
 
 /// The scripts of this version. Each comes before those that load it, because calls go on during an
 /// upgrade.
-pub const SCRIPTS: [(&str, Packed); 70] = [
+pub const SCRIPTS: [(&str, Packed); 71] = [
     ("fipple_inert.lua", packed!("fipple_inert.lua")),
     ("fipple_common.lua", packed!("fipple_common.lua")),
     ("fipple_files.lua", packed!("fipple_files.lua")),
+    ("fipple_copies.lua", packed!("fipple_copies.lua")),
     ("fipple_contacts.lua", packed!("fipple_contacts.lua")),
     ("fipple_entrance.lua", packed!("fipple_entrance.lua")),
     ("fipple_account.lua", packed!("fipple_account.lua")),

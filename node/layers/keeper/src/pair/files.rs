@@ -29,6 +29,9 @@ const PROMPTS: &str = "recordings";
 
 const RECORDINGS: &str = "recordings/fipple/";
 
+/// See `fipple_copies.lua`.
+const COPIES: &str = "recordings/fipple_copies";
+
 const SPOOLS: [&str; 4] =
     [RECORDS, OLD_BALANCES, "storage/fipple_messages", "storage/fipple_alerts"];
 
@@ -164,6 +167,12 @@ pub(super) fn spooled(folder: &Folder) -> Vec<String> {
         |parent: &'static str| folder.names(parent).map(move |it| format!("{parent}/{it}"));
     let all = SPOOLS.into_iter().flat_map(within).chain(recordings::all(folder));
     all.filter(|name| is_spooled(name)).collect()
+}
+
+/// Deletes a standby's copies of what only one node had. No deletion or erasure would reach them.
+pub(super) fn discard_copies(keeper: &Keeper<'_>) -> std::io::Result<()> {
+    let mut names = keeper.folder.names(COPIES);
+    names.try_for_each(|name| keeper.host.disk.remove(&format!("{COPIES}/{name}")))
 }
 
 pub(super) fn keep_spooled(folder: &Folder, name: &str, content: &Content) -> Result<(), Error> {

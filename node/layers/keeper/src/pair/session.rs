@@ -140,6 +140,7 @@ impl Session<'_> {
         let is_standby = *self.keeper.recovery.state.borrow() == State::Standby;
         let is_due = self.spool.is_empty() && self.spooled_at.elapsed() > SPOOL_INTERVAL;
         if is_due && is_standby && partner.is_serving {
+            files::discard_copies(self.keeper)?;
             (self.spool, self.spooled_at) = (files::spooled(self.keeper.folder), Instant::now());
             self.hand_over().await?;
         }

@@ -1,7 +1,7 @@
 //! Fetches the recordings of the switches that this node is attached to.
 //!
 //! A document with a new recording names its switch in the field `uncollected`, and the file in
-//! `path`, until two nodes have the recording.
+//! `path`, until two nodes have the recording, or one has it and the switch keeps a copy.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,17 +10,18 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::Reply;
+use fipple_control::switch::scripts::{Link, Reply, SpoolError};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_crdt::{Edit, Write};
 use fipple_model::Audio;
-use fipple_store::documents::UNCOLLECTED_INDEX;
+use fipple_store::documents::{ACCOUNT_DATABASE, NOTIFY_INDEX, SOUND_INDEX, UNCOLLECTED_INDEX};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::reporting::may_have_recording;
 use super::script::{self, Read};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds, wav};
+use crate::switch_copies::{Content, SwitchCopies, SwitchCopy};
 
 /// How long a node waits after a failure. The recordings wait on the switch.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
@@ -188,6 +189,10 @@ impl Sounds {
                     let parts = self.fetch_in_parts(api, place, path, fields.clone());
                     fetched = Box::pin(parts).await.map(|sound| (sound, true));
                 }
+                if let Ok((sound, is_safe)) = &mut fetched {
+                    let has_copy = add_to_copy(api, place, sound).await;
+                    *is_safe |= has_copy.map_err(|error| format!("{error:?}"))?;
+                }
                 match fetched {
                     Ok((sound, true)) => {
                         json!({ UNCOLLECTED_INDEX: null, "path": null, "sound": sound })
@@ -252,15 +257,32 @@ impl Sounds {
     }
 }
 
+/// Makes the audio part of its document's copy on the switch. Returns whether there is one.
+async fn add_to_copy(
+    api: &SwitchApi,
+    (database, document): &DocumentId,
+    sound: &Value,
+) -> Result<bool, SpoolError> {
+    let Some(copies) = SwitchCopies::open(api).await? else { return Ok(false) };
+    let account = database.strip_prefix(ACCOUNT_DATABASE).unwrap_or_default();
+    let name = SwitchCopy::name_of_media(account, document);
+    let Some(mut copy) = copies.get(name).await? else { return Ok(false) };
+    let Content::Media { fields, .. } = &mut copy.content else { return Ok(false) };
+    fields.insert(SOUND_INDEX.to_owned(), sound.clone());
+    // The email goes out next, and a restored message must not send it again.
+    fields.remove(NOTIFY_INDEX);
+    copies.replace(&copy).await
+}
+
 /// Reads what a file on the switch has of a range. Also returns the file's length.
 pub(super) async fn read_file(
-    api: &SwitchApi,
+    api: &dyn Link,
     name: &str,
     range: Range<usize>,
 ) -> Result<(Vec<u8>, usize), CollectError> {
     let (mut bytes, mut is_slow) = (Vec::new(), false);
     loop {
-        let answer = api.run(script::read(name, range.start + bytes.len(), is_slow)).await;
+        let answer = api.api(script::read(name, range.start + bytes.len(), is_slow)).await;
         let answer = answer.map_err(|refusal| CollectError::Later(refusal.to_string()))?;
         if !is_slow && Reply(&answer).is_usage() {
             is_slow = true;

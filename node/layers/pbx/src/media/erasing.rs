@@ -2,7 +2,7 @@
 
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
-use fipple_control::switch::scripts::{Reply, Script};
+use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_control::switch::service::SwitchApi;
 use fipple_store::documents::{SOUND_INDEX, database_of};
 use fipple_store::retention::Audio;
@@ -73,7 +73,7 @@ impl Sounds {
 
     /// Removes a switch's copies, and the files that no node has fetched.
     pub async fn erase_on_switch(
-        api: &SwitchApi,
+        api: &dyn Link,
         account: &str,
         audio: &Audio,
     ) -> Result<(), String> {
@@ -86,7 +86,7 @@ impl Sounds {
             }
         }
         for name in names {
-            let answer = api.run(script::remove(&name)).await.map_err(|why| why.to_string())?;
+            let answer = api.api(script::remove(&name)).await.map_err(|why| why.to_string())?;
             if Reply(&answer).is_usage() {
                 return Err("its scripts are outdated: run `fipple switch install`".to_owned());
             }

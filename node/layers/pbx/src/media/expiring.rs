@@ -36,8 +36,19 @@ impl Sounds {
         let _ = self.inner.retention.set(retention);
     }
 
-    pub(super) fn rules(&self) -> Rules {
+    pub(crate) fn rules(&self) -> Rules {
         self.inner.retention.get().map(Retention::rules).unwrap_or_default()
+    }
+
+    /// Whether the retention period of a document ends before this time.
+    pub fn expires_before(
+        &self,
+        account: &str,
+        settings: &Fields,
+        fields: &Fields,
+        ms: u64,
+    ) -> bool {
+        end_ms(&self.rules(), (account, settings), fields, ms).is_some_and(|end_ms| end_ms < ms)
     }
 
     /// Deletes what is not needed among the next recordings. Returns where to continue.
@@ -92,12 +103,7 @@ impl Sounds {
         let mut need = if found.is_empty() { Need::Unnamed } else { Need::Over };
         for entry in found {
             let fields = entry.fields();
-            let media = Media::read(&fields);
-            let since_ms = media.pvt_received_at_ms.or(media.at_ms());
-            let since_ms =
-                since_ms.and_then(|ms| [ms, came_at_ms].into_iter().find(|it| is_dated(*it)));
-            let end_ms = since_ms.zip(days(&rules, (account, &settings), &fields));
-            let end_ms = end_ms.map(|(ms, days)| ms.saturating_add(days.saturating_mul(DAY_MS)));
+            let end_ms = end_ms(&rules, (account, &settings), &fields, came_at_ms);
             let is_over = rules.now_ms.is_some() && end_ms.is_some_and(|end_ms| end_ms < now_ms);
             if !is_over
                 || !documents.delete_if_unchanged(database, &entry.document, &fields).await?
@@ -107,6 +113,19 @@ impl Sounds {
         }
         Ok(need)
     }
+}
+
+/// When a document expires, if it ever does.
+fn end_ms(
+    rules: &Rules,
+    account: (&str, &Fields),
+    fields: &Fields,
+    came_at_ms: u64,
+) -> Option<u64> {
+    let media = Media::read(fields);
+    let stamp_ms = media.pvt_received_at_ms.or(media.at_ms())?;
+    let since_ms = [stamp_ms, came_at_ms].into_iter().find(|ms| is_dated(*ms))?;
+    Some(since_ms.saturating_add(days(rules, account, fields)?.saturating_mul(DAY_MS)))
 }
 
 /// How many days an account keeps a document; none if that is not limited.

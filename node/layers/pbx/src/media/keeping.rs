@@ -104,6 +104,18 @@ impl Sounds {
         ranked(sound, able.map(|member| (member.id, &*member.zone)).collect())
     }
 
+    /// Whether any full member could release a switch's copies, or delete them with their items.
+    /// Routers cannot.
+    pub(crate) fn may_have_steward(&self) -> bool {
+        let Some(cluster) = self.inner.cluster.get() else { return false };
+        let members = cluster.members().borrow().clone();
+        let registry = cluster.registry().borrow().clone();
+        registry.members().any(|(node, enrolled)| {
+            let is_router = members.all.get(&node).is_some_and(|one| one.is_steward == Some(false));
+            enrolled.role == Role::Full && !is_router
+        })
+    }
+
     /// Whether any node that keeps recordings can be reached.
     pub(super) fn reaches_full_member(&self) -> bool {
         self.inner.cluster.get().is_some_and(|it| it.members().borrow().has_live_full_member())
@@ -191,11 +203,36 @@ impl Sounds {
         Ok(Answer::Lacks(lacking.iter().map(SoundId::key).collect()))
     }
 
-    /// Reads a recording, wherever it is. None if no node that works has it.
+    /// How many running full members have a recording.
+    pub async fn count_holders(&self, sound: &SoundId) -> Result<usize, Error> {
+        let mut holders = 0;
+        for node in self.keepers(sound) {
+            let answer = match self.is_local(node) {
+                true => Some(self.lacks(vec![sound.key()]).await?),
+                false => self.ask(node, Question::Lack(vec![sound.key()])).await,
+            };
+            holders += usize::from(answer == Some(Answer::Lacks(Vec::new())));
+            if holders == COPIES {
+                break;
+            }
+        }
+        Ok(holders)
+    }
+
+    /// Reads a recording, wherever it is. None if no node or switch that works has it.
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
     pub async fn read(&self, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
+        let on_nodes = self.read_on_nodes(sound).await;
+        if matches!(on_nodes, Ok(Some(_))) {
+            return on_nodes;
+        }
+        Box::pin(self.refetch(sound)).await?.map_or(on_nodes, |bytes| Ok(Some(bytes)))
+    }
+
+    /// [`Sounds::read`], without asking switches.
+    pub async fn read_on_nodes(&self, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
         let mut keepers = self.keepers(sound);
         // This node's own disk is the nearest.
         keepers.sort_by_key(|node| !self.is_local(*node));

@@ -1,9 +1,11 @@
 //! How long a recording is that is still on its switch.
 
+use fipple_control::switch::scripts::Link;
 use fipple_protocol::Inert;
+use fipple_protocol::peer::Refusal;
 
 use super::script::{self, Read};
-use super::wav;
+use super::{Sounds, wav};
 
 /// How long a recording is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +41,19 @@ impl Length {
             Ok(Read::Gone) => Self::Gone,
             Err(_) => Self::Unknown,
         }
+    }
+}
+
+impl Sounds {
+    /// Whether a file of this account is still where its switch has recorded it.
+    pub async fn is_waiting_on(
+        link: &dyn Link,
+        account: &str,
+        path: &str,
+    ) -> Result<bool, Refusal> {
+        let is_own = path.rsplit('/').nth(2) == Some(account);
+        let Some(question) = Length::question(path).filter(|_| is_own) else { return Ok(false) };
+        Ok(Length::read(&link.api(question).await?) != Length::Gone)
     }
 }
 

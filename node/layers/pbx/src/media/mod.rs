@@ -7,8 +7,8 @@
 //! switch is, and `reporting` writes the documents. `bucket` moves recordings to a store that the
 //! operator may have named. `expiring` finds those that nobody needs any more. `uploading` takes
 //! files from people, and `converting` reads them. `others` has the messages between nodes.
-//! `repairing` and `spreading` replace lost copies.
-//! `maintenance` looks after this node's files.
+//! `repairing` and `spreading` replace lost copies, and `refetching` asks switches for the last
+//! one. `maintenance` looks after this node's files.
 
 #[cfg(feature = "server")]
 mod bucket;
@@ -28,6 +28,7 @@ mod moving;
 mod others;
 mod placing;
 mod prefetch;
+mod refetching;
 mod repairing;
 mod reporting;
 mod script;
@@ -39,7 +40,7 @@ mod uploading;
 pub mod wav;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use fipple_base::Error;
@@ -47,6 +48,7 @@ use fipple_base::fair_share::Shares;
 use fipple_base::peer_requests::{self, Questions};
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Shared};
+use fipple_control::calls::Calls;
 use fipple_control::switch::service::SwitchApi;
 use fipple_protocol::NodeId;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
@@ -58,7 +60,8 @@ use self::disk::SoundDisk;
 pub(crate) use self::measuring::Length;
 pub use self::others::examples;
 use self::others::{Answer, Message, Question};
-pub(crate) use self::script::path_of_copy;
+pub use self::reporting::may_have_recording;
+pub(crate) use self::script::{copy_of, path_of_copy};
 pub use self::spreading::AudioCopies;
 pub use self::uploading::Refused;
 pub use self::wav::{seconds, telephone_sound};
@@ -94,6 +97,8 @@ struct Inner {
     retention: OnceLock<fipple_store::retention::Retention>,
     /// The switches that this node is attached to.
     attached: Mutex<BTreeMap<String, SwitchApi>>,
+    /// Reaches the other switches.
+    calls: Mutex<Weak<Calls>>,
     transfers: Mutex<placing::Transfers>,
     /// See [`Sounds::missing_media`].
     missing_media: Mutex<BTreeSet<(String, String)>>,
@@ -151,6 +156,7 @@ impl Sounds {
             cluster: OnceLock::new(),
             retention: OnceLock::new(),
             attached: Mutex::default(),
+            calls: Mutex::default(),
             transfers: Mutex::default(),
             missing_media: Mutex::default(),
             questions: Mutex::new(Questions::for_slow_links(SLOW_PIECE_TIMEOUT)),

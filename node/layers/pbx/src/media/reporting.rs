@@ -40,7 +40,7 @@ const KINDS: [&str; 4] = ["message-", "greeting-", "recording-", "fax-"];
 const COLLECTED: [&str; 3] = [UNCOLLECTED_INDEX, SOUND_INDEX, "path"];
 
 /// Whether a document can have a recording: callflows and call records give them these names.
-pub(super) fn may_have_recording(document: &str) -> bool {
+pub fn may_have_recording(document: &str) -> bool {
     KINDS.iter().any(|kind| document.starts_with(kind))
 }
 

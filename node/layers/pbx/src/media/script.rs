@@ -29,7 +29,7 @@ pub(super) fn clean() -> Inert {
 }
 
 /// The name of the copy of a recording.
-pub(super) fn copy_of(hash: &str) -> String {
+pub(crate) fn copy_of(hash: &str) -> String {
     format!("fipple-{hash}.wav")
 }
 

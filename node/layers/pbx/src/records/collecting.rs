@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_callflow::application::Callback;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Reply, Script, Spool, SpoolError};
@@ -288,6 +289,7 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             records.push(record);
             fates.push(Fate::Delete);
         }
+        self.records.copy_documents(&*self, &documents).await?;
         self.records.deliver(documents).await?;
         self.records.replace_guesses(&records, &recovered).await?;
         // The files stay on the switch until programs have been told, so nothing is lost if this
@@ -295,16 +297,18 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
         // The switch can die with them too, which cancels this collector, but not the task.
         let store = self.records.clone();
         let storing = fipple_cluster::spawn(async move {
-            store.keep(records).await?;
-            store.inner.log.append(&stories).await?;
+            let lines = records.iter().map(Record::fields).collect();
+            let is_safe = store.inner.log.append_legs(lines, &stories).await?;
             let (ended, calls): (Vec<_>, _) = ended.into_iter().unzip();
             store.announce(&ended, calls).await?;
-            match store.inner.numbers.get() {
-                Some(accounts) => accounts.call_back(callbacks).await,
-                None => Ok(()),
+            if let Some(accounts) = store.inner.numbers.get() {
+                accounts.call_back(callbacks).await?;
             }
+            Ok::<_, Error>((!is_safe).then_some((records, stories)))
         });
-        storing.await.map_err(|error| error.to_string())??;
+        if let Some((records, stories)) = storing.await.map_err(|error| error.to_string())?? {
+            self.records.copy_legs(&*self, &records, &stories).await?;
+        }
         for (name, _) in names.iter().zip(&fates).filter(|(_, fate)| matches!(fate, Fate::Delete)) {
             self.unfinished.remove(name);
         }

@@ -2,15 +2,17 @@
 //!
 //! The switch writes them, as files, whether or not a node is running. The attached node collects
 //! the files (`collecting`, `script`), makes records of them (`cdr`, `damaged`), stores these in
-//! the log, and only then deletes the files. So a leg can be collected twice, but not lost. `lost`
-//! has the legs that died with their switch. `steps` reads from the same files what a call went
-//! through, and `facts` how its legs belong together. `charges` has their prices, `taxes` what a
-//! tax engine adds, `totals` the sums, and `daily` those of past days.
+//! the log, and only then deletes the files. So a leg can be collected twice, but not lost. What
+//! only one full member has stays on the switch as a copy (`copying`). `lost` has the legs that
+//! died with their switch. `steps` reads from the same files what a call went through, and `facts`
+//! how its legs belong together. `charges` has their prices, `taxes` what a tax engine adds,
+//! `totals` the sums, and `daily` those of past days.
 
 mod cdr;
 mod charges;
 pub mod closed;
 mod collecting;
+mod copying;
 pub mod csv;
 pub mod daily;
 mod damaged;

@@ -50,7 +50,7 @@ impl Engine {
     /// Whether a document names an audio file that no node has. What was erased has no document.
     pub async fn wants_audio(&self, database: &str, hash: &str) -> Result<bool, Error> {
         let Some(sound) = SoundId::new(database, hash) else { return Ok(false) };
-        let copy = timeout(LOOKUP_TIMEOUT, self.sounds.read(&sound));
+        let copy = timeout(LOOKUP_TIMEOUT, self.sounds.read_on_nodes(&sound));
         Ok(self.is_named(database, hash).await? && !matches!(copy.await, Ok(Ok(Some(_)))))
     }
 

@@ -1,11 +1,11 @@
-//! Erases audio and accounts on the switches that this node is attached to.
+//! Erases audio, copies and accounts on the switches that this node is attached to.
 
-use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
+use fipple_control::switch::scripts::{Feature, Features, Reply, Script, SpoolError};
 use fipple_control::switch::service::SwitchApi;
 use fipple_pbx::accounts::is_id;
 use fipple_pbx::media::Sounds;
-use fipple_protocol::Inert;
-use fipple_store::retention::{Rules, Subject};
+use fipple_pbx::switch_copies::SwitchCopies;
+use fipple_store::retention::{Order, Rules, Subject};
 
 use super::Purge;
 use super::progress::{Mark, Progress};
@@ -49,7 +49,19 @@ async fn erase_audio(api: &SwitchApi, rules: &Rules, done: Mark) -> Result<(), S
             Sounds::erase_on_switch(api, &order.account, audio).await?;
         }
     }
-    Ok(())
+    erase_in_copies(api, rules, done).await.map_err(|error| format!("{error:?}"))
+}
+
+async fn erase_in_copies(api: &SwitchApi, rules: &Rules, done: Mark) -> Result<(), SpoolError> {
+    let pending = done.pending(rules.orders());
+    let accounts: Vec<_> = pending.into_iter().flat_map(Order::accounts).collect();
+    if accounts.is_empty() {
+        return Ok(());
+    }
+    match SwitchCopies::open(api).await? {
+        Some(copies) => copies.sift_accounts(&accounts, rules).await,
+        None => Ok(()),
+    }
 }
 
 /// Succeeds only if the switch has no file of these accounts left.

@@ -114,7 +114,7 @@ impl Sms {
     }
 
     /// Stores a message that a phone has written as failed, which tells the phone.
-    pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<(), Error> {
+    pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<Message, Error> {
         let device = self.fields(&draft.account, &draft.device).await?;
         let mut message = self.message_of(draft);
         message.from =
@@ -122,7 +122,8 @@ impl Sms {
         message.body = message.body.chars().take(BODY_MAX_BYTES).collect();
         message.direction = Direction::Outbound;
         message.end(State::Failed, why.to_string());
-        self.store(&message, true).await
+        self.store(&message, true).await?;
+        Ok(message)
     }
 
     fn message_of(&self, draft: &Draft) -> Message {
@@ -134,6 +135,8 @@ impl Sms {
             id: draft.id.clone(),
             account: draft.account.clone(),
             at_ms: written_ms.filter(|it| it.abs_diff(now_ms) < CLOCK_OFF_MS).unwrap_or(now_ms),
+            // Revision 0 is for the switch's copy.
+            revision: u64::from(!draft.switch.is_empty()),
             to: draft.to.clone(),
             body: draft.body.clone(),
             device: draft.device.clone(),

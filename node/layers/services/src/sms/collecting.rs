@@ -6,12 +6,13 @@ use async_trait::async_trait;
 use fipple_base::hex::from_hex;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
+use fipple_pbx::switch_copies::{Content, SwitchCopies, SwitchCopy};
 use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;
 use tokio::time::sleep;
 
-use super::{Draft, Refused, Sms};
+use super::{Draft, Message, Refused, Sms};
 use crate::credit;
 
 /// How often a steward polls a switch whose events it does not get.
@@ -48,6 +49,19 @@ struct Collector<'a> {
     stuck: Vec<(String, String)>,
 }
 
+impl Collector<'_> {
+    /// Has the switch keep a message that only one full member has.
+    async fn leave_copy(&self, message: &Message) -> Result<(), SpoolError> {
+        let log = &self.sms.outbox.log;
+        let lines = vec![message.switch_copy()];
+        if log.count_holders(&lines).await.is_ok_and(|holders| holders > 1) {
+            return Ok(());
+        }
+        let Some(copies) = SwitchCopies::open(self).await? else { return Ok(()) };
+        copies.add(&SwitchCopy::new(&message.account, Content::Lines(lines))).await
+    }
+}
+
 #[async_trait]
 impl Link for Collector<'_> {
     async fn api(&self, line: Inert) -> Result<String, Refusal> {
@@ -74,7 +88,10 @@ impl Consumer for Collector<'_> {
         }
         let phone = (draft.account.clone(), draft.device.clone());
         if self.sms.stewards.may_serve(switch, &draft.account) && !self.stuck.contains(&phone) {
-            let Err(error) = self.sms.take(&draft).await else { return Ok(vec![Fate::Delete]) };
+            let error = match self.sms.take(&draft).await {
+                Ok(message) => return self.leave_copy(&message).await.map(|()| vec![Fate::Delete]),
+                Err(error) => error,
+            };
             tracing::warn!(switch, account = phone.0, %error, "a message has to wait");
             self.stuck.push(phone);
         }
@@ -99,14 +116,14 @@ impl Sms {
     }
 
     /// Stores a message, unless a node has done so and died before it could delete the file.
-    async fn take(&self, draft: &Draft) -> Result<(), Refused> {
+    async fn take(&self, draft: &Draft) -> Result<Message, Refused> {
         self.outbox.documents.check_kept(&database_of(&draft.account))?;
         if let Some(stored) = self.get(&draft.account, &draft.id).await? {
             self.hand_over(&stored);
-            return Ok(());
+            return Ok(stored);
         }
         match self.accept(draft).await {
-            Ok(_) => Ok(()),
+            Ok(message) => Ok(message),
             Err(passing @ (Refused::Node(_) | Refused::Credit(credit::Refused::Node(_)))) => {
                 Err(passing)
             }

@@ -121,6 +121,25 @@ impl Message {
         true
     }
 
+    /// The line that a phone's switch keeps. It is never sent, because the original may have been.
+    /// Any revision of the original replaces it, in case that node was only away.
+    pub(super) fn switch_copy(&self) -> String {
+        let mut copy = Self { revision: 0, ..self.clone() };
+        if copy.is_open() {
+            copy.end(State::Unknown, "it was restored from its switch, and is not sent again");
+        }
+        json!(copy.entry()).to_string()
+    }
+
+    /// Whether an entry is one that [`Message::switch_copy`] can have made.
+    pub(crate) fn is_switch_copy(entry: Entry) -> bool {
+        let account = entry.account.clone();
+        entry.revision == 0
+            && Self::read(entry).is_some_and(|message| {
+                message.revision == 0 && message.account == account && !message.is_open()
+            })
+    }
+
     pub(super) fn end(&mut self, state: State, reason: impl Into<String>) {
         (self.state, self.reason) = (state, reason.into());
     }

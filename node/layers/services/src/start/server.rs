@@ -34,6 +34,7 @@ use crate::sms::{Inbox, Sms};
 use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
 use crate::stewards::{Bells, Stewards};
 use crate::streams::{Endpoint, Port};
+use crate::switch_copies::Auditor;
 use crate::trunk_certificates::TrunkCertificates;
 use crate::webhooks::WebClient;
 use crate::what_if::{CopyReporter, Failover};
@@ -179,6 +180,7 @@ impl Startup<'_> {
         let (backup, backups) = self.backups(prepared.machines, &credit);
         let sms = self.sms(prepared.sms, &outbox, &stewards, &credit);
         let probes = self.probes(&stewards);
+        self.switch_copies(&stewards);
         Server {
             faxes: self.faxes(&outbox, &stewards),
             speech: self.speech(&outbox, prepared.speech_command),
@@ -328,6 +330,16 @@ impl Startup<'_> {
         self.tasks.start("text messages", sms.clone(), Sms::run);
         self.check(inbox);
         sms
+    }
+
+    fn switch_copies(&self, stewards: &Stewards) {
+        let auditor = Auditor {
+            stewards: stewards.clone(),
+            log: self.pbx.store.log.clone(),
+            sounds: self.pbx.sounds.clone(),
+            retention: self.pbx.store.retention.clone(),
+        };
+        self.tasks.start("copies on switches", auditor, Auditor::run);
     }
 
     fn probes(&mut self, stewards: &Stewards) -> Probes {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use fipple_base::Error;
 use fipple_cluster::Cluster;
 use fipple_crdt::SyncMessage;
+use fipple_crdt::limits::MAX_PAGE_ROWS;
 use fipple_protocol::NodeId;
 use tokio::time::sleep;
 
@@ -39,6 +40,24 @@ impl Documents {
             ask(cluster, *member);
         }
         is_in_touch
+    }
+
+    /// Whether another running full member has acknowledged the latest change of a document.
+    ///
+    /// # Errors
+    /// As for [`Documents::get`].
+    pub async fn is_replicated(&self, database: &str, document: &str) -> Result<bool, Error> {
+        let Some(cluster) = self.cluster() else { return Ok(false) };
+        let scope = self.scope(&cluster);
+        let mut others = others_alive(&cluster.members().borrow(), cluster.local());
+        others.retain(|member| cluster.is_full(*member) && scope.keeps_all(*member, database));
+        let heard = others.into_iter().map(|member| self.inner.heard_by(member, database)).max();
+        let Some(heard) = heard.filter(|heard| *heard > 0) else { return Ok(false) };
+        let later = self.changes(database, heard, MAX_PAGE_ROWS).await?;
+        // A page can also end at a number of bytes.
+        let after = later.last().map_or(heard, |change| change.sequence);
+        Ok(later.iter().all(|change| change.document != document)
+            && self.changes(database, after, 1).await?.is_empty())
     }
 
     /// Waits briefly until another full member has the cluster's keys, if one is alive.

@@ -52,7 +52,7 @@ impl Log {
     /// If the disk cannot take them, or this node is leaving and cannot copy them. Storing them
     /// again is safe.
     pub async fn append(&self, entries: &[Entry]) -> Result<(), Error> {
-        self.keep(Series::Log, entries.iter().map(Entry::fields).collect()).await
+        self.keep(Series::Log, entries.iter().map(Entry::fields).collect()).await.map(drop)
     }
 
     /// The same for call records.
@@ -60,28 +60,38 @@ impl Log {
     /// # Errors
     /// As for [`Log::append`].
     pub async fn append_calls(&self, records: Vec<Fields>) -> Result<(), Error> {
-        self.keep(Series::Calls, records).await
+        self.keep(Series::Calls, records).await.map(drop)
     }
 
-    async fn keep(&self, series: Series, entries: Vec<Fields>) -> Result<(), Error> {
+    /// Returns whether they need no further copy.
+    pub(super) async fn keep(&self, series: Series, entries: Vec<Fields>) -> Result<bool, Error> {
         if entries.is_empty() {
-            return Ok(());
+            return Ok(true);
         }
         let own = |fields| stored_by(self.inner.node, fields);
         let mut entries: Vec<_> = entries.into_iter().map(own).collect();
         self.note_arrival(series, &mut entries);
+        self.store_and_copy(series, entries).await
+    }
+
+    pub(super) async fn store_and_copy(
+        &self,
+        series: Series,
+        entries: Vec<Fields>,
+    ) -> Result<bool, Error> {
         let stored = self.store(series, entries).await?;
         // Entries that were there already are copied again: the node may have been killed before it
         // could do that.
         let lines: Vec<_> = stored.values().flat_map(|day| &day.lines).cloned().collect();
-        if !self.copy(series, &lines).await {
+        let is_copied = self.copy(series, &lines).await;
+        if !is_copied {
             self.mark_uncopied(series, &stored).await?;
             // No repair may follow, so the caller has to keep the source.
             if self.is_closed() {
                 return Err(Error::Leaving);
             }
         }
-        Ok(())
+        Ok(is_copied)
     }
 
     /// Notes that entries have no copy yet. The next round of repair makes one.

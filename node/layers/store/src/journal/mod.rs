@@ -6,6 +6,7 @@
 //! `copies` looks after copies and deletes what is old, `search`, `follow` and `feed` read,
 //! `queue` holds what is to be sent, and `positions` how far its receivers are. `repair`
 //! replaces lost copies, `census` counts them, and `losses` remembers what was lost for good.
+//! `spooled` serves the switches, which keep a copy of what only one node has.
 
 mod arrival;
 mod audit;
@@ -34,6 +35,7 @@ mod repair_tests;
 mod search;
 mod series;
 mod sieve;
+mod spooled;
 mod stamps;
 mod terms;
 pub mod testing;

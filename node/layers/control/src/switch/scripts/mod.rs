@@ -51,6 +51,7 @@ impl Script {
     pub const ALERT: Self = Self("fipple_alert");
     pub const BREAKOUT: Self = Self("fipple_breakout");
     pub const CARRIERS: Self = Self("fipple_carriers");
+    pub const COPIES: Self = Self("fipple_copies");
     pub const CREDIT: Self = Self("fipple_credit");
     pub const EAVESDROP: Self = Self("fipple_eavesdrop");
     pub const EMERGENCY: Self = Self("fipple_emergency");
