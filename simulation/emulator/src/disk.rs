@@ -87,6 +87,28 @@ impl Switch {
         format!("{}/{name}", self.config.global("storage_dir"))
     }
 
+    /// Removes the CDRs, texts, recordings and copies from the disk, and returns them by path.
+    pub fn take_spools(&mut self) -> Vec<(String, Vec<u8>)> {
+        let folders = [
+            format!("{}/", self.config.global("recordings_dir")),
+            format!("{}/", self.records_folder()),
+            self.storage_path("fipple_messages/"),
+        ];
+        let mut paths = Vec::from_iter(self.disk.files.keys().cloned());
+        paths.retain(|path| folders.iter().any(|folder| path.starts_with(folder)));
+        paths
+            .into_iter()
+            .filter_map(|path| Some((path.clone(), self.disk.remove(&path)?)))
+            .collect()
+    }
+
+    /// Writes what [`Switch::take_spools`] has returned.
+    pub fn put_spools(&mut self, files: Vec<(String, Vec<u8>)>) {
+        for (path, content) in files {
+            self.disk.write(&path, content);
+        }
+    }
+
     /// A file in the switch's storage folder.
     pub fn stored_file(&self, name: &str) -> Option<&str> {
         str::from_utf8(self.disk.files.get(&self.storage_path(name))?).ok()

@@ -39,7 +39,7 @@ fn profile_of(profile: &Profile) -> [(&'static str, &str); 8] {
 }
 
 impl Switch {
-    fn records_folder(&self) -> String {
+    pub(crate) fn records_folder(&self) -> String {
         format!("{}/fipple_records", self.config.global("log_dir"))
     }
 

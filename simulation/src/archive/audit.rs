@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use fipple_emulator::Time;
 
-use super::excuse::excuse;
-use super::items::{Item, Items, Kind, Name};
+use super::excuse::{excuse, left_its_switch};
+use super::items::{Item, Items, Kind, Name, is_from_switch};
 use super::reading::{Listing, Reading, Row};
 use super::tenant::START;
 use super::timeline::Timeline;
@@ -74,7 +74,10 @@ impl Audit<'_> {
     fn excuse(&self, name: &Name, item: &mut Item) -> Result<(), String> {
         if !item.is_excused {
             let marks = item.marks(name).into_iter();
-            let verdicts = marks.map(|it| excuse(&it, item.since, self.losses, self.timeline));
+            let verdicts = marks.map(|mark| {
+                excuse(&mark, item.since, self.losses, self.timeline)?;
+                if is_from_switch(name) { left_its_switch(&mark, self.losses) } else { Ok(()) }
+            });
             // One destroyed part is enough.
             verdicts.rev().fold(Err(String::new()), Result::or)?;
             item.is_excused = true;

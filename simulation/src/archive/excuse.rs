@@ -49,6 +49,16 @@ pub(super) fn excuse(
     Ok(())
 }
 
+/// Fails unless two nodes have had something that came from a switch. Until then, the switch keeps
+/// a copy.
+pub(super) fn left_its_switch(mark: &Mark, losses: &[Loss]) -> Result<(), String> {
+    let holders = |loss: &Loss| loss.disks.iter().filter(|disk| disk.has(mark)).count();
+    match losses.iter().any(|loss| holders(loss) > 1) {
+        true => Ok(()),
+        false => Err("two nodes never had it, so its switch had to keep it".to_owned()),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -97,6 +107,13 @@ mod tests {
         assert!(!is_excused(&[death(200, 0, &[0, 1]), death(201, 1, &[])], &[]));
         assert!(!is_excused(&[death(70, 0, &[0])], &[]));
         assert!(is_excused(&[death(51, 0, &[0])], &[]));
+    }
+
+    #[test]
+    fn the_only_node_with_something_from_a_switch_is_no_excuse() {
+        let mark = Mark::Audio("greeting".to_owned());
+        assert!(left_its_switch(&mark, &[death(51, 0, &[0])]).is_err());
+        assert!(left_its_switch(&mark, &[death(200, 0, &[0, 1]), death(210, 1, &[1])]).is_ok());
     }
 
     #[test]

@@ -43,6 +43,12 @@ impl Kind {
 
 pub(super) type Name = (Kind, String);
 
+/// The others come through REST, or nodes produce them.
+pub(super) fn is_from_switch((kind, id): &Name) -> bool {
+    matches!(kind, Kind::Cdr | Kind::Recording)
+        || *kind == Kind::Audio && id.starts_with("recording-")
+}
+
 #[derive(Default)]
 pub(super) struct Item {
     /// When it was first known to exist.

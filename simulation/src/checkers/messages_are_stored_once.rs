@@ -50,15 +50,11 @@ impl MessagesAreStoredOnce {
             || control.slowness(message.switch, delivery) > 0
             || outages.any(delivery, |it| outages.affects_storage(it));
         let due = if is_delayed { delivery.1.max(rest.quiet_since + DELIVERY) } else { delivery.1 };
-        let wipes = |it: &Fault| {
-            it.stops(switch) && !matches!(it, Fault::Crash { .. } | Fault::PowerCut { .. })
-        };
+        let destroys = |fault: &Fault| *fault == Fault::Destroy { place: switch };
         if self.crashed.contains(&message.call) {
             Some("switch crashed")
-        } else if outages.any((message.ended, due), wipes) {
+        } else if outages.any((message.ended, due), destroys) {
             Some("switch lost its disk")
-        } else if outages.lost_only_disk(message.ended) {
-            Some("other nodes' disks full")
         } else {
             (due > rest.world.now()).then_some("run ended")
         }

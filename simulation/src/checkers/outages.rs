@@ -65,20 +65,6 @@ impl Outages {
         ends.max().unwrap_or_default()
     }
 
-    /// Whether a member died while the disks of all others had been full `since`, so that it had
-    /// nowhere to put a copy.
-    pub(super) fn lost_only_disk(&self, since: Time) -> bool {
-        let stayed_full = |place, until| {
-            let mut lasting = self.during((until, until)).filter(|it| it.began <= since);
-            lasting.any(|it| it.fault == Fault::FullDisk { place })
-        };
-        self.all.iter().filter(|it| it.began >= since).any(|death| {
-            let Fault::Die { place: dead } = death.fault else { return false };
-            let mut members = self.full_members.iter().copied().map(Place::Node);
-            members.all(|it| it == dead || stayed_full(it, death.began))
-        })
-    }
-
     /// Whether a fault can keep two nodes from talking. Full members relay between edges.
     pub(super) fn separates(&self, fault: &Fault, one: usize, other: usize) -> bool {
         let is_relayed =
@@ -187,24 +173,6 @@ mod tests {
             assert_eq!(fault.disturbs(node, switch), affects, "{fault}");
         }
         assert!(Fault::KillKeeper { place: switch }.disturbs(other, switch));
-    }
-
-    #[test]
-    fn the_only_disk_is_lost_if_no_other_had_space_until_the_death() {
-        let is_lost = |full: &[(usize, u64, u64)]| {
-            let mut outages = Outages::new(&Scenario { nodes: 3, ..Scenario::default() });
-            for &(node, began, ended) in full {
-                let fault = Fault::FullDisk { place: Place::Node(node) };
-                outages.faulted(Time(began), &fault, true);
-                outages.faulted(Time(ended), &fault, false);
-            }
-            outages.faulted(Time(50), &Fault::Die { place: Place::Node(2) }, true);
-            outages.lost_only_disk(Time(20))
-        };
-        assert!(is_lost(&[(0, 10, 60), (1, 10, 60)]));
-        assert!(!is_lost(&[(0, 10, 60), (2, 10, 60)]));
-        assert!(!is_lost(&[(0, 10, 60), (1, 30, 60)]));
-        assert!(!is_lost(&[(0, 10, 60), (1, 10, 40)]));
     }
 
     #[test]

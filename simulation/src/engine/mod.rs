@@ -115,6 +115,8 @@ struct SwitchSite {
     crashed: Option<SwitchHost>,
     /// The switch after a kill or a loss of power, until observers have seen its calls end.
     killed: Option<SwitchHost>,
+    /// The files that outlive a kill or a power failure, until the next start.
+    spools: Vec<(String, Vec<u8>)>,
 }
 
 impl World {
@@ -176,6 +178,7 @@ impl World {
             host: None,
             crashed: None,
             killed: None,
+            spools: Vec::new(),
         });
         self.start_switch(number);
         Ok(number)
@@ -386,7 +389,9 @@ impl World {
             wall_clock_at_start_micros: (clock::EPOCH.as_micros() as u64) + self.now.0,
             ..site.config.clone()
         };
-        let host = SwitchHost::start(&self.fabric, site.id, site.address, config, seed, self.now);
+        let mut host =
+            SwitchHost::start(&self.fabric, site.id, site.address, config, seed, self.now);
+        host.put_spools(std::mem::take(&mut site.spools));
         site.host = Some(host);
     }
 
@@ -395,6 +400,7 @@ impl World {
         let Some(site) = self.switches.get_mut(switch) else { return };
         if let Some(mut host) = site.host.take() {
             host.close();
+            site.spools = host.take_spools();
             site.killed = Some(host.without_calls(self.now));
         }
     }
@@ -442,7 +448,8 @@ impl World {
     /// Cuts the power of a switch's machine: peers are not notified.
     pub fn power_off_switch(&mut self, switch: usize) {
         let Some(site) = self.switches.get_mut(switch) else { return };
-        if let Some(host) = site.host.take() {
+        if let Some(mut host) = site.host.take() {
+            site.spools = host.take_spools();
             self.fabric.switch_off(site.id);
             self.keepers.entry(switch).and_modify(|keeper| keeper.has_power = false);
             site.killed = Some(host.without_calls(self.now));

@@ -339,6 +339,15 @@ impl SwitchHost {
         self
     }
 
+    /// See [`Switch::take_spools`].
+    pub(super) fn take_spools(&mut self) -> Vec<(String, Vec<u8>)> {
+        self.switch.take_spools()
+    }
+
+    pub(super) fn put_spools(&mut self, files: Vec<(String, Vec<u8>)>) {
+        self.switch.put_spools(files);
+    }
+
     /// Closes all connections and stops listening.
     pub(super) fn close(&mut self) {
         let ids: Vec<ConnectionId> = self.connections.keys().copied().collect();
