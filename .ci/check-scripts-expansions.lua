@@ -4,9 +4,10 @@
 -- The variables besides fipple's own, by the reason why they are inert.
 local INERT = {
   ["FreeSWITCH chooses the value"] = {
-    "Answer-State", "Caller-Channel-Answered-Time", "Channel-State", "context",
-    "current_application", "export_vars", "originate_disposition", "sip_auto_answer_detected",
-    "sip_invite_failure_status", "sip_network_ip", "variable_fipple_payers", "variable_recovered",
+    "Answer-State", "Caller-Channel-Answered-Time", "Channel-Call-State", "Channel-State",
+    "context", "current_application", "export_vars", "originate_disposition",
+    "sip_auto_answer_detected", "sip_invite_failure_status", "sip_network_ip",
+    "variable_fipple_payers", "variable_recovered",
   },
   ["the directory has it from a node"] = {
     "effective_caller_id_name", "emergency_caller_id_name", "emergency_caller_id_number",

@@ -61,7 +61,8 @@ REQUIRED = {
 # These decide whether a call gets anywhere. Only the documents beside the call have markers there.
 ROUTING = {"access_lists", "call_forward", "owner_id", "preflow", "realm", "sip", "zone"}
 TRUNK_ROUTING = {"cid_rules", "codecs", "did_source", "flags", "outbound_proxy", "ratedeck_id"}
-TRUNK_ROUTING |= {"formatters", "password", "rules", "server", "smpp", "switches", "username"}
+TRUNK_ROUTING |= {"formatters", "rules", "server", "smpp", "switches"}
+TRUNK_ROUTING |= {"auth_username", "password", "username"}
 
 
 def strings(schema, path=()):

@@ -133,6 +133,14 @@ local function delete(name)
   return is_removed and "+OK\n" or "-ERR " .. problem .. "\n"
 end
 
+-- Sofia ignores a Route whose first hop has no `lr`, and sends the message to the Contact's host.
+---@param path string
+---@return string
+local function loose_route(path)
+  local hop, others = path:match("^<?([^>,]*)>?(.*)$")
+  return "<" .. hop .. ((hop .. ";"):find(";lr[;=]") and "" or ";lr") .. ">" .. others
+end
+
 -- Returns the phone's SIP status.
 local function send_to(contact, from, body)
   local token = api:execute("create_uuid"):match("%S+")
@@ -141,7 +149,7 @@ local function send_to(contact, from, body)
   -- FreeSWITCH would address the message to the proxy in a Path, and not to the phone behind it.
   local phone, path = contact:match("^(.-);fs_path=([^;>]*)")
   local headers = {
-    sip_h_Route = path and (path:gsub("%%(%x%x)", from_hex)),
+    sip_h_Route = path and loose_route((path:gsub("%%(%x%x)", from_hex))),
     proto = "sip", dest_proto = "sip", from = from, from_full = from, to = phone or contact,
     type = "text/plain;charset=UTF-8", blocking = "true", fipple_token = token,
   }

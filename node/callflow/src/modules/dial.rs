@@ -223,7 +223,7 @@ impl Parties {
                 variables.push(inert!("{}=true", LIMITED));
             }
             if turn.route.is_from_application {
-                variables.push(format!("{CHOSEN_NUMBER}={number}"));
+                variables.push(inert!("{}={}", CHOSEN_NUMBER, number));
             }
             let caller = Some(unaltered_caller(turn));
             add(

@@ -116,7 +116,7 @@ pub struct SwitchCopies<'a>(&'a dyn Link);
 impl<'a> SwitchCopies<'a> {
     /// None if the switch's scripts keep no copies.
     pub async fn open(link: &'a dyn Link) -> Result<Option<Self>, SpoolError> {
-        let features = Features(link.api(Features::QUESTION.to_owned()).await?);
+        let features = Features(link.api(Features::QUESTION.into()).await?);
         Ok(features.has(Feature::COPIES).then_some(Self(link)))
     }
 
@@ -157,7 +157,7 @@ impl<'a> SwitchCopies<'a> {
 
     /// Those that exist. Damaged ones are deleted, because no erasure could find them.
     pub async fn read(self, names: &[String]) -> Result<Vec<SwitchCopy>, SpoolError> {
-        let answer = self.0.api(Script::COPIES.verb("read").arg(names.join(" ")).line()).await?;
+        let answer = self.0.api(Script::COPIES.verb("read").args(names).line()).await?;
         let lines: Vec<_> = Script::COPIES.lines(&answer)?.collect();
         let mut copies = Vec::new();
         for name in names {

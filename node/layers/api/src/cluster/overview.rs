@@ -204,6 +204,7 @@ async fn switch_api(
     _: NoKey,
     Data(api): Data<SwitchApiCommand>,
 ) -> Result<Success, Failure> {
+    // Raw: the operator has typed it.
     let run = |calls: Calls| async move { calls.switch_api(&name, &api.command).await };
     let result = state.ask_calls(run).await?;
     Success::ok(&SwitchApiResult { result })

@@ -113,7 +113,7 @@ pub(crate) async fn control_channel(
         }
         if caller.is_application() {
             let switch = Switch { state, name: own.switch.clone() };
-            switch.api(format!("uuid_setvar {uuid} {CHOSEN_NUMBER} {extension}")).await?;
+            switch.api(inert!("uuid_setvar {} {} {}", uuid, CHOSEN_NUMBER, extension)).await?;
         }
     }
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, None).await };

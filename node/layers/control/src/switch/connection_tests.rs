@@ -83,7 +83,8 @@ async fn a_command_waits_as_long_as_the_switch_answers_those_before_it() {
 #[tokio::test(start_paused = true)]
 async fn a_busy_switch_gets_a_gap_for_the_result_of_a_job() {
     let (connection, mut script) = connected();
-    let (_unfinished, ()) = tokio::join!(connection.background("job", GAP_INTERVAL * 9), async {
+    let job = "job".into();
+    let (_unfinished, ()) = tokio::join!(connection.background(&job, GAP_INTERVAL * 9), async {
         assert_eq!(script.heard().await, "bgapi job");
         assert!(script.heard().await.starts_with("Job-UUID"));
         connection.send(&[Command::Api("first")]).unwrap();
@@ -101,9 +102,10 @@ async fn a_busy_switch_gets_a_gap_for_the_result_of_a_job() {
 async fn jobs_end_in_any_order() {
     let (connection, mut script) = connected();
     let deadline = Duration::from_secs(5);
+    let commands = ["one", "two"].map(Into::into);
     let (one, two, ()) = tokio::join!(
-        connection.background("one", deadline),
-        connection.background("two", deadline),
+        connection.background(&commands[0], deadline),
+        connection.background(&commands[1], deadline),
         async {
             let mut jobs = Vec::new();
             for _ in 0..2 {

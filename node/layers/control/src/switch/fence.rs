@@ -315,7 +315,7 @@ mod tests {
         let channels = [("a", Some(4)), ("b", None)]
             .map(|(channel, epoch)| InEpoch { channel: channel.to_owned(), epoch });
         assert_eq!(
-            run_script(&channels, 0xabc, "uuid_bridge a b"),
+            run_script(&channels, 0xabc, &"uuid_bridge a b".into()),
             "lua fipple_fence.lua run a:4,b:- k0000000000000abc uuid_bridge 612062"
         );
         let script = |call| command_script("b", call, 1, "playback", "x");

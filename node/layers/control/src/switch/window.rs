@@ -158,7 +158,7 @@ mod tests {
         let (connection, mut heard) = (&connection, Vec::new());
         let commands = join_all((0..20).map(|id| async move {
             let _turn = retried(connection.window(), id).await;
-            connection.api(&id.to_string()).await.unwrap();
+            connection.api(fipple_protocol::inert!("{}", id)).await.unwrap();
         }));
         let steps = async {
             for _ in 0..30 {

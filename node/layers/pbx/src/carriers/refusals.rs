@@ -117,7 +117,9 @@ mod tests {
         for (reason, expected) in [(Reason::UnknownNumber, CALLS_MAX), (Reason::UnknownSource, 1)] {
             let list = (0..100).fold("-ERR no reply\n".to_owned(), |list, at_ms| {
                 let (account, trunk, number) = (String::new(), String::new(), format!("{at_ms} /"));
-                Refused { account, trunk, number, reason }.added_to(&list, "2001:db8::1", at_ms)
+                Refused { account, trunk, number, reason }
+                    .added_to(&list, "2001:db8::1", at_ms)
+                    .into()
             });
             assert_eq!(read(&list).count(), expected);
             assert_eq!(read(&list).next().unwrap().number, "99");

@@ -9,6 +9,7 @@ use fipple_base::testing::{TestDirectory, api};
 use fipple_cluster::found;
 use fipple_control::switch::scripts::SwitchFiles;
 use fipple_crdt::{Edit, Write};
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use serde_json::{Value, json};
 

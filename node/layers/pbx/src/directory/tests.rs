@@ -252,7 +252,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     let stale = next().await;
     assert_eq!(
         (&stale.commands[..], stale.accounts),
-        (&flushes.map(str::to_owned)[..], ["a0".to_owned()].into())
+        (&flushes.map(Into::into)[..], ["a0".to_owned()].into())
     );
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|1298|2611|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");

@@ -8,6 +8,7 @@ use fipple_base::hex::to_hex;
 use fipple_cluster::net::Locked;
 use fipple_control::calls::Calls;
 use fipple_model::Audio;
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::SOUND_INDEX;
 use ring::digest::{SHA256, digest};
@@ -78,12 +79,12 @@ impl Sounds {
         sources
     }
 
-    async fn run_on(&self, switch: &str, command: String) -> Result<String, Refusal> {
+    async fn run_on(&self, switch: &str, command: Inert) -> Result<String, Refusal> {
         let unanswered = || Refusal::TimedOut { detail: "the switch did not answer".to_owned() };
         let calls = self.inner.calls.locked().upgrade().ok_or_else(unanswered)?;
         let control = calls.clone();
         let switch = switch.to_owned();
-        let ask = async move { control.switch_api(&switch, &command).await };
+        let ask = async move { control.ask_switch(&switch, command).await };
         timeout(PIECE_TIMEOUT, calls.on_control_thread(ask)).await.map_err(|_| unanswered())?
     }
 }

@@ -326,7 +326,7 @@ impl Synthesizer {
     ) -> Result<Unneeded, Error> {
         let documents = &self.outbox.documents;
         let mut waiting = Unneeded::new();
-        if self.rank(account) != Some(0) || documents.is_catching_up(&self.outbox.cluster) {
+        if self.rank(account) != Some(0) {
             return Ok(waiting);
         }
         let needed: Vec<_> = survey.texts.iter().map(spoken_id).collect();

@@ -246,10 +246,11 @@ impl Audit<'_> {
         // Collection updates the copy first, so it is probably about to write the same.
         if Audio(present).uncollected_on().is_none() {
             let sound = json!({ "hash": hash, "bytes": audio.bytes() });
-            let patch = Edit::Patch(Fields::from_iter([(SOUND_INDEX.to_owned(), sound)]));
-            let write = Write::new(database_of(&copy.account), document, patch);
-            self.auditor.stewards.documents.write(write).await?;
-            return Ok(Outcome::Restored);
+            let patch = |now: &Fields| (now == present).then(|| json!({ SOUND_INDEX: sound }));
+            let documents = &self.auditor.stewards.documents;
+            let is_restored =
+                documents.amend(&database_of(&copy.account), document, &patch).await?;
+            return Ok(if is_restored { Outcome::Restored } else { Outcome::Undecided });
         }
         Ok(Outcome::Single)
     }

@@ -2,8 +2,10 @@
 
 use std::sync::Mutex;
 
+use fipple_base::hex::to_hex;
 use fipple_cluster::net::Locked;
 use fipple_emulator::{Config, ConnectionId, Input, Output, Switch};
+use fipple_protocol::Inert;
 
 use super::*;
 
@@ -38,7 +40,7 @@ impl Bench {
 
 #[async_trait]
 impl Link for Bench {
-    async fn api(&self, line: String) -> Result<String, Refusal> {
+    async fn api(&self, line: Inert) -> Result<String, Refusal> {
         let mut switch = self.0.locked();
         let (now, mut heard) = (switch.now(), String::new());
         switch.handle(now, Input::Received(NODE, format!("api {line}\n\n").as_bytes()));
@@ -64,7 +66,7 @@ impl Consumer for Bench {
     }
 }
 
-async fn lost(_: String) -> Result<String, Refusal> {
+async fn lost(_: Inert) -> Result<String, Refusal> {
     Err(Refusal::TimedOut { detail: String::new() })
 }
 

@@ -8,6 +8,7 @@ use std::task::Poll;
 use fipple_base::testing::TestDirectory;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::SpoolError;
+use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::journal::testing::host_at;
 use serde_json::Value;

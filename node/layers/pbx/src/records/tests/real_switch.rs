@@ -3,6 +3,7 @@
 
 use fipple_base::testing::api;
 use fipple_control::switch::scripts::Spool;
+use fipple_protocol::Inert;
 
 use super::*;
 
