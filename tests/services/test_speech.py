@@ -5,7 +5,6 @@ import json
 import re
 import shutil
 import time
-from functools import partial
 
 import pytest
 
@@ -284,9 +283,8 @@ def test_sub_accounts_share_their_parents_allowance(office, service):
 
     parent = f"/v2/accounts/{office.id}"
     branches = [office.node.ask("PUT", parent, {"name": f"Branch {n}"})["id"] for n in range(5)]
-    for branch in [office.id, *branches]:
-        eventually("it has its prompts", partial(rendered, partial(ask, branch)))
-    limit = sum(map(len, service.texts)) + 100
+    # The prompts that are being rendered meanwhile use none of it.
+    limit = 100
     set_cluster(office.node, characters_per_hour=limit)
     preview(branches[0], 0)
     # A larger limit below gains nothing.

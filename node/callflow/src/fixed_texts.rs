@@ -68,6 +68,11 @@ impl FixedTexts {
         }
     }
 
+    /// The texts that the account has written.
+    pub fn own(&self) -> &BTreeSet<Utterance> {
+        &self.own
+    }
+
     /// The account's own texts, and then fipple's prompts. English ones are only worth rendering
     /// with a `good_voice`, because stock files say nearly the same.
     pub fn finish(self, good_voice: bool) -> Vec<Utterance> {

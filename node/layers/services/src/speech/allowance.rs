@@ -18,6 +18,8 @@ const HOUR: Duration = Duration::from_secs(3_600);
 pub(super) enum Resource {
     /// Sent to the operator's speech service, which may charge for them.
     Characters,
+    /// The same for fipple's prompts, which are rendered in advance and must not silence calls.
+    PromptCharacters,
     /// Sent to the account's own speech service.
     OwnCharacters,
     /// Of voicemail that is sent to the operator's transcription service.

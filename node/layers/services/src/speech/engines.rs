@@ -98,11 +98,21 @@ impl Synthesizer {
     /// # Errors
     /// The first engine's problem, if none can.
     pub async fn audio(&self, account: &str, utterance: &Utterance) -> Result<Audio, Message> {
+        self.audio_within(Resource::Characters, account, utterance).await
+    }
+
+    /// The same, counted against this allowance at the operator's service.
+    pub(super) async fn audio_within(
+        &self,
+        allowance: Resource,
+        account: &str,
+        utterance: &Utterance,
+    ) -> Result<Audio, Message> {
         let service =
             Service::for_speech(&self.outbox, account).await.map_err(|it| it.message())?;
         let mut problem = None;
         if let Some(service) = service {
-            match self.by_service(account, &service, utterance).await {
+            match self.by_service(allowance, account, &service, utterance).await {
                 Ok(audio) => return Ok(audio),
                 Err(failed) => problem = Some(failed.message()),
             }
@@ -115,6 +125,7 @@ impl Synthesizer {
 
     pub(super) async fn by_service(
         &self,
+        allowance: Resource,
         account: &str,
         service: &Service,
         utterance: &Utterance,
@@ -122,7 +133,7 @@ impl Synthesizer {
         let limit = service.settings().characters_per_hour();
         let (quotas, resource) = if service.is_operators() {
             let own = |limits: Limits<'_>| limits.speech_characters_per_hour();
-            (Quota::of_tree(&self.outbox, account, limit, own).await?, Resource::Characters)
+            (Quota::of_tree(&self.outbox, account, limit, own).await?, allowance)
         } else {
             (vec![Quota { account: account.to_owned(), limit }], Resource::OwnCharacters)
         };

@@ -87,7 +87,10 @@ impl Job {
         }
         let (job, service, utterance) = (self.clone(), service.clone(), utterance.clone());
         let make = async move {
-            let audio = job.engines.by_service(&job.account, &service, &utterance).await;
+            let audio = job
+                .engines
+                .by_service(Resource::Characters, &job.account, &service, &utterance)
+                .await;
             // A text that it refuses says nothing about the next one.
             if let Some(problem) =
                 audio.as_ref().err().filter(|it| !matches!(it, Problem::Final(_)))

@@ -3,7 +3,7 @@
 //! Every full member that keeps the account does this, each a while after the one before it. The
 //! later ones find nothing to do, unless the first is down or lacks an engine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_base::Error;
@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::Synthesizer;
+use super::allowance::Resource;
 use super::engines::Audio;
 use super::service::Service;
 
@@ -64,6 +65,8 @@ struct Survey {
     begun: Instant,
     service: Option<Service>,
     texts: Vec<Utterance>,
+    /// Those of them that the account has written. The others are fipple's prompts.
+    own: BTreeSet<Utterance>,
     /// By ID.
     stored: BTreeMap<String, Fields>,
     /// The ID and the text of each typed greeting.
@@ -211,9 +214,10 @@ impl Synthesizer {
         let is_good = |engine: Option<Engine>| engine.is_some_and(|it| it != Engine::Espeak);
         let good_voice = is_good(self.preferred(service.as_ref()))
             || stored.values().any(|it| is_good(Spoken(it).engine()));
+        let own = texts.own().clone();
         let texts = texts.finish(good_voice).into_iter().take(TEXTS_MAX).collect();
         let language = language.map(str::to_owned);
-        Ok(Some(Survey { begun, service, texts, stored, greetings, language }))
+        Ok(Some(Survey { begun, service, texts, own, stored, greetings, language }))
     }
 
     /// Whether this node would improve on what is stored. Members with different commands must not
@@ -254,9 +258,11 @@ impl Synthesizer {
             if has_failed && (has_audio || survey.service.is_none()) {
                 continue;
             }
+            let is_own = survey.own.contains(text);
+            let allowance = if is_own { Resource::Characters } else { Resource::PromptCharacters };
             let audio = match has_failed {
                 true => self.by_command(account, text).await.map_err(|it| it.message()),
-                false => self.audio(account, text).await,
+                false => self.audio_within(allowance, account, text).await,
             };
             if let Some(why) = audio.as_ref().map_or_else(Some, |audio| audio.problem.as_ref()) {
                 problem.get_or_insert(why.clone());

@@ -10,6 +10,7 @@ use fipple_pbx::media::wav;
 use tokio::time::{Instant, timeout};
 
 use super::Synthesizer;
+use super::allowance::Resource;
 use super::service::Service;
 
 /// Somebody is waiting, and a transcription takes seconds.
@@ -45,7 +46,7 @@ impl Synthesizer {
         };
         let limit_ms = service.settings().timeout_ms();
         let begun = Instant::now();
-        let audio = self.by_service(account, &service, text).await;
+        let audio = self.by_service(Resource::Characters, account, &service, text).await;
         let took = begun.elapsed();
         Ok(Some(match audio {
             Err(problem) => Err(problem.message()),
@@ -83,7 +84,8 @@ impl Synthesizer {
     async fn sample(&self, account: &str, text: &Utterance) -> Result<Option<Vec<u8>>, Error> {
         if let Some(service) = Service::for_speech(&self.outbox, account).await?
             && let Ok(Ok(audio)) =
-                timeout(SAMPLE_WAIT, self.by_service(account, &service, text)).await
+                timeout(SAMPLE_WAIT, self.by_service(Resource::Characters, account, &service, text))
+                    .await
         {
             return Ok(Some(audio.wav));
         }
