@@ -316,6 +316,9 @@ mod tests {
     fn a_name_is_read_in_both_orders() {
         assert_eq!(split_name(" Mary Ann Evans "), ("Mary Ann", "Evans"));
         assert_eq!(split_name("van Gogh, Vincent"), ("Vincent", "van Gogh"));
+        assert_eq!(split_name("Martin King, Jr."), ("Martin", "King, Jr."));
+        assert_eq!(split_name("Dana Lee, M.D., PhD"), ("Dana", "Lee, M.D., PhD"));
+        assert_eq!(split_name("Acme, Inc."), ("Acme, Inc.", ""));
         assert_eq!(split_name("Cher"), ("Cher", ""));
     }
 }

@@ -34,11 +34,25 @@ fn kind(collection: &str) -> Result<&'static Type, Rejection> {
     type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
 }
 
-/// The first and the last name in `Ada Lovelace`, or in `van Gogh, Vincent`. `Kitchen` has no last
-/// name.
+/// What follows a comma without being a first name, in lower case and without periods.
+const NAME_SUFFIXES: [&str; 18] = [
+    "jr", "sr", "ii", "iii", "iv", "md", "phd", "dds", "rn", "cpa", "mba", "esq", "inc", "llc",
+    "llp", "ltd", "corp", "gmbh",
+];
+
+/// The first and the last name in `Ada Lovelace`, `Martin King, Jr.` or `van Gogh, Vincent`.
+/// `Kitchen` has no last name.
 pub fn split_name(name: &str) -> (&str, &str) {
-    let reversed = name.split_once(',').map(|(last, first)| (first, last));
-    let split = reversed.or_else(|| name.trim().rsplit_once(char::is_whitespace));
+    let is_suffix = |text: &str| NAME_SUFFIXES.contains(&&*text.replace('.', "").to_lowercase());
+    let split = match name.split_once(',') {
+        Some((last, first)) if !first.split(',').map(str::trim).all(is_suffix) => {
+            Some((first, last))
+        }
+        parts => {
+            let before_suffix = parts.map_or(name, |(before, _)| before);
+            before_suffix.trim_end().rfind(char::is_whitespace).map(|space| name.split_at(space))
+        }
+    };
     match split.map(|(first, last)| (first.trim(), last.trim())) {
         Some(("", only)) => (only, ""),
         split => split.unwrap_or((name.trim(), "")),
