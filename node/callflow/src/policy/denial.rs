@@ -91,7 +91,8 @@ impl Reason {
             Self::FraudAlarm(_) => message!("a fraud alarm blocks this call for {0}", holder),
             Self::NoActor => "outside callers cannot dial out".into(),
             Self::AutomaticEmergency => {
-                "call forwarding, faxes and probes cannot call an emergency number".into()
+                "automatic calls, such as forwards and faxes, cannot call an emergency number"
+                    .into()
             }
             Self::ApplicationEmergency => "applications cannot call an emergency number".into(),
             Self::UnknownNumber => {

@@ -131,8 +131,8 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     };
     if speech.is_none() && transcription.is_none() {
         let why = match only {
-            Some("transcription") => message!("No transcription service is named."),
-            _ => message!("No speech service is named."),
+            Some("transcription") => message!("no transcription service is named"),
+            _ => message!("no speech service is named"),
         };
         return Err(Failure::coded(StatusCode::CONFLICT, "no_speech", why));
     }
