@@ -247,6 +247,9 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
     }
 
     async fn store(&mut self, names: &[String]) -> Result<Vec<Fate>, SpoolError> {
+        if let Some(numbers) = self.records.inner.numbers.get() {
+            numbers.check_complete().await?;
+        }
         let answer = self.api(script::read(names)).await?;
         let now_ms = self.records.inner.log.now_ms();
         let (mut fates, mut records) = (Vec::new(), Vec::new());

@@ -115,6 +115,11 @@ pub struct Latest {
 /// Knows the accounts of calls.
 #[async_trait]
 pub(crate) trait Numbers: Send + Sync {
+    /// Fails while this node is fetching its documents, and so knows no account, user or webhook.
+    async fn check_complete(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// The account for a call from a carrier; none if no account has the dialled number.
     async fn account_for(&self, carrier: &str, dialled: &str) -> Result<Option<String>, Error>;
 

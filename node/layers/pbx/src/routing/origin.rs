@@ -90,6 +90,10 @@ impl Router {
 
 #[async_trait]
 impl Numbers for Router {
+    async fn check_complete(&self) -> Result<(), Error> {
+        self.documents.check_complete().await
+    }
+
     async fn account_for(&self, carrier: &str, dialled: &str) -> Result<Option<String>, Error> {
         self.callee(carrier, "", dialled).await
     }
