@@ -75,6 +75,10 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         own.filter(|_| !is_outbound).unwrap_or(shown).to_owned()
     };
 
+    // `fipple_entrance.lua` has repaired a name that mod_sofia had garbled.
+    let repaired = Some(variables.named(&format!("fipple_caller_name_{end}")));
+    let caller_name = repaired.filter(|it| !it.is_empty()).unwrap_or(profile.caller_name());
+
     let forms = variables.named(caller_forms::VARIABLE);
     let ended_at_ms = variables.ended_us().and_then(time_ms).unwrap_or(now_ms);
     let mut record = Record {
@@ -90,7 +94,7 @@ pub(super) fn read(uuid: &str, (cdr, source): &Parsed, switch: &str, now_ms: u64
         other_leg: variables.other_leg().unwrap_or_default().to_owned(),
         switch: switch.to_owned(),
         direction: variables.direction().to_owned(),
-        caller_id_name: caller_id("name", profile.caller_name()),
+        caller_id_name: caller_id("name", caller_name),
         caller_id_number: caller_forms::as_received(&caller_id("number", caller), forms).to_owned(),
         callee_id_name: variables.callee_name().or(own_name).unwrap_or_default().to_owned(),
         destination_number: dialed.unwrap_or(called).to_owned(),
