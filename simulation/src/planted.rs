@@ -160,8 +160,8 @@ pub(crate) fn plant_in_scripts(
             ("fipple_legs.lua", "outbound_redirect_info=true,", String::new())
         }
         PlantedBug::ForgottenCallers => {
-            let goes_on = "session:execute(\"transfer\", number";
-            let waits = "session:execute(\"park\") session:execute(\"log\", \"INFO \" .. number";
+            let goes_on = "session:execute(\"transfer\", target";
+            let waits = "session:execute(\"park\") session:execute(\"log\", \"INFO \" .. target";
             ("fipple_arrival.lua", goes_on, waits.to_owned())
         }
         // Takers find a step running that will be refused. It has to last longer than a death goes

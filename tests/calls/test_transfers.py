@@ -235,4 +235,4 @@ def test_a_voice_agent_hands_off_an_anonymous_caller(office):
 def test_names_arrive_whole(office):
     office = office()
     number = office.flow(step("prepend_cid", office.ring("102"), caller_id_name_prefix="24/7: "))
-    assert display(office.connect("101", number, "102")[1]) == ("24-7 - User 101", "101")
+    assert display(office.connect("101", number, "102")[1]) == ("24/7: User 101", "101")

@@ -208,7 +208,8 @@ class Injection:
         return call
 
     def call_in(self, sender, headers=()):
-        return self.invite(self.provider.trunk, self.office.did + "101", sender, headers)
+        """Calls 103. After an emergency call, the DID of 101 rings whoever has dialed it."""
+        return self.invite(self.provider.trunk, self.office.did + "103", sender, headers)
 
     def answer(self, peer, caller):
         """Answers with markers as the connected party, and repeats them in an UPDATE."""
@@ -226,7 +227,7 @@ class Injection:
         office = self.office
         for peer in [*office.phones.values(), self.provider.trunk]:
             peer.script = []
-        transfer(self.answer(office.phones["101"], customer), "102")
+        transfer(self.answer(office.phones["103"], customer), "102")
         transfer(self.answer(office.phones["102"], customer), "101")
         transfer(self.answer(office.phones["101"], customer), "400")
         transfer(self.answer(office.phones["101"], customer), queue)

@@ -2,8 +2,7 @@
 //! written here.
 
 use fipple_model::CallDirection;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;
 use crate::STEP_MAX_BYTES;
@@ -14,7 +13,7 @@ use crate::music::{HOLD_MUSIC, music};
 use crate::number::ringing_tone;
 use crate::policy::Outside;
 use crate::recording::Recording;
-use crate::text::is_plain;
+use crate::text::{is_plain, words};
 
 /// The longest dial string, in bytes. Variables and the application's name need the rest of a step.
 const DIAL_STRING_MAX_BYTES: usize = STEP_MAX_BYTES - 1_024;
@@ -309,7 +308,7 @@ impl Leg {
             variables.push(inert!("leg_delay_start={}", self.delay));
         }
         if let Some(files) = &self.confirmation {
-            variables.push(inert!("group_confirm_key=1,group_confirm_file={}", files));
+            variables.push(inert!("group_confirm_key=1,group_confirm_file={}", words(files)));
             variables.push(inert!("group_confirm_timeout={}", CONFIRM_S));
         }
         if let Some(payer) = &self.payer {
@@ -323,9 +322,9 @@ impl Leg {
             variables.push(inert!("origination_caller_id_name={}", Inert::name(name)));
         }
         if let Some(recording) = self.recording.as_ref().filter(|_| is_recorded) {
-            variables.push(inert!("{}={}", ANSWERED, Inert::join(recording.split(' '), " ")));
+            variables.push(inert!("{}={}", ANSWERED, words(recording)));
         }
-        variables.extend(self.music.iter().map(|music| inert!("{}={}", HOLD_MUSIC, music)));
+        variables.extend(self.music.iter().map(|music| inert!("{}={}", HOLD_MUSIC, words(music))));
         variables.extend(self.variables.iter().cloned());
         Some(inert!("[{}]", Inert::join(variables, ",")))
     }

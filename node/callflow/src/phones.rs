@@ -2,8 +2,7 @@
 //! want to be disturbed, or make the call. Others forward their calls.
 
 use fipple_model::{CallDirection, CallRule, Device, Party, Step};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 
 use crate::call_rules::always;
 use crate::dial::{Leg, Target};

@@ -1,8 +1,7 @@
 //! The settings of a stream, in callflows, REST and mailboxes alike.
 
 use fipple_model::view;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use serde_json::Value;
 
 use crate::InvalidField;

@@ -8,6 +8,11 @@ pub(crate) fn number(text: &str) -> String {
     Inert::number(text).into()
 }
 
+/// A value in a dial string that may contain spaces, such as a path or a rate's name.
+pub(crate) fn words(text: &str) -> Inert {
+    Inert::join(text.split(' '), " ")
+}
+
 /// A name as phones show it.
 pub fn display_name(text: &str) -> String {
     plain_name(&Inert::name(text))

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use fipple_protocol::NodeId;
 use fipple_protocol::call::CALLFLOW_FORMAT;
 use fipple_protocol::ownership::Candidate;
+use fipple_protocol::{Fence, NodeId};
 use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
 
 use super::facts::{FACT_TEXT_MAX_BYTES, is_plain};
 use super::registry::Role;
-use fipple_protocol::Fence;
 
 /// The newest format of documents that this release reads and writes.
 pub const DOCUMENT_FORMAT: u32 = 2;

@@ -418,7 +418,7 @@ mod tests {
         let extensions = |context: &str| dialplan.contexts[context].extensions.len();
         assert_eq!(extensions("fipple"), 2);
         let phones = XmlDialplan::deployed_with_phones();
-        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 8);
+        assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 10);
         assert_eq!(phones.contexts["public"].extensions.len(), 3);
         let phones = &phones.texts["fipple_phones"];
         assert!(!phones.contains("$${fipple"), "emergency numbers are filled in");

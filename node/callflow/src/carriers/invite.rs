@@ -1,8 +1,7 @@
 //! What a gateway is sent: the numbers, headers and codecs.
 
 use fipple_model::{AssertedIdentity, Classifier, Gateway, IdentityHeader};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 
 use super::numbers::{CALLED, CALLING, in_format, rewritten};
 use crate::caller::Caller;

@@ -2,8 +2,7 @@
 //! The switch has the queue, so that it works on while nodes die.
 
 use fipple_model::{AgentStatus, Queue, User, pause_reasons, view, words};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use serde_json::{Value, json};
 
 use super::Module;

@@ -1,7 +1,6 @@
 //! An allowed call: the only source of outside legs.
 
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_rates::Tariff;
 
 use crate::BRIDGE_TIMEOUT_MAX_SECONDS;

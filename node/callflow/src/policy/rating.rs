@@ -1,15 +1,14 @@
 //! What a call costs, and who pays.
 
 use fipple_model::{Fields, Trunk, view};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_rates::Tariff;
 
 use super::Reason;
 use super::destination::Destination;
 use crate::carriers::{COST, PRICE, RATED_NUMBER, RESALE};
 use crate::number::Class;
-use crate::text::{is_plain, number};
+use crate::text::{is_plain, number, words};
 
 view! {
     /// One entry of the answer to [`Wanted::Tariffs`](crate::engine::Wanted::Tariffs).
@@ -87,7 +86,7 @@ impl Charge<'_> {
         let tariffs = [(PRICE, &self.price), (COST, &self.cost)].into_iter();
         let known = tariffs.filter_map(|(name, tariff)| Some((name, tariff.as_ref()?)));
         let mut variables: Vec<_> =
-            known.map(|(name, one)| inert!("{}={}", name, one.to_string())).collect();
+            known.map(|(name, one)| inert!("{}={}", name, words(&one.to_string()))).collect();
         if !variables.is_empty() {
             variables.push(inert!("{}={}", RATED_NUMBER, number(&to.rated_number())));
         }

@@ -2,8 +2,7 @@
 //! must be the same on every node and in every release.
 
 use fipple_model::{Classifier, Gateway, Trunk};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 
 use super::destination::{Destination, singles_out};
 use super::rating::Charge;

@@ -35,7 +35,6 @@ pub mod sip_health;
 pub mod speech;
 mod start;
 pub mod stream_ticket;
-pub mod switch_copies;
 pub mod tie_lines;
 pub mod timelines;
 pub mod webhook_events;

@@ -8,8 +8,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// Where `fipple_stream.lua` looks.

@@ -9,9 +9,8 @@ use fipple_control::switch::scripts::Link;
 use fipple_pbx::accounts::Caller;
 use fipple_pbx::emergency_numbers::may_be_emergency;
 use fipple_pbx::routing::Staged;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, IdempotencyKey};
+use fipple_protocol::{Inert, inert};
 
 use super::state::{CallState, Channel, Switch};
 use crate::http::outcome::Failure;

@@ -6,9 +6,8 @@ use fipple_control::calls::{Calls, Commanded};
 use fipple_control::switch::commands::{invalid, judge, word};
 use fipple_control::switch::scripts::{Command, Feature, Features};
 use fipple_pbx::stream_ticket::seal;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
+use fipple_protocol::{Inert, inert};
 use fipple_services::sound_nodes::carriers_of;
 use serde_json::{Map, Value};
 

@@ -8,8 +8,7 @@ use fipple_base::message;
 use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Account, Device, Document, Queue, Supervision, Supervisor};
 use fipple_pbx::accounts::{Caller, Place, Problems, Rejection, Rights};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use serde::Deserialize;
 use serde_json::json;
 

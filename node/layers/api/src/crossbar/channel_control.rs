@@ -9,9 +9,8 @@ use fipple_model::{Fields, view};
 use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
+use fipple_protocol::{Inert, inert};
 
 use crate::applications::state::Switch;
 use crate::applications::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};

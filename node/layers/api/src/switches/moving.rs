@@ -7,8 +7,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_pbx::catalog::Listed;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_services::reachability::Finding;
 use tokio::time::{sleep, timeout};
 

@@ -15,8 +15,7 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_cluster::{MemberState, Members};
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
+use fipple_protocol::{Inert, NodeId};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::standing::UNKNOWN_NODE_GRACE_MS;

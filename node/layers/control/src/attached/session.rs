@@ -9,13 +9,12 @@ use std::time::Duration;
 
 use fipple_cluster::planted::Planted;
 use fipple_cluster::{Members, SwitchLink, SwitchTrouble};
-use fipple_protocol::NodeId;
 use fipple_protocol::esl::{Command, Event};
 use fipple_protocol::gate::{
     Cluster, Effect, Gate, GateKey, GateMessage, Holder, Input, Intent, Reply, Tenure, Why,
 };
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{NodeId, inert};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 

@@ -9,12 +9,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_cluster::SwitchLink;
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, Place};
 use fipple_protocol::esl::names;
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, Refusal, Request, Response};
+use fipple_protocol::{Inert, NodeId, inert};
 use serde_json::{Map, Value};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};

@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_cluster::Handler;
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
 use fipple_protocol::call::CallInput;
 use fipple_protocol::peer::{CallEvent, ChannelCommand, Refusal, Request, Response};
+use fipple_protocol::{Inert, NodeId};
 
 use super::listing::LIST_PAGE_CHANNELS;
 use super::{Calls, Running};

@@ -9,11 +9,9 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
 use fipple_protocol::call::{CallMachine, Flow, Place};
-use fipple_protocol::inert;
 use fipple_protocol::peer::{CallSnapshot, Request, Response};
+use fipple_protocol::{Inert, NodeId, inert};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
 use crate::switch::scripts::{Reply, Script};

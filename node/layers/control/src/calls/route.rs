@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use fipple_cluster::net::Locked;
 use fipple_cluster::{Member, MemberState, Members, Role, SwitchLink, request_id};
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
 use fipple_protocol::peer::{
     ChannelCommand, ChannelInfo, IdempotencyKey, Refusal, Request, Response,
 };
+use fipple_protocol::{Inert, NodeId};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 

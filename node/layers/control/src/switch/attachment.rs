@@ -5,11 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_cluster::net::Locked;
-use fipple_protocol::Inert;
 use fipple_protocol::call::{Place, step_uuid};
 use fipple_protocol::esl::{Command, EventFormat, Execute};
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal};
+use fipple_protocol::{Inert, inert};
 
 use super::SwitchConfig;
 use super::answers::Answers;

@@ -4,10 +4,9 @@
 //! must make its own [`Inert`] first.
 
 use fipple_callflow::{STREAM_SCRIPT, is_cause};
-use fipple_protocol::Inert;
 use fipple_protocol::call::{Action, CollectDigits, RECORD_MAX_SECONDS};
-use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelCommand, DigitsWanted, Refusal};
+use fipple_protocol::{Inert, inert};
 
 use super::fence::{Fence, InEpoch};
 

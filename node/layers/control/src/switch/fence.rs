@@ -6,11 +6,10 @@
 
 use fipple_base::hex::to_hex;
 pub use fipple_protocol::Fence;
-use fipple_protocol::Inert;
 use fipple_protocol::call::StepExtras;
 use fipple_protocol::gate::Tenure;
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, inert};
 
 use super::commands::{invalid, judge, name};
 use super::scripts::{Reply, Script};

@@ -8,9 +8,8 @@ use async_trait::async_trait;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_cluster::net::Locked;
-use fipple_protocol::Inert;
 use fipple_protocol::esl::Event;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use tokio::sync::watch;
 
 use super::scripts::Script;

@@ -1,12 +1,12 @@
 //! Builds the `originate` command for a new call.
 
-use fipple_protocol::Inert;
 use fipple_protocol::call::Flow;
-use fipple_protocol::inert;
 use fipple_protocol::inert::Part;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials, Refusal};
+use fipple_protocol::{Inert, inert};
 
 use super::commands::{invalid, name, word};
+use super::scripts::Script;
 use super::variables::{
     DONE_VARIABLE, EPOCH_VARIABLE, FLOW_VARIABLE, LEFT_VARIABLE, REQUEST_VARIABLE,
 };
@@ -94,8 +94,8 @@ fn phone_variables(dials: &PhoneDials, endpoint: &str) -> Result<Vec<Inert>, Ref
         variables.push(assignment(variable, value));
         if !Inert::is_token(value) {
             // The dial string can carry only a token, so the new leg corrects its value.
-            let value = Inert::hex(Inert::value(value).as_bytes());
-            let hook = inert!("lua fipple_legs.lua set {} {}", variable, value);
+            let hook =
+                Script::LEGS.command().args(["set", variable]).hex(&*Inert::value(value)).line();
             variables.push(inert!("execute_on_originate_{}='{}'", variable, hook));
         }
     }

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, inert};
 
 use super::check::{Checked, Verdict};
 use super::connection::Connection;

@@ -2,10 +2,9 @@
 
 use std::iter::once;
 
-use fipple_protocol::Inert;
 use fipple_protocol::esl::Command;
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, inert};
 
 use super::attachment::Attachment;
 use super::commands::{judge, word};

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use fipple_cluster::net::{BoxStorage, Disk, Room};
+use fipple_cluster::net::{BoxStorage, Disk, FileInfo, Room};
 use serde_json::{Value, json};
 
 use super::tests::{by, fields, kind, lab_on, rejection};
@@ -25,6 +25,10 @@ impl Disk for NearlyFull {
 
     fn open_storage(&self, name: &str) -> io::Result<BoxStorage> {
         self.0.open_storage(name)
+    }
+
+    fn info(&self, name: &str) -> io::Result<Option<FileInfo>> {
+        self.0.info(name)
     }
 
     fn room(&self) -> Option<Room> {

@@ -6,8 +6,7 @@
 use fipple_base::message::{Coded, Message};
 use fipple_control::switch::scripts::Link;
 use fipple_model::words;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_rest::account::RefusedCall;
 
 /// The realm of mod_hash. A value has a word for each call: `TIME,REASON,SOURCE,NUMBER`.

@@ -6,8 +6,7 @@ use fipple_base::message;
 use fipple_base::message::{Coded, Message};
 use fipple_control::switch::{GatewayState, PROBE, REASONS, states_of_gateways};
 use fipple_model::{Document, Transport, Trunk};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_rest::account as rest;
 use serde_json::{Map, Value};
 

@@ -7,8 +7,7 @@ use std::time::Duration;
 use fipple_cluster::Members;
 use fipple_control::calls::Calls;
 use fipple_control::switch::{PROBE, REGISTRARS, states_of_gateways};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use tokio::time::timeout;
 
 use super::gateway::MARK;

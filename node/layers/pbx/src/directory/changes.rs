@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_model::Device;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_store::documents::{ACCOUNT_DATABASE, TYPE_INDEX, database_of};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};

@@ -2,8 +2,7 @@
 
 use fipple_callflow::{lamp, queue_recording};
 use fipple_model::{Account, Device, Fields, InviteFormat, Party, User};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 
 use super::admission::leg_variables;
 use super::routes::Route;

@@ -232,7 +232,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     let lab = Lab::new("directory-emergency", &["acme.example", "other.example"]).await;
     let numbers = async |realm: &str| {
         let answer = lab.ask("101", realm).await.unwrap();
-        value(&answer, "fipple_emergency_numbers")
+        value(&answer, "fipple_emergency_numbers").map(|list| list.replace("&#124;", "|"))
     };
     assert_eq!(numbers("acme.example").await.as_deref(), Some("112|911"));
     lab.patch("a0", "a0", json!({ "timezone": "Asia/Kolkata" })).await;

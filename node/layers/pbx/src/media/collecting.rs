@@ -20,8 +20,8 @@ use tokio::time::{Instant, sleep};
 
 use super::reporting::may_have_recording;
 use super::script::{self, Read};
+use super::switch_copies::{Content, SwitchCopies, SwitchCopy};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds, wav};
-use crate::switch_copies::{Content, SwitchCopies, SwitchCopy};
 
 /// How long a node waits after a failure. The recordings wait on the switch.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);

@@ -34,6 +34,7 @@ mod reporting;
 mod script;
 mod splitting;
 mod spreading;
+pub mod switch_copies;
 #[cfg(test)]
 mod tests;
 mod uploading;

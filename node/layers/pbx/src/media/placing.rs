@@ -9,9 +9,8 @@ use fipple_base::peer_requests::ANSWER_TIMEOUT;
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{FileSet, Link, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 

@@ -9,7 +9,7 @@ use fipple_store::journal::Entry;
 use serde_json::{Value, json};
 
 use super::{Record, Records};
-use crate::switch_copies::{Content, SwitchCopies, SwitchCopy};
+use crate::media::switch_copies::{Content, SwitchCopies, SwitchCopy};
 
 impl Records {
     /// Call it before the documents are written: collecting their audio updates the copies.

@@ -9,10 +9,9 @@ use std::time::Duration;
 
 use fipple_cluster::net::Clock;
 use fipple_control::switch::service::SwitchApi;
-use fipple_protocol::Inert;
 use fipple_protocol::esl::{Event, names};
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, inert};
 use tokio::sync::watch;
 use tokio::time::sleep;
 

@@ -4,9 +4,7 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
 use fipple_base::hex::{from_hex, to_hex};
-use fipple_protocol::Inert;
-use fipple_protocol::NodeId;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, NodeId, inert};
 use serde::{Deserialize, Serialize};
 
 use crate::directory::LoginSettings;

@@ -9,8 +9,7 @@ use std::net::SocketAddr;
 
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use fipple_base::hex::{from_hex, to_hex};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use ring::hmac;
 
 use super::certificate::{self, PEM_MAX_BYTES, subject_hash};

@@ -11,8 +11,7 @@ use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, is_trunk, states_
 use fipple_pbx::accounts::reviews::NAMED;
 use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_pbx::sip_health::Report;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use futures_util::future::{join, join_all};
 use tokio::time::timeout;
 

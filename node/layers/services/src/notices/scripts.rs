@@ -12,9 +12,8 @@ use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::script_errors::{self, ScriptError, summary};
 use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_protocol::Fence;
-use fipple_protocol::inert;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Fence, inert};
 use tokio::time::sleep;
 
 use crate::health::{HealthCheck, Notice};
@@ -113,7 +112,7 @@ async fn exposed(switch: &str, api: &SwitchApi) -> Result<Option<Notice>, Refusa
     if !serves_accounts {
         return Ok(None);
     }
-    let has_dialplan = api.run("global_getvar fipple_contacts_prefix").await?.starts_with("lua ");
+    let has_dialplan = api.run("global_getvar fipple_contacts_prefix").await?.contains("contacts");
     let notice = Notice::new(
         format!("switch_exposed/{switch}"),
         message!("Switch {0} needs the security fixes of fipple 0.3.1", switch),

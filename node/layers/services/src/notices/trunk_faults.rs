@@ -11,8 +11,7 @@ use fipple_control::switch::{GatewayState, PROBE, REASONS, is_trunk, states_of_g
 use fipple_model::{Transport, Trunk};
 use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::state::{may_be_unanswered, why_down};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_store::documents::database_of;
 use futures_util::future::join_all;
 use tokio::time::sleep;

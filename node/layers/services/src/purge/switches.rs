@@ -4,7 +4,7 @@ use fipple_control::switch::scripts::{Feature, Features, Reply, Script, SpoolErr
 use fipple_control::switch::service::SwitchApi;
 use fipple_pbx::accounts::is_id;
 use fipple_pbx::media::Sounds;
-use fipple_pbx::switch_copies::SwitchCopies;
+use fipple_pbx::media::switch_copies::SwitchCopies;
 use fipple_protocol::Inert;
 use fipple_store::retention::{Order, Rules, Subject};
 

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use fipple_base::hex::from_hex;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
-use fipple_pbx::switch_copies::{Content, SwitchCopies, SwitchCopy};
+use fipple_pbx::media::switch_copies::{Content, SwitchCopies, SwitchCopy};
 use fipple_protocol::Inert;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::database_of;

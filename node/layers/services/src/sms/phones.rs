@@ -7,8 +7,7 @@ use fipple_callflow::user_of;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_model::{Callflow, Device, Fields, Group, is_enabled};
 use fipple_pbx::directory::registered_name;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use fipple_store::documents::database_of;
 
 use super::message::Direction;

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use fipple_control::switch::scripts::{Link, SpoolError};
 use fipple_model::Audio;
+use fipple_pbx::media::switch_copies::{SwitchCopies, SwitchCopy};
 use fipple_pbx::media::{Sounds, may_have_recording};
-use fipple_pbx::switch_copies::{SwitchCopies, SwitchCopy};
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::ACCOUNT_DATABASE;

@@ -8,8 +8,7 @@ use fipple_control::calls::Calls;
 use fipple_control::switch::{EMERGENCY_GATEWAYS, PROBE, states_of_gateways};
 use fipple_pbx::carriers::state::GATEWAYS;
 use fipple_pbx::catalog::Listed;
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
+use fipple_protocol::{Inert, inert};
 use futures_util::future::join_all;
 use tokio::time::timeout;
 

@@ -14,10 +14,9 @@ use async_trait::async_trait;
 pub(super) use features::LatestFeatures;
 pub use features::{Feature, Features};
 pub use files::{FileSet, PutError, SwitchFiles};
-use fipple_protocol::Inert;
-use fipple_protocol::inert;
 use fipple_protocol::inert::Part;
 use fipple_protocol::peer::Refusal;
+use fipple_protocol::{Inert, inert};
 pub use reply::Reply;
 pub use spool::{Consumer, Fate, Round, Spool, SpoolError};
 
@@ -61,6 +60,7 @@ impl Script {
     pub const FEATURES: Self = Self("fipple_features");
     pub const FENCE: Self = Self("fipple_fence");
     pub const LAMPS: Self = Self("fipple_lamps");
+    pub const LEGS: Self = Self("fipple_legs");
     pub const MESSAGES: Self = Self("fipple_messages");
     pub const OUTCOMES: Self = Self("fipple_outcomes");
     pub const OUTSIDE: Self = Self("fipple_outside");

@@ -114,7 +114,8 @@ async fn audio_arrives_whole_and_is_not_found_before() {
     assert_eq!(FileSet::find_sound(&bench, "fipple/a.wav").await, None);
     let path = files.flush(&bench).await.unwrap().unwrap();
     assert_eq!(FileSet::find_sound(&bench, "fipple/a.wav").await, Some(path));
-    let read = bench.api(Script::SOUNDS.verb("read").arg("a.wav 0 hex").line()).await.unwrap();
+    let read =
+        bench.api(Script::SOUNDS.verb("read").args(["a.wav", "0", "hex"]).line()).await.unwrap();
     assert_eq!(read.trim(), format!("+OK 13000 hex {}", to_hex(&audio)));
 }
 

@@ -15,7 +15,7 @@ use fipple_store::journal::Sieve;
 use fipple_store::retention::{self, Rules, fingerprint};
 use serde::{Deserialize, Serialize};
 
-use crate::media::{SoundId, Sounds, copy_of};
+use super::{SoundId, Sounds, copy_of};
 
 /// How many copies are read at once: usually 30 KB, behind which the commands of calls wait.
 pub const COPIES_PER_READ: usize = 10;
