@@ -92,6 +92,7 @@ def test_a_keys_transfer_and_a_button_reach_no_emergency_number(office: Tenant) 
     button = f"clicktocall/{office.add('clicktocall', extension='101')}/connect"
     customer, _ = office.connect("customer", "102")
     channel = f"channels/{customer_leg(office)}"
+    assert application.ask("POST", button, {"contact": "*67112"})[0] == 400
     for number in ["112", "0110", CAMPUS]:
         status, why = application.ask("POST", channel, {"action": "transfer", "target": number})
         assert (status, why["reason"]) == (403, "automatic_emergency"), number
@@ -102,8 +103,6 @@ def test_a_keys_transfer_and_a_button_reach_no_emergency_number(office: Tenant) 
     talk(customer, recalled)
     recalled.hang_up()
     ends_without_help(office, customer)
-    assert application.ask("POST", button, {"contact": "*67112"})[0] == 202
-    ends_without_help(office, office.phones["101"].gets_call())
 
 
 @pytest.mark.parametrize("number", ["112", "200"])

@@ -1,6 +1,7 @@
 """Queues whose callers and agents are at two switches. fs1 is the home switch."""
 
 import csv
+import html
 import io
 import random
 import signal
@@ -372,7 +373,8 @@ def test_callers_are_served_in_order_while_all_nodes_are_dead(center, provider):
 
     def knows_the_agent():
         copies = (provider.cluster.folder / "fs1").rglob(f"fipple_phones.{office.id}.xml")
-        return any(f"external/{office.devices['102']}" in file.read_text() for file in copies)
+        texts = (html.unescape(file.read_text()) for file in copies)
+        return any(f"external/{office.devices['102']}" in text for text in texts)
 
     wait_for("the home switch has its copy of the phones", knows_the_agent, 70)
     first, agent = office.connect("customer", "300", "102")

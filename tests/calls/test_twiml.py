@@ -292,9 +292,14 @@ def test_a_long_repeated_text_does_not_fill_the_memory(office, app) -> None:
         lines = Path(f"/proc/{office.cluster.at().process.pid}/status").read_text().splitlines()
         return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) // 1024
 
-    before = peak_mb()
-    for loops, why in [(0, "too large"), (1_000, "more than 200 steps")]:
+    def place(loops: int) -> None:
         twiml = f'<Response><Say loop="{loops}">{"We are open. " * 14_000}</Say></Response>'
-        with pytest.raises(TwilioRestException, match=why):
-            app.client().calls.create(to=MOBILE, from_=f"{office.did}101", twiml=twiml)
+        app.client().calls.create(to=MOBILE, from_=f"{office.did}101", twiml=twiml)
+
+    before = peak_mb()
+    with pytest.raises(TwilioRestException, match="more than 200 steps"):
+        place(1_000)
+    place(0)
     assert peak_mb() - before < 40
+    wait_for("it is answered", (call := office.provider.trunk.gets_call()).is_up)
+    call.hang_up()

@@ -419,7 +419,7 @@ mod tests {
         assert_eq!(extensions("fipple"), 2);
         let phones = XmlDialplan::deployed_with_phones();
         assert_eq!(phones.contexts["fipple_phones"].extensions.len(), 10);
-        assert_eq!(phones.contexts["public"].extensions.len(), 3);
+        assert_eq!(phones.contexts["public"].extensions.len(), 4);
         let phones = &phones.texts["fipple_phones"];
         assert!(!phones.contains("$${fipple"), "emergency numbers are filled in");
         assert!(extensions("default") >= 1 && !dialplan.contexts["default"].complete);
