@@ -1,4 +1,4 @@
-"""Ordinary names and Contacts arrive whole, although FreeSWITCH gives their characters a meaning."""
+"""Ordinary names and Contacts arrive whole, although their punctuation is syntax to the switch."""
 
 import re
 import time
@@ -35,7 +35,9 @@ def quoted(name):
 def shows(leg, name):
     """The INVITE has the name, and so has each display update."""
     updates = [one for one in leg.peer.messages if one.start.startswith("UPDATE")]
-    headers = [one.header("P-Asserted-Identity") for one in updates if one.header("Call-ID") == leg.id]
+    headers = [
+        one.header("P-Asserted-Identity") for one in updates if one.header("Call-ID") == leg.id
+    ]
     for header in [leg.request.header("From"), *headers[-1:]]:
         assert header.startswith(f"{quoted(name)} <"), header
 
@@ -117,7 +119,10 @@ def test_an_applications_data_stays_as_it_is(tenant):
     office.rest("POST", "calls", wish)
     wait_for("it is answered", (leg := office.phones["101"].gets_call()).is_up)
     leg.hang_up()
-    wait_for("a CDR has it", lambda: data in [it.get("custom_application_vars") for it in office.records()])
+    wait_for(
+        "a CDR has it",
+        lambda: data in [it.get("custom_application_vars") for it in office.records()],
+    )
 
 
 @pytest.mark.parametrize(

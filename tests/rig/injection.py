@@ -130,10 +130,10 @@ class Injection:
         self.mark("accounts", f"accounts/{child}")
         self.mark("phone_numbers", f"{own}/phone_numbers/{quote(office.did)}101")
         for kind, schema in self.schemas.items():
-            if schema.get("x-writer") == "admin" and "name" in schema["properties"]:
-                if kind not in ("accounts", "phone_numbers", "switches"):
-                    twins[schema["x-type"]] = office.add(kind, **REQUIRED.get(kind, {}))
-                    self.mark(kind, f"{own}/{kind}/{twins[schema['x-type']]}")
+            is_named = schema.get("x-writer") == "admin" and "name" in schema["properties"]
+            if is_named and kind not in ("accounts", "phone_numbers", "switches"):
+                twins[schema["x-type"]] = office.add(kind, **REQUIRED.get(kind, {}))
+                self.mark(kind, f"{own}/{kind}/{twins[schema['x-type']]}")
         self.mark("accounts", own, ROUTING)
         for name in office.PHONES:
             self.mark("users", f"{own}/users/{office.users[name]}", ROUTING)
@@ -244,7 +244,7 @@ class Injection:
 
     def refer_to_a_marker(self):
         """The target becomes the dialed number, and at the next transfer the redirecting one."""
-        customer, desk = self.office.connect("customer", "101")
+        _, desk = self.office.connect("customer", "101")
         desk.transfer(self.word())
         time.sleep(1)
         for channel in self.provider.cluster.calls():

@@ -2,8 +2,8 @@
 //!
 //! Escaping cannot work, because nobody knows how often FreeSWITCH will parse a value: it expands
 //! `${…}` in a variable's value, removes `\'` on the way, splits a dial string five times, and
-//! pastes a script's arguments into Lua source. Its API includes a shell. So foreign text reaches it
-//! only in a form that none of these parsers changes.
+//! pastes a script's arguments into Lua source. Its API includes a shell. So foreign text reaches
+//! it only in a form that none of these parsers changes.
 //!
 //! `fipple_inert.lua` is the twin for the switch's scripts.
 
@@ -46,7 +46,7 @@ const VALUE_ESCAPES: [(&str, &str); 6] = [
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Inert(Cow<'static, str>);
 
-/// Like `format!`, but each argument becomes a [token](Inert::token) unless it is [`Inert`] already.
+/// Like `format!`, but each argument becomes a [token](Inert::token) unless it is [`Inert`].
 ///
 /// ```
 /// let command = fipple_protocol::inert!("uuid_kill {} {}", "a b", 16);

@@ -78,7 +78,11 @@ fn a_file_with_the_directive_in_a_value_is_repaired() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 2000, failure_persistence: None, ..Default::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 2000,
+        failure_persistence: None,
+        ..Default::default()
+    })]
 
     #[test]
     fn no_token_or_name_has_syntax(text in hostile()) {

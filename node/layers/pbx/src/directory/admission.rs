@@ -138,7 +138,8 @@ ALERT_INFO<condition field="${fipple_onward}" expression=".">
 "#;
 
 /// Copies the Alert-Info of the other switch, unless a dial string would read part of it as syntax.
-const ALERT_INFO: &str = r#"<condition field="${alert_info}" expression="^([a-zA-Z0-9 .:/;=&lt;>@-]+)$" break="never">
+const ALERT_INFO: &str = r#"<condition field="${alert_info}" break="never"
+  expression="^([a-zA-Z0-9 .:/;=&lt;>@-]+)$">
 <action application="set" data="fipple_alert_info=$1" inline="true"/>
 </condition>
 "#;

@@ -446,7 +446,7 @@ impl Router {
         let number = party.remove("number").filter(|it| !is_inbound || it != "anonymous");
         let Some(number) = number else { return Ok(own()) };
         // Without a name, the switch would send the one in the leg's swapped caller profile.
-        let name = party.get("name").map_or_else(|| number.clone(), |name| plain_name(name));
+        let name = party.remove("name").map_or_else(|| number.clone(), |name| plain_name(&name));
         Ok((number, name))
     }
 
