@@ -105,6 +105,15 @@ def test_a_keys_transfer_and_a_button_reach_no_emergency_number(office: Tenant) 
     ends_without_help(office, customer)
 
 
+def test_a_keys_quickcall_reaches_no_emergency_number(office: Tenant) -> None:
+    application, quickcall = Application(office), f"devices/{office.devices['101']}/quickcall"
+    for number in ["112", "0110", CAMPUS]:
+        status, why = application.ask("POST", f"{quickcall}/{number}")
+        assert (status, why["reason"]) == (403, "automatic_emergency"), number
+    assert application.ask("POST", f"{quickcall}/200")[0] == 202
+    ends_without_help(office, office.phones["101"].gets_call())
+
+
 @pytest.mark.parametrize("number", ["112", "200"])
 def test_a_phone_transfers_an_applications_caller_for_help(office: Tenant, number: str) -> None:
     application = Application(office)

@@ -122,3 +122,14 @@ def test_an_offer_is_refused_during_a_hold_or_for_one(legs, party):
         hears(other, "music", seconds=2, since=time.monotonic())
         assert offer(leg, leg.sdp()) == 200
     talk(leg, other)
+
+
+@pytest.mark.parametrize("party", ["calling trunk", "called trunk"])
+def test_a_trunks_refused_hold_follows_another_refusal(legs):
+    leg, other = legs
+    refuse(leg, unknown_codec(leg.sdp()))
+    time.sleep(1.6)
+    refuse(leg, unknown_codec(leg.sdp()) + "a=sendonly\r\n")
+    time.sleep(1)
+    talk(leg, other)
+    hang_up(other, leg)

@@ -3,6 +3,7 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_callflow::application::CHOSEN_NUMBER;
 use fipple_control::calls::Calls;
 use fipple_model::{Account, Device};
 use fipple_pbx::accounts::Rejection;
@@ -18,7 +19,7 @@ use super::registrations::{Devices, devices};
 use crate::accounts::request::AccountRequest;
 use crate::applications::placing::{self, NewCall, call_id};
 use crate::applications::steering::limits_of;
-use crate::calls::dry_run::authorize_call;
+use crate::calls::dry_run::{authorize_call, refuse_emergency};
 use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
@@ -226,6 +227,11 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
         caller_number: &user,
         number: &number,
     };
+    let mut variables = Vec::new();
+    if request.caller()?.is_application() {
+        refuse_emergency(&request.state, call, None).await?;
+        variables.push((CHOSEN_NUMBER.to_owned(), number.clone()));
+    }
     authorize_call(&request.state, call).await?;
     let account = request.state.accounts.account(request.account()).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
@@ -243,7 +249,7 @@ async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
             account: request.account().to_owned(),
             device,
             number,
-            variables: Vec::new(),
+            variables,
         }),
     };
     start_call(&request, originate).await

@@ -257,6 +257,7 @@ async fn each_phone_has_the_emergency_numbers_of_its_country_that_are_no_extensi
     assert_eq!(numbers("acme.example").await.as_deref(), Some("100|102|108|1298|2611|112|911"));
     assert_eq!(next().await.commands, flushes, "again, for answers on their way");
     let copy = lab.offline_copy("fs1", "a0").await.unwrap().unwrap();
+    let copy = copy.replace("&#124;", "|");
     assert!(copy.contains("value=\"100|102|108|1298|2611|112|911\""), "{copy}");
 
     lab.edit("a0", "desk", Edit::Delete).await;
