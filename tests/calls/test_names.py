@@ -74,7 +74,7 @@ def test_a_callers_name_survives_a_transfer_parking_and_a_queue(tenant, name):
     hang_up(customer, agent)
     wait_for("each leg has a CDR", lambda: len(office.records()) >= 6)
     names = {record["caller_id_name"] for record in office.records()}
-    (own,) = [it for it in office.records() if it["direction"] == "inbound" and it["carrier"]]
+    (own,) = [it for it in office.records() if it["direction"] == "inbound" and "carrier" in it]
     assert own["caller_id_name"] == name
     assert not [one for one in names if re.search("%2[257C]", one)]
 

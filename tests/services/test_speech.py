@@ -205,7 +205,8 @@ def test_a_text_that_nothing_can_speak_gets_a_warning(office):
 
 def test_an_account_cannot_spend_more_than_its_hours_characters(office, service):
     with_stock_prompts(office)
-    limit = sum(map(len, service.texts)) + 25
+    # The prompts have their own allowance.
+    limit = 25
     settings = json.dumps({"characters_per_hour": limit})
     office.node.run("docs", "put", "cluster", "speech", "--merge", settings)
     office.ask("POST", "speech/preview", {"text": "This has 20 letters."})
