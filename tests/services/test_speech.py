@@ -205,8 +205,8 @@ def test_a_text_that_nothing_can_speak_gets_a_warning(office):
 
 def test_an_account_cannot_spend_more_than_its_hours_characters(office, service):
     with_stock_prompts(office)
-    # The prompts have their own allowance.
-    limit = 25
+    # Prompts have their own allowance. But a status request tries one of them again, which counts.
+    limit = sum(map(len, service.texts)) - sum(map(len, set(service.texts))) + 25
     settings = json.dumps({"characters_per_hour": limit})
     office.node.run("docs", "put", "cluster", "speech", "--merge", settings)
     office.ask("POST", "speech/preview", {"text": "This has 20 letters."})
