@@ -5,8 +5,15 @@ use fipple_base::packed;
 use serde_json::{Map, Value, json};
 
 /// The files that have only schemas. The first is generated from the structs in `fipple_rest`.
-const FILES: [Packed; 3] =
-    [packed!("schemas.json"), packed!("openapi_records.json"), packed!("openapi_events.json")];
+const FILES: &[Packed] = &[
+    packed!("schemas.json"),
+    packed!("openapi_accounts.json"),
+    packed!("openapi_calls.json"),
+    packed!("openapi_console.json"),
+    packed!("openapi_crossbar.json"),
+    packed!("openapi_events.json"),
+    packed!("openapi_records.json"),
+];
 
 /// What the node adds to the declared fields, by the name of the schema.
 const COMPUTED: Packed = packed!("openapi_computed.json");
@@ -24,7 +31,7 @@ impl Schemas {
     /// Starts with those of openapi.json and the other files.
     pub(super) fn new(named: Map<String, Value>) -> Self {
         let mut schemas = Self { named, computed: parsed(COMPUTED) };
-        for (name, schema) in FILES.into_iter().flat_map(parsed) {
+        for (name, schema) in FILES.iter().copied().flat_map(parsed) {
             schemas.define(&name, schema);
         }
         schemas
