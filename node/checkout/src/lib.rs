@@ -16,11 +16,17 @@ use std::{env, fs, io};
 /// The folder with the switch's scripts.
 pub const SCRIPTS: &str = "deploy/freeswitch/scripts";
 
+/// The folder with the generated OpenAPI schemas.
+pub const SCHEMAS: &str = "node/schemas/generated";
+
+/// The one text of that folder: an array of its files.
+const ALL_SCHEMAS: &str = "schemas.json";
+
 /// The folders with embedded texts, and how the names of those files end.
 pub const TEXTS: [(&str, &str); 5] = [
     ("deploy/freeswitch", ".xml"),
     (SCRIPTS, ".lua"),
-    ("node/rest", "schemas.json"),
+    (SCHEMAS, ALL_SCHEMAS),
     ("node/layers/api/src", ".html"),
     ("node/layers/api/src", ".json"),
 ];
@@ -78,7 +84,8 @@ pub fn out_dir() -> io::Result<PathBuf> {
 pub fn pack(texts: &[(&str, &str)]) -> io::Result<()> {
     for (folder, ending) in texts {
         watch(folder);
-        for name in names(folder, ending)? {
+        let is_joined = *ending == ALL_SCHEMAS;
+        for name in if is_joined { vec![ALL_SCHEMAS.into()] } else { names(folder, ending)? } {
             fs::write(out_dir()?.join(format!("{name}.deflate")), deflate(&text(&name)?))?;
         }
     }
@@ -109,6 +116,18 @@ pub fn names(folder: &str, ending: &str) -> io::Result<Vec<String>> {
 /// # Errors
 /// If there is none of this name.
 pub fn text(name: &str) -> io::Result<String> {
+    if name == ALL_SCHEMAS {
+        return all_schemas();
+    }
     let home = TEXTS.iter().find(|(_, ending)| name.ends_with(ending));
     fs::read_to_string(path(home.ok_or(io::ErrorKind::NotFound)?.0).join(name))
+}
+
+fn all_schemas() -> io::Result<String> {
+    let mut files = Vec::new();
+    for name in names(SCHEMAS, ".json")? {
+        let text = fs::read_to_string(path(SCHEMAS).join(name))?;
+        files.push(text.lines().map(str::trim_start).collect::<String>());
+    }
+    Ok(format!("[{}]", files.join(",")))
 }

@@ -4,9 +4,8 @@
 //! The command line may be older or newer than the node. It ignores unknown fields, and takes a
 //! missing one as empty. A keyword is a string, or an enum with a fallback for new values.
 //!
-//! Doc comments become the descriptions in `/openapi.json`. To keep schemars out of the binary, a
-//! test generates `schemas.json`, and checks it. After a change, run
-//! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`.
+//! Doc comments become the descriptions in `/openapi.json`. After a change, run
+//! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`: see `node/schemas`.
 
 pub mod account;
 mod envelope;

@@ -4,9 +4,11 @@ use fipple_base::embedded::Packed;
 use fipple_base::packed;
 use serde_json::{Map, Value, json};
 
-/// The files that have only schemas. The first is generated from the structs in `fipple_rest`.
+/// The files of `node/schemas/generated`, as an array.
+const GENERATED: Packed = packed!("schemas.json");
+
+/// The files with schemas that are written by hand.
 const FILES: &[Packed] = &[
-    packed!("schemas.json"),
     packed!("openapi_accounts.json"),
     packed!("openapi_calls.json"),
     packed!("openapi_console.json"),
@@ -31,7 +33,10 @@ impl Schemas {
     /// Starts with those of openapi.json and the other files.
     pub(super) fn new(named: Map<String, Value>) -> Self {
         let mut schemas = Self { named, computed: parsed(COMPUTED) };
-        for (name, schema) in FILES.iter().copied().flat_map(parsed) {
+        let mut files: Vec<Map<String, Value>> =
+            serde_json::from_str(&GENERATED.text()).unwrap_or_default();
+        files.extend(FILES.iter().copied().map(parsed));
+        for (name, schema) in files.into_iter().flatten() {
             schemas.define(&name, schema);
         }
         schemas
