@@ -18,11 +18,11 @@ use super::changes::Changes;
 use super::directory::{Absences, Directory, Locations, Routes, Suspects};
 use super::directory_lookups::{LookupInbox, Lookups};
 use super::events::Events;
-use super::features::Features;
 use super::key_lamps::KeyLamps;
 use super::live_legs::LiveLegs;
 use super::media::Sounds;
 use super::provisioning::Provisioning;
+use super::queues_and_homes::AccountFileSynchronizer;
 use super::rates::Rates;
 use super::records::Records;
 use super::routing::{Expiry, KeyStates, Router};
@@ -127,7 +127,7 @@ impl Pbx {
         calls.add_service(Arc::new(directory.clone()));
         calls.add_service(Arc::new(Absences::new(directory.clone(), host.clock.clone())));
         calls.add_service(Arc::new(Suspects::new(directory.clone())));
-        calls.add_service(Arc::new(Features {
+        calls.add_service(Arc::new(AccountFileSynchronizer {
             documents: self.store.documents.clone(),
             router: self.router.clone(),
             routes: self.routes.clone(),

@@ -12,7 +12,7 @@ use fipple_control::switch::scripts::{Feature, Reply, Script};
 use fipple_model::{Callflow, Device, Trunk, User};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use super::{Attached, Features};
+use super::{AccountFileSynchronizer, Attached};
 use crate::carriers::trunk::trunks_of;
 use crate::directory::Route;
 
@@ -33,7 +33,7 @@ pub(super) struct File {
 
 type Documents = BTreeMap<String, Fields>;
 
-impl Features {
+impl AccountFileSynchronizer {
     pub(super) async fn file(&self, switch: &Attached<'_>, id: &str) -> Result<File, Error> {
         let is_alone = self.routes.catalog.preference(id).order(None).len() < 2;
         let queues: Vec<_> = self.all(id, "queue").await?.into_keys().collect();

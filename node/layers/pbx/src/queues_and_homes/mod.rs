@@ -44,7 +44,7 @@ impl Default for Requests {
     }
 }
 
-pub(crate) struct Features {
+pub(crate) struct AccountFileSynchronizer {
     pub(crate) documents: Documents,
     pub(crate) router: Arc<Router>,
     pub(crate) routes: Routes,
@@ -63,7 +63,7 @@ struct Attached<'a> {
 }
 
 #[async_trait]
-impl SwitchService for Features {
+impl SwitchService for AccountFileSynchronizer {
     fn subclasses(&self) -> &'static [&'static str] {
         &[PERMIT_EVENT]
     }
@@ -122,7 +122,7 @@ impl SwitchService for Features {
     }
 }
 
-impl Features {
+impl AccountFileSynchronizer {
     /// Returns when to do it again, unless only a change in the account calls for that.
     async fn update(
         &self,
