@@ -53,7 +53,7 @@ const STARTED_SINGLY_MAX: usize = 6;
 #[async_trait]
 impl SwitchService for Carriers {
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        self.keep(switch, |command| api.send(command)).await;
+        self.synchronize(switch, |command| api.send(command)).await;
     }
 }
 
@@ -92,7 +92,7 @@ struct Emergency {
 }
 
 /// The carriers of one switch.
-pub(super) struct Keeper<'a, A> {
+pub(super) struct GatewaySynchronizer<'a, A> {
     carriers: &'a Carriers,
     switch: &'a str,
     api: A,
@@ -112,18 +112,19 @@ pub(super) struct Keeper<'a, A> {
 
 impl Carriers {
     /// Keeps a switch up to date until it is canceled, which is possible at any time.
-    async fn keep<A, R>(&self, switch: &str, api: A)
+    async fn synchronize<A, R>(&self, switch: &str, api: A)
     where
         A: Fn(Inert) -> R + Send + Sync,
         R: Future<Output = Result<String, Refusal>> + Send,
     {
         let (mut changed, mut duties) = (self.documents.changed(), self.duties.subscribe());
-        let mut keeper = Keeper::new(self, switch, api);
+        let mut synchronizer = GatewaySynchronizer::new(self, switch, api);
         let mut last_problem = None;
         loop {
             changed.borrow_and_update();
-            keeper.assign(duties.borrow_and_update().get(switch).cloned().unwrap_or_default());
-            let problem = keeper.update().await.err().map(|error| error.to_string());
+            synchronizer
+                .assign(duties.borrow_and_update().get(switch).cloned().unwrap_or_default());
+            let problem = synchronizer.update().await.err().map(|error| error.to_string());
             if let Some(problem) =
                 problem.as_ref().filter(|one| last_problem.as_ref() != Some(*one))
             {
@@ -141,7 +142,7 @@ impl Carriers {
                 }
                 Ok(()) = duties.changed() => continue,
                 () = sleep(if is_done { UNKNOWN_FOR } else { RETRY_PAUSE }) => {
-                    keeper.look_again();
+                    synchronizer.look_again();
                 }
             }
             sleep(SETTLE_PAUSE).await;
@@ -251,7 +252,7 @@ fn id_of_gateway(name: &str) -> Option<Id> {
     id_of(&format!("gateways.{carrier}"))
 }
 
-impl<'a, A, R> Keeper<'a, A>
+impl<'a, A, R> GatewaySynchronizer<'a, A>
 where
     A: Fn(Inert) -> R + Send + Sync,
     R: Future<Output = Result<String, Refusal>> + Send,

@@ -14,7 +14,7 @@ use fipple_protocol::peer::Refusal;
 use serde_json::{Value, json};
 
 use super::gateway::{ADDRESSES, VERIFIED};
-use super::service::{Duty, Keeper};
+use super::service::{Duty, GatewaySynchronizer};
 use super::*;
 
 /// Carriers, and the data directory that their documents are in.
@@ -57,19 +57,21 @@ impl Lab {
 
     /// What a node does that attaches to the switch.
     async fn update(&self, switch: &Switch) {
-        self.keeper(switch).update().await.unwrap();
+        self.synchronizer(switch).update().await.unwrap();
     }
 
-    fn keeper<'a>(
+    fn synchronizer<'a>(
         &'a self,
         switch: &'a Switch,
-    ) -> Keeper<'a, impl Fn(Inert) -> std::future::Ready<Result<String, Refusal>> + Send + Sync>
-    {
+    ) -> GatewaySynchronizer<
+        'a,
+        impl Fn(Inert) -> std::future::Ready<Result<String, Refusal>> + Send + Sync,
+    > {
         let run = |command: Inert| std::future::ready(Ok(switch.run(&command)));
-        let mut keeper = Keeper::new(&self.carriers, "fs1", run);
+        let mut synchronizer = GatewaySynchronizer::new(&self.carriers, "fs1", run);
         let gateways = ["a-telco-1", "b-telco-1", "a-trunk-1", "b-trunk-1", "a-other-1"];
-        keeper.assign(gateways.map(|name| (name.to_owned(), Duty::Active)).into());
-        keeper
+        synchronizer.assign(gateways.map(|name| (name.to_owned(), Duty::Active)).into());
+        synchronizer
     }
 }
 
@@ -162,8 +164,8 @@ async fn a_switch_gets_the_gateways_of_all_accounts_once() {
     let (lab, switch) = (Lab::new("carriers-get").await, Switch::default());
     lab.telco("a", "one.example").await;
     lab.telco("b", "two.example").await;
-    let mut keeper = lab.keeper(&switch);
-    keeper.update().await.unwrap();
+    let mut synchronizer = lab.synchronizer(&switch);
+    synchronizer.update().await.unwrap();
     let first = ["put gateways.a-telco", "put gateways.b-telco"];
     let then = [
         "startgw a-telco-1",
@@ -176,14 +178,14 @@ async fn a_switch_gets_the_gateways_of_all_accounts_once() {
     assert!(text.contains("value=\"one.example\"") && text.contains("value=\"secret\""), "{text}");
 
     // Neither this node nor the next one touches anything again.
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), [""; 0]);
     lab.update(&switch).await;
     assert_eq!(switch.changes(), [""; 0]);
 
     // What only the callflow needs disturbs no gateway.
     lab.patch("a", "telco", json!({ "name": "other", "weight_cost": 7 })).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), [""; 0]);
 }
 
@@ -192,13 +194,13 @@ async fn a_changed_gateway_is_replaced_and_a_deleted_one_removed() {
     let (lab, switch) = (Lab::new("carriers-change").await, Switch::default());
     lab.telco("a", "one.example").await;
     lab.telco("b", "two.example").await;
-    let mut keeper = lab.keeper(&switch);
-    keeper.update().await.unwrap();
+    let mut synchronizer = lab.synchronizer(&switch);
+    synchronizer.update().await.unwrap();
     switch.changes();
 
     let login = json!({ "server": "new.example", "username": "1000", "password": "secret" });
     lab.patch("a", "telco", json!({ "gateways": [login] })).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     let ended = ["killgw a-telco-1", "killgw a-telco-1-ping"];
     let started = ["startgw a-telco-1", "startgw a-telco-1-ping"];
     let replaced = [&["put gateways.a-telco"][..], &ended, &started].concat();
@@ -207,17 +209,17 @@ async fn a_changed_gateway_is_replaced_and_a_deleted_one_removed() {
     let removed = [&["delete gateways.a-telco"][..], &ended, &["reloadxml"]].concat();
     let disabled = json!({ "enabled": false });
     lab.patch("a", "telco", disabled.clone()).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), removed);
     lab.patch("a", "telco", json!({ "enabled": true })).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), [&["put gateways.a-telco"][..], &started].concat());
     lab.patch("a", "a", disabled).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), removed, "the account is disabled");
 
     // Deleted while no node was attached.
-    drop(keeper);
+    drop(synchronizer);
     lab.edit("b", "telco", Edit::Delete).await;
     lab.update(&switch).await;
     let removed =
@@ -232,10 +234,10 @@ async fn a_standby_calls_out_only_to_a_server_that_has_accepted_a_registration()
     lab.telco("a", "one.example").await;
     // The switch has no duty for this one, so it never sees the password.
     lab.telco("b", "two.example").await;
-    let mut keeper = lab.keeper(&switch);
+    let mut synchronizer = lab.synchronizer(&switch);
     let mut changes_as = async |duty| {
-        keeper.assign([("a-telco-1".to_owned(), duty)].into());
-        keeper.update().await.unwrap();
+        synchronizer.assign([("a-telco-1".to_owned(), duty)].into());
+        synchronizer.update().await.unwrap();
         switch.changes()
     };
     let registers =
@@ -266,19 +268,19 @@ async fn what_a_node_does_not_know_is_left_alone() {
     let own = |name: &str| (name.to_owned(), String::new());
     switch.gateways.lock().unwrap().extend([own("telco"), own("a-telco-1")]);
     lab.telco("a", "one.example").await;
-    let mut keeper = lab.keeper(&switch);
-    keeper.update().await.unwrap();
+    let mut synchronizer = lab.synchronizer(&switch);
+    synchronizer.update().await.unwrap();
     let started = ["put gateways.a-telco", "startgw a-telco-1", "startgw a-telco-1-ping"];
     assert_eq!(switch.changes(), started);
     assert_eq!(switch.gateways.lock().unwrap().len(), 4);
     assert_eq!(switch.gateways.lock().unwrap()["a-telco-1"], "");
     // The switch has refused it, so it is not tried each time.
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert_eq!(switch.changes(), [""; 0]);
 
     tokio::time::advance(Duration::from_secs(601)).await;
-    keeper.look_again();
-    keeper.update().await.unwrap();
+    synchronizer.look_again();
+    synchronizer.update().await.unwrap();
     let removed = ["delete gateways.c-telco", "killgw c-telco-1"];
     assert_eq!(switch.changes(), [&removed[..], &["startgw a-telco-1", "reloadxml"]].concat());
 }
@@ -354,10 +356,10 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
         "pvt_type": "resource", "gateways": [gateway], ADDRESSES: ["127.0.0.1"],
     });
     lab.create("fippletest", "telco", fields).await;
-    let mut keeper = Keeper::new(&lab.carriers, "real", run);
+    let mut synchronizer = GatewaySynchronizer::new(&lab.carriers, "real", run);
     let name = "fippletest-telco-1";
-    keeper.assign([(name.to_owned(), Duty::Active)].into());
-    keeper.update().await.unwrap();
+    synchronizer.assign([(name.to_owned(), Duty::Active)].into());
+    synchronizer.update().await.unwrap();
     let status = format!("sofia xmlstatus gateway {name}");
     assert!(ask(&status).await.contains("<proxy>sip:127.0.0.1:9</proxy>"));
     let configuration = ask("xml_locate configuration configuration name sofia.conf").await;
@@ -365,10 +367,10 @@ async fn a_real_switch_takes_replaces_and_removes_a_gateway() {
     assert_eq!(configuration.matches(password).count(), 1, "the switch reads the same password");
 
     lab.patch("fippletest", "telco", json!({ "gateways": [{ "server": "127.0.0.1" }] })).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert!(ask(&status).await.contains("<proxy>sip:127.0.0.1</proxy>"));
     lab.edit("fippletest", "telco", Edit::Delete).await;
-    keeper.update().await.unwrap();
+    synchronizer.update().await.unwrap();
     assert!(ask(&status).await.starts_with("Invalid Gateway"));
     let files = ask("lua fipple_carriers.lua list").await;
     assert!(!files.contains("fippletest"), "{files}");
