@@ -15,6 +15,7 @@ use tokio::time::Instant;
 
 use super::request::AccountRequest;
 use crate::data::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::proxies::UNBUFFERED;
 use crate::http::recheck::Recheck;
@@ -32,7 +33,8 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the documents that have changed, or keep getting changes",
         )
         .parameters(&["LastSeq", "Feed", "FeedLimit", "Timeout", "Heartbeat", "IncludeDocs"])
-        .returns(List("Change")),
+        .returns(List("Change"))
+        .paged_by(Paging::Feed),
     ]
 }
 

@@ -15,6 +15,7 @@ use super::request::AccountRequest;
 use crate::crossbar::recovery::Welcome;
 use crate::crossbar::{derived, secrets, speech};
 use crate::http::action::Action;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success, to_the_end};
 use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
 use crate::http::route::Content::{Data, List};
@@ -50,6 +51,7 @@ pub(crate) fn routes() -> Vec<Route> {
         .returns(Data("About")),
         account_route(Method::GET, "/v2/accounts", LoggedIn, list_accounts, "List the accounts")
             .parameters(LIST)
+            .paged_by(Paging::StartKey)
             .returns(List("accounts")),
         account_route(Method::PUT, "/v2/accounts", LoggedIn, create_account, "Create an account")
             .with_dry_run()
@@ -95,6 +97,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .does(Action::ReadSettings)
         .parameters(LIST)
+        .paged_by(Paging::StartKey)
         .returns(List("accounts")),
         account_route(
             Method::GET,
@@ -105,6 +108,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .does(Action::ReadSettings)
         .parameters(LIST)
+        .paged_by(Paging::StartKey)
         .returns(List("accounts")),
         account_route(
             Method::GET,
@@ -114,6 +118,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the other accounts below the same one",
         )
         .parameters(LIST)
+        .paged_by(Paging::StartKey)
         .returns(List("accounts")),
         above("parents"),
         above("tree"),

@@ -7,8 +7,9 @@ use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::Value;
 
 use super::request::AccountRequest;
+use crate::http::lists::Paging;
 use crate::http::outcome::Failure;
-use crate::http::paging::{log_page, page_size, place};
+use crate::http::paging::{log_page, log_search};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, account_route};
@@ -23,7 +24,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "List all changes of the account's documents, the latest first",
         )
         .describe("`document=ID` selects those of one document.")
-        .parameters(&["PageSize", "StartKey"])
+        .paged_by(Paging::StartKey)
         .returns(List("HistoryEntry")),
     ]
 }
@@ -34,9 +35,7 @@ pub(crate) async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let search = Search {
         kind: Some(Kind::Change.name().to_owned()),
         terms: document.into_iter().collect(),
-        before: place("start_key", request.parameter("start_key"))?,
-        limit: page_size(&request)?,
-        ..Search::all(Some(request.account().to_owned()))
+        ..log_search(&request)?
     };
     let page = request.state.log.page(search).await?;
     let shown = |entry: Entry| {

@@ -8,6 +8,7 @@ use super::handlers;
 use super::request::AccountRequest;
 use crate::crossbar;
 use crate::http::action::Action;
+use crate::http::lists::Paging;
 use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::{Data, DataOrUnset, List};
@@ -50,7 +51,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
     } else {
         kind_route(kind, Method::GET, &collection, handlers::list, summary).returns(List(schema))
     };
-    let mut list = list.parameters(LIST);
+    let mut list = list.parameters(LIST).paged_by(Paging::StartKey);
     if kind.name == RECORDING {
         list = list.describe("Newest first. The parameter `text` finds part of a name or number.");
     }
@@ -81,7 +82,7 @@ fn of_kind(kind: &'static Type) -> Vec<Route> {
         let of_user = format!("/v2/accounts/{{account_id}}/users/{{user_id}}/{}", kind.collection);
         let summary = format!("List {many} of a user");
         let list = kind_route(kind, Method::GET, &of_user, handlers::list_of_user, summary);
-        routes.push(list.parameters(LIST).returns(List(schema)));
+        routes.push(list.parameters(LIST).paged_by(Paging::StartKey).returns(List(schema)));
     }
     routes.extend(match kind.naming {
         Naming::Single(_) => vec![read, replace, patch],

@@ -5,15 +5,14 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{Query as Pairs, RawPathParams, Request};
-use axum::http::header::{ACCEPT, CONTENT_TYPE, ETAG};
-use axum::http::{HeaderMap, Method, StatusCode};
+use axum::http::header::{CONTENT_TYPE, ETAG};
+use axum::http::{Extensions, HeaderMap, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::fair_share::Who;
 use fipple_cluster::net::Locked;
 use fipple_crdt::Revision;
-use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{
     Caller, Page, Place, Query, Rejection, Requester, Rights, Scrutiny, Shown, operator_in,
@@ -30,10 +29,12 @@ use crate::http::capacity::API_TURN_TIMEOUT;
 use crate::http::cookie::Browser;
 use crate::http::envelope::RequestId;
 use crate::http::headers::{credentials, expected, has_cached};
+use crate::http::lists::value_of;
 use crate::http::outcome::{Failure, Success};
-use crate::http::scrutiny;
+use crate::http::route::parameter_in;
 use crate::http::server::Peer;
 use crate::http::slot::{Slot, wait};
+use crate::http::{csv, paging, scrutiny};
 use crate::state::ApiState;
 
 /// The routes that anyone can use, because they check a password or a key.
@@ -57,6 +58,12 @@ pub(crate) struct AccountRequest {
     pub(crate) method: Method,
     /// The parts of the path after `/v2`.
     pub(crate) path: Vec<String>,
+    /// The path as its route declares it, with names in braces.
+    route: Arc<str>,
+    /// Whether the client asks for CSV.
+    wants_csv: bool,
+    /// What a handler keeps, by type, for the next pages of a CSV file.
+    pub(crate) kept: Arc<Mutex<Extensions>>,
     /// The query parameters.
     pairs: Vec<(String, String)>,
     pub(crate) scrutiny: Scrutiny,
@@ -147,6 +154,9 @@ impl AccountRequest {
             state,
             method,
             path,
+            route: Arc::default(),
+            wants_csv: csv::is_wanted(&pairs, &headers),
+            kept: Arc::default(),
             scrutiny: scrutiny::wanted(&pairs)?,
             pairs,
             headers,
@@ -161,6 +171,37 @@ impl AccountRequest {
             caller: None,
             rights: None,
         })
+    }
+
+    /// Notes the route that the request is for.
+    pub(crate) fn enter(&mut self, route: Arc<str>, action: Action) {
+        self.route = route;
+        self.action = action;
+    }
+
+    /// The same request with other query parameters, for a page of a list.
+    pub(crate) fn with_query(&self, pairs: Vec<(String, String)>) -> Self {
+        Self {
+            state: self.state.clone(),
+            method: self.method.clone(),
+            path: self.path.clone(),
+            route: self.route.clone(),
+            wants_csv: self.wants_csv,
+            kept: self.kept.clone(),
+            pairs,
+            scrutiny: self.scrutiny.clone(),
+            headers: self.headers.clone(),
+            data: self.data.clone(),
+            upload: Mutex::default(),
+            body_token: self.body_token.clone(),
+            request_id: self.request_id.clone(),
+            address: self.address.clone(),
+            is_encrypted: self.is_encrypted,
+            slot: self.slot.clone(),
+            action: self.action,
+            caller: self.caller.clone(),
+            rights: self.rights.clone(),
+        }
     }
 
     /// Finds out who sends the request. From then on it counts for the caller's account.
@@ -247,6 +288,26 @@ impl AccountRequest {
         })
     }
 
+    /// The path as the route declares it, such as `/v2/accounts/{account_id}/users/{id}`.
+    pub(crate) fn route(&self) -> &str {
+        &self.route
+    }
+
+    /// The part of the path that the route declares as `{name}`.
+    pub(crate) fn param(&self, name: &str) -> Result<&str, Failure> {
+        self.optional_param(name).ok_or_else(|| {
+            let message = format!("The route {} has no parameter {name}.", self.route());
+            Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
+        })
+    }
+
+    /// The same for a handler that also serves routes without it.
+    pub(crate) fn optional_param(&self, name: &str) -> Option<&str> {
+        let mut parts = self.route.split('/').skip(2).zip(&self.path);
+        let found = parts.find(|(declared, _)| parameter_in(declared) == Some(name));
+        found.map(|(_, given)| given.as_str())
+    }
+
     /// The account's ID, from the path.
     pub(crate) fn account(&self) -> &str {
         self.path.get(1).map_or("", String::as_str)
@@ -331,13 +392,17 @@ impl AccountRequest {
 
     /// A query parameter.
     pub(crate) fn parameter(&self, name: &str) -> Option<&str> {
-        self.pairs.iter().find(|(present, _)| present == name).map(|(_, value)| value.as_str())
+        value_of(&self.pairs, name)
+    }
+
+    /// All query parameters.
+    pub(crate) fn pairs(&self) -> &[(String, String)] {
+        &self.pairs
     }
 
     /// Whether the client asks for a spreadsheet, in a header or in the query.
     pub(crate) fn wants_csv(&self) -> bool {
-        let accepted = self.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
-        self.parameter("accept").or(accepted).is_some_and(|accepted| accepted.contains("csv"))
+        self.wants_csv
     }
 
     /// A query parameter that is `true` or `false`.
@@ -367,24 +432,10 @@ impl AccountRequest {
         self.page_with(page, page.entries.clone().into())
     }
 
-    /// Responds with a page in another form.
+    /// Responds with a page in another form. A CSV file has the entries.
     pub(crate) fn page_with(&self, page: &Page, data: Value) -> Result<Response, Failure> {
-        if page.next_start_key.is_some() && self.parameter("paginate") == Some("false") {
-            let message = format!(
-                "there are more than {UNPAGED_ROWS_MAX}: leave out paginate=false, and ask for \
-                 the next page with start_key"
-            );
-            return Err(Failure::new(StatusCode::RANGE_NOT_SATISFIABLE, "too_many", message));
-        }
-        let data = self.caller()?.masked(data);
-        let mut success = Success::ok(&data)?.with("page_size", page.entries.len());
-        if let Some(start) = self.parameter("start_key") {
-            success = success.with("start_key", start);
-        }
-        if let Some(next) = &page.next_start_key {
-            success = success.with("next_start_key", next.as_str());
-        }
-        Ok(success.into_response())
+        let data = if self.wants_csv { page.entries.clone().into() } else { data };
+        paging::document_page(self, page, &self.caller()?.masked(data))
     }
 }
 

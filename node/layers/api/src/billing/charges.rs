@@ -19,6 +19,7 @@ use serde_json::Value;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::{search_of, until_ms};
 use crate::data::documents::Parameters;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{log_page, place};
 use crate::http::route::Access::AccountAdmin;
@@ -38,7 +39,8 @@ pub(crate) fn routes() -> Vec<Route> {
                 "Each entry has the sums of one month, account and carrier, for the calls of this \
                  page. Add those of the next pages. Only sellers and resellers see their costs.",
             )
-            .parameters(&["StartKey", "CreatedFrom"])
+            .paged_by(Paging::StartKeyOnly)
+            .parameters(&["CreatedFrom"])
             .returns(List("Charge")),
         route(Method::GET, "/v2/records/totals", of_expired, "List the totals of expired CDRs")
             .describe(
@@ -48,7 +50,8 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(List("StoredTotal")),
         route(Method::GET, "/v2/records/sums", of_listed, "Add up the CDRs that are still listed")
             .describe("Add the sums of all pages. Past days come from stored totals.")
-            .parameters(&["RecordAccount", "RecordSince", "RecordUntil", "RecordAfter"])
+            .parameters(&["RecordAccount", "RecordSince", "RecordUntil"])
+            .paged_by(Paging::AfterOnly)
             .returns(List("StoredTotal")),
     ]
 }

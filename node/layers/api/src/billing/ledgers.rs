@@ -13,6 +13,7 @@ use serde_json::{Map, Value, json};
 
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::{search_of, until_ms};
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{coded_page, invalid};
 use crate::http::refusal::{conflict, missing, sentence, try_again};
@@ -31,10 +32,10 @@ const DETAILS_MAX_BYTES: usize = 1_024;
 pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/{rest}");
     let get = |rest: &str, summary| (Method::GET, path(rest), summary);
-    let pages = &["PageSize", "StartKey", "CreatedFrom"];
     let list = |(method, path, summary): (Method, String, &str)| {
         account_route(method, &path, AccountAdmin, list, summary)
-            .parameters(pages)
+            .paged_by(Paging::StartKey)
+            .parameters(&["CreatedFrom"])
             .returns(List("LedgerEntry"))
     };
     let record = |rest: &str, summary: &str, description| {

@@ -40,7 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .describe(
                 "Write the month as 2026-12. With `accept=csv`, the response is a spreadsheet.",
             )
-            .parameters(&["Partial"])
+            .with_csv()
             .returns(Data("Statement"))
             .errors(&[400, 503]),
     ]

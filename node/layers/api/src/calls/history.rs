@@ -1,6 +1,7 @@
 //! Turns the parameters of a request into a query of the call history.
 
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_cluster::net::Locked;
 use fipple_model::Device;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Rejection, Rights};
@@ -11,7 +12,7 @@ use fipple_store::journal::{Key, Search, Term};
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
-use crate::http::paging::{number, page_size, place};
+use crate::http::paging::{log_search, number};
 use crate::state::ApiState;
 
 /// The words that records must have, the rarest first.
@@ -29,16 +30,14 @@ pub(super) fn end_at(until_ms: u64) -> Key {
 pub(crate) fn search_of(request: &AccountRequest) -> Result<Search, Failure> {
     let unix_ms =
         |gregorian_s: u64| gregorian_s.saturating_sub(GREGORIAN_1970_S).saturating_mul(1_000);
-    let mut before = place("start_key", request.parameter("start_key"))?;
+    let mut page = log_search(request)?;
     if let Some(last_s) = number(request, "created_to")? {
-        before = before.min(end_at(unix_ms(last_s.saturating_add(1))));
+        page.before = page.before.min(end_at(unix_ms(last_s.saturating_add(1))));
     }
     Ok(Search {
         terms: terms(request.parameter("number"), request.parameter("text")),
         since_ms: number(request, "created_from")?.map_or(0, unix_ms),
-        before,
-        limit: page_size(request)?,
-        ..Search::all(Some(request.account().to_owned()))
+        ..page
     })
 }
 
@@ -65,8 +64,16 @@ pub(crate) async fn query_of(request: &AccountRequest) -> Result<Query, Failure>
     })
 }
 
+/// The users of the account's devices. All pages of a CSV file share one reading.
 pub(crate) async fn owners(request: &AccountRequest) -> Result<Owners, Failure> {
-    owners_in(&request.state, request.rights()?, request.account()).await
+    if let Some(owners) = request.kept.locked().get::<Owners>() {
+        return Ok(owners.clone());
+    }
+    let owners = owners_in(&request.state, request.rights()?, request.account()).await?;
+    if request.wants_csv() {
+        request.kept.locked().insert(owners.clone());
+    }
+    Ok(owners)
 }
 
 pub(super) async fn owners_in(

@@ -16,6 +16,7 @@ use serde_json::{Map, Value, json};
 
 use super::history::search_of;
 use crate::accounts::request::AccountRequest;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{coded_page, invalid, log_page, number};
 use crate::http::route::Access::{self, AccountAdmin, Operator};
@@ -43,7 +44,7 @@ pub(crate) fn routes() -> Vec<Route> {
 
 fn routes_at(path: &str, access: Access) -> Vec<Route> {
     let one = format!("{path}/{{id}}");
-    let history = &["ProbePath", "PageSize", "StartKey", "CreatedFrom"];
+    let history = &["ProbePath", "CreatedFrom"];
     vec![
         account_route(
             Method::GET,
@@ -70,6 +71,7 @@ fn routes_at(path: &str, access: Access) -> Vec<Route> {
             |request| page(request, Period::Call),
             "List the calls of a path, the latest first",
         )
+        .paged_by(Paging::StartKey)
         .parameters(history)
         .returns(List("ProbeResult")),
         account_route(
@@ -79,6 +81,7 @@ fn routes_at(path: &str, access: Access) -> Vec<Route> {
             |request| page(request, Period::Hour),
             "List the up-time, delay and loss of a path by the hour",
         )
+        .paged_by(Paging::StartKey)
         .parameters(history)
         .returns(List("ProbePeriod")),
     ]

@@ -3,20 +3,17 @@
 
 use std::sync::Arc;
 
-use axum::body::Body;
 use axum::extract::State;
 use axum::http::Method;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::accounts::filters::LIST_ROWS_DEFAULT;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{History, Owners, Query, user_of};
-use fipple_pbx::records::{Record, csv};
+use fipple_pbx::records::Record;
 use fipple_rates::Money;
 use fipple_rest::account::RecordNews;
-use fipple_store::journal::{Key, News, PAGE_MAX, Search, time_text};
-use futures_util::{StreamExt, stream};
+use fipple_store::journal::{Key, News, Search, time_text};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -24,8 +21,9 @@ use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
 use crate::accounts::request::AccountRequest;
 use crate::data::documents::Parameters;
 use crate::http::action::Action;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::paging::{check_export, check_whole, invalid, log_page, place};
+use crate::http::paging::{invalid, log_page, place};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{LIST, Route, account_route, route};
@@ -33,8 +31,6 @@ use crate::state::ApiState;
 
 /// The parameters of lists of call records.
 const CDRS: &[&str] = &[
-    "PageSize",
-    "StartKey",
     "CreatedFrom",
     "CreatedTo",
     "RecordNumber",
@@ -42,7 +38,6 @@ const CDRS: &[&str] = &[
     "RecordCall",
     "RecordUser",
     "RecordMissed",
-    "Partial",
 ];
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -52,8 +47,6 @@ pub(crate) fn routes() -> Vec<Route> {
                 "RecordAccount",
                 "RecordSince",
                 "RecordUntil",
-                "RecordAfter",
-                "RecordLimit",
                 "RecordNumber",
                 "RecordText",
                 "RecordCall",
@@ -61,10 +54,12 @@ pub(crate) fn routes() -> Vec<Route> {
                 "RecordMissed",
                 "RecordCallsOnly",
             ])
+            .paged_by(Paging::After)
             .returns(List("CallRecord")),
         route(Method::GET, "/v2/records/new", follow, "Get new call records")
             .describe("`after` is `next` of the previous response, or 0.")
             .parameters(&["RecordAccount", "RecordAfter", "RecordSeen"])
+            .paged_by(Paging::Feed)
             .returns(List("CallRecord")),
         #[cfg(feature = "server")]
         route(Method::GET, "/v2/records/feed", feed, "Get every call record, page by page")
@@ -73,6 +68,7 @@ pub(crate) fn routes() -> Vec<Route> {
                  record is skipped, whichever node was down. Most come twice.",
             )
             .parameters(&["RecordAccount", "RecordAfter"])
+            .paged_by(Paging::Feed)
             .returns(crate::http::route::Content::ListWithGaps("CallRecord")),
         account_route(
             Method::GET,
@@ -82,8 +78,9 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the account's call records",
         )
         .does(Action::ReadCalls)
-        .describe("Sends CSV if the request accepts `text/csv`.")
         .parameters(CDRS)
+        .paged_by(Paging::StartKey)
+        .csv_file("cdrs", &COLUMNS)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -94,6 +91,8 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .does(Action::ReadCalls)
         .parameters(CDRS)
+        .paged_by(Paging::StartKey)
+        .csv_file("cdrs", &COLUMNS)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -103,6 +102,8 @@ pub(crate) fn routes() -> Vec<Route> {
             "List the legs of a call",
         )
         .does(Action::ReadCalls)
+        .paged_by(Paging::StartKey)
+        .csv_file("cdrs", &COLUMNS)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -113,6 +114,8 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .does(Action::ReadCalls)
         .parameters(LIST)
+        .paged_by(Paging::StartKey)
+        .csv_file("cdrs", &COLUMNS)
         .returns(List("Cdr")),
         account_route(
             Method::GET,
@@ -289,10 +292,6 @@ async fn interactions(request: AccountRequest) -> Result<Response, Failure> {
 async fn respond(request: AccountRequest, calls_only: bool) -> Result<Response, Failure> {
     let mut query = with_owners(&request).await?;
     query.search.calls_only = calls_only;
-    if request.wants_csv() {
-        check_export(&request, &query.search).await?;
-        return Ok(as_csv(request, query));
-    }
     page(&request, query).await
 }
 
@@ -401,26 +400,6 @@ fn cdr(record: &Record, owners: &Owners) -> Value {
         cdr["taxes"] = json!(record.taxes);
     }
     cdr
-}
-
-/// Sends all records that a search finds, page by page.
-fn as_csv(request: AccountRequest, mut query: Query) -> Response {
-    let heading = stream::iter([Ok(format!("{}{}", csv::BYTE_ORDER_MARK, csv::heading(&COLUMNS)))]);
-    query.search.limit = PAGE_MAX;
-    let pages = stream::try_unfold((request, Some(query)), async |state| {
-        let (request, Some(query)) = state else { return Ok(None) };
-        let page = History(&request.state.records).legs(&query).await?;
-        check_whole(&request, &page.unanswered)?;
-        let line = |record| csv::line(&cdr(record, &query.owners), &COLUMNS);
-        let text: String = page.records.iter().map(line).collect();
-        Ok::<_, Failure>(Some((text, (request, page.next.map(|next| query.after(next))))))
-    });
-    let pages = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
-    let headers = [
-        (CONTENT_TYPE, "text/csv; charset=utf-8"),
-        (CONTENT_DISPOSITION, "attachment; filename=\"cdrs.csv\""),
-    ];
-    (headers, Body::from_stream(pages)).into_response()
 }
 
 #[cfg(test)]

@@ -4,9 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use axum::body::Body;
 use axum::http::Method;
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Party, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
@@ -14,7 +12,6 @@ use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
 use fipple_store::documents::database_of;
 use fipple_store::journal::PAGE_MAX;
-use futures_util::{StreamExt, stream};
 use serde_json::json;
 
 use super::legs::{Call, live_calls};
@@ -25,8 +22,10 @@ use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::query_of;
 use crate::http::action::Action;
+use crate::http::csv::CsvPage;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{check_export, check_whole, log_page};
+use crate::http::paging::{csv_page, log_page};
 use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{BOTH_ROLES, Route, account_route};
@@ -45,15 +44,8 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
             .does(Action::ReadCalls)
             .describe("With `accept=csv`, the response is a spreadsheet with all calls that fit.")
-            .parameters(&[
-                "PageSize",
-                "StartKey",
-                "RecordText",
-                "RecordUser",
-                "RecordMissed",
-                "CreatedFrom",
-                "Partial",
-            ])
+            .parameters(&["RecordText", "RecordUser", "RecordMissed", "CreatedFrom"])
+            .paged_by(Paging::StartKey)
             .returns(List("Call"))
             .also_for(BOTH_ROLES),
         account_route(
@@ -92,13 +84,16 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/accounts/{account_id}/calls`
 async fn past(request: AccountRequest) -> Result<Response, Failure> {
     let mut query = query_of(&request).await?;
-    if request.parameter("accept") == Some("csv") {
-        query.search.limit = PAGE_CALLS;
-        return spreadsheet(request, query).await;
-    }
     query.search.limit = query.search.limit.min(PAGE_CALLS);
     let page = History(&request.state.records).calls(&query).await?;
     let mut calls = entries(&request, &query, &page.records).await?;
+    if request.wants_csv() {
+        let country = request.state.accounts.country(request.account()).await?;
+        let sheet = Spreadsheet::new(&country, timezone(&request).await?);
+        let rows = calls.iter().map(|call| sheet.row(call)).collect();
+        let written = CsvPage { heading: sheet.heading(), rows };
+        return csv_page(&request, written, page.next, &page.unanswered);
+    }
     calls.sort_by_key(|call| Reverse(call.legs.first().map(|caller| caller.started_at_ms)));
     log_page(&request, &calls, page.next, &page.unanswered)
 }
@@ -109,28 +104,6 @@ async fn entries(
     calls: &[history::Call],
 ) -> Result<Vec<Call>, Failure> {
     named(request, calls.iter().filter_map(|call| Call::of(call, &query.owners)).collect()).await
-}
-
-/// Sends all calls that a search finds, page by page.
-async fn spreadsheet(request: AccountRequest, query: Query) -> Result<Response, Failure> {
-    check_export(&request, &query.search).await?;
-    let country = request.state.accounts.country(request.account()).await?;
-    let sheet = Spreadsheet::new(&country, timezone(&request).await?);
-    let heading = stream::iter([Ok(sheet.heading())]);
-    let pages = stream::try_unfold((request, sheet, Some(query)), async |state| {
-        let (request, sheet, Some(query)) = state else { return Ok(None) };
-        let page = History(&request.state.records).calls(&query).await?;
-        check_whole(&request, &page.unanswered)?;
-        let calls = entries(&request, &query, &page.records).await?;
-        let rows: String = calls.iter().map(|call| sheet.row(call)).collect();
-        Ok::<_, Failure>(Some((rows, (request, sheet, page.next.map(|next| query.after(next))))))
-    });
-    let body = heading.chain(pages).map(|rows| rows.map_err(|failure| failure.message));
-    let headers = [
-        (CONTENT_TYPE, "text/csv; charset=utf-8"),
-        (CONTENT_DISPOSITION, "attachment; filename=\"calls.csv\""),
-    ];
-    Ok((headers, Body::from_stream(body)).into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/calls/today`

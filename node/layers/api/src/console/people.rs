@@ -10,6 +10,7 @@ use fipple_rest::account::Person;
 use super::{phone_setup, session};
 use crate::accounts::own_login::LoginChange;
 use crate::accounts::request::AccountRequest;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success, to_the_end};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
@@ -27,7 +28,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::GET, ALL, AccountUser, list, "List the people of the account")
             .parameters(&["PageSize", "StartKey"])
-            .returns(List("Person")),
+            .returns(List("Person"))
+            .paged_by(Paging::StartKey),
         account_route(Method::PUT, ALL, AccountAdmin, save, "Add a person with phone and mailbox")
             .describe("If anything is refused, nothing is added. Only this response has passwords.")
             .takes("PersonSettings")

@@ -14,6 +14,7 @@ use super::{below, kind};
 use crate::accounts::logins::logged_in;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{List, Other};
@@ -61,6 +62,7 @@ pub(super) fn routes() -> Vec<Route> {
         .does(Action::FetchRecording)
         .describe("Newest first. Without `page_size` or `start_key`, the response has all of them.")
         .parameters(LIST)
+        .paged_by(Paging::StartKey)
         .returns(List("recordings")),
         login_route("users/{id}/user_auth"),
         login_route("users/{id}/auth"),

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::{below, kind};
 use crate::accounts::request::AccountRequest;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{coded_page, place};
 use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
@@ -34,7 +35,9 @@ view! {
 pub(super) fn routes() -> Vec<Route> {
     let attempts_route = |path: &str, summary: &str| {
         let path = below(&format!("webhooks/{path}"));
-        account_route(GET, &path, AccountAdmin, attempts, summary).returns(List("WebhookAttempt"))
+        account_route(GET, &path, AccountAdmin, attempts, summary)
+            .returns(List("WebhookAttempt"))
+            .paged_by(Paging::StartKey)
     };
     let samples_route = |path: &str, access| {
         account_route(GET, path, access, samples, "List the webhooks that have an example")

@@ -26,6 +26,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::http::body::{Data, RequestData};
 use crate::http::headers::expected;
 use crate::http::idempotency::NoKey;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
 use crate::http::route::Content::{self, List};
@@ -37,7 +38,7 @@ pub(crate) fn routes() -> Vec<Route> {
     const DOCUMENT: &str = "/v2/databases/{database}/documents/{document}";
     vec![
         route(Method::GET, "/v2/databases", databases, "List the databases")
-            .parameters(&["After", "Limit"])
+            .paged_by(Paging::After)
             .returns(List("DatabaseName"))
             .errors(&[400, 429, 503]),
         route(
@@ -46,7 +47,7 @@ pub(crate) fn routes() -> Vec<Route> {
             list,
             "List the documents of a database",
         )
-        .parameters(&["After", "Limit"])
+        .paged_by(Paging::After)
         .returns(List("Document"))
         .errors(&[400, 429, 503]),
         route(Method::GET, DOCUMENT, get, "Get a document")
@@ -121,6 +122,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .parameters(&["Since", "Limit", "WaitSeconds"])
         .returns(List("ChangedDocument"))
+        .paged_by(Paging::Feed)
         .errors(&[400, 429, 503]),
         route(
             Method::POST,

@@ -10,10 +10,12 @@ pub mod capacity;
 mod catalog;
 pub(super) mod cookie;
 pub(super) mod cors;
+pub(super) mod csv;
 pub(super) mod envelope;
 pub(super) mod headers;
 pub(super) mod idempotency;
 pub(super) mod idle;
+pub(super) mod lists;
 #[cfg(feature = "server")]
 mod messages;
 pub(super) mod metrics;

@@ -9,6 +9,8 @@ use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
 
+use super::csv::CsvPage;
+
 /// Continues if the client leaves, so that no half of a change remains.
 pub(crate) async fn to_the_end(
     work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
@@ -29,6 +31,8 @@ pub(crate) struct Success {
     /// Further fields next to `data`.
     pub(crate) extra: Map<String, Value>,
     pub(crate) codes: Codes,
+    /// What a CSV file has in place of `data`.
+    pub(crate) csv: Option<Box<CsvPage>>,
 }
 
 /// What may be missing from a list that other nodes contribute to.
@@ -56,6 +60,7 @@ impl Success {
             next: None,
             extra,
             codes: Codes::default(),
+            csv: None,
         })
     }
 
@@ -96,6 +101,24 @@ impl Success {
     /// Says what is missing from a list.
     pub(crate) fn gaps(self, gaps: Gaps) -> Self {
         Self { gaps: Some(gaps), ..self }
+    }
+
+    /// Where the next page of a list starts.
+    pub(super) fn cursor(&self) -> Option<&str> {
+        self.next.as_deref().or_else(|| self.extra.get("next_start_key")?.as_str())
+    }
+
+    /// Whether the entries of a node that does not answer are missing from a list.
+    pub(super) fn lacks_a_node(&self) -> bool {
+        let beside = self.extra.get("unanswered").and_then(Value::as_array);
+        beside.is_some_and(|nodes| !nodes.is_empty())
+            || self.gaps.as_ref().is_some_and(|gaps| !gaps.unanswered.is_empty())
+    }
+
+    /// Whether a list has more entries than it can show.
+    pub(super) fn is_truncated(&self) -> bool {
+        self.extra.get("truncated").is_some_and(|truncated| *truncated == true)
+            || self.gaps.as_ref().is_some_and(|gaps| gaps.truncated)
     }
 }
 

@@ -10,13 +10,13 @@ use fipple_model::Role;
 use futures_util::future::BoxFuture;
 
 use super::action::Action;
+use super::lists::{List, Paging};
 use super::outcome::Failure;
 use crate::accounts::request::AccountRequest;
 use crate::state::ApiState;
 
-/// The parameters of lists under `/v2/accounts`.
-pub(crate) const LIST: &[&str] =
-    &["PageSize", "StartKey", "HasKey", "CreatedFrom", "CreatedTo", "FullDocs"];
+/// The parameters that select documents.
+pub(crate) const LIST: &[&str] = &["HasKey", "CreatedFrom", "CreatedTo", "FullDocs"];
 
 pub(crate) const RECEPTION: &[Role] = &[Role::Receptionist];
 pub(crate) const SUPERVISORS: &[Role] = &[Role::Supervisor];
@@ -47,6 +47,12 @@ pub(crate) struct Route {
     pub(crate) takes: Option<&'static str>,
     /// The successful responses, by status.
     pub(crate) returns: Vec<(u16, Content)>,
+    /// How its list is divided into pages. `None` unless it reads a list.
+    pub(crate) paging: Option<Paging>,
+    /// Whether it sends CSV to clients that ask for it.
+    pub(crate) has_csv: bool,
+    /// The name and the columns of its list's CSV file, if they are fixed.
+    csv_file: Option<(&'static str, &'static [&'static str])>,
     /// The errors that only some routes have, by status.
     pub(crate) errors: &'static [u16],
 }
@@ -75,7 +81,7 @@ pub(crate) enum Handler {
 }
 
 pub(crate) type AccountHandler =
-    Box<dyn Fn(AccountRequest) -> BoxFuture<'static, Result<Response, Failure>> + Send + Sync>;
+    Arc<dyn Fn(AccountRequest) -> BoxFuture<'static, Result<Response, Failure>> + Send + Sync>;
 
 /// What a successful response contains. Schemas are named as in openapi.json, or by a collection.
 #[derive(Clone, Copy, Debug)]
@@ -84,7 +90,7 @@ pub(crate) enum Content {
     Data(&'static str),
     /// The same, or only an `id` if the document does not exist yet.
     DataOrUnset(&'static str),
-    /// JSON with a list of these in `data`.
+    /// JSON with a list of these in `data`. With `GET`, clients can also ask for pages or CSV.
     List(&'static str),
     /// The same, but entries may be missing if a node does not answer.
     ListWithGaps(&'static str),
@@ -96,6 +102,17 @@ pub(crate) enum Content {
     Html,
     /// Anything else.
     Other,
+}
+
+/// The name in a part of a path such as `{id}`.
+pub(crate) fn parameter_in(part: &str) -> Option<&str> {
+    part.strip_prefix('{')?.strip_suffix('}')
+}
+
+impl Content {
+    fn is_list(self) -> bool {
+        matches!(self, Self::List(_) | Self::ListWithGaps(_) | Self::Data("Ids"))
+    }
 }
 
 /// A route for the operator.
@@ -126,7 +143,7 @@ where
     H: Fn(AccountRequest) -> F + Send + Sync + 'static,
     F: Future<Output = Result<Response, Failure>> + Send + 'static,
 {
-    let handler: AccountHandler = Box::new(move |request| Box::pin(handler(request)));
+    let handler: AccountHandler = Arc::new(move |request| Box::pin(handler(request)));
     Route::new(method, path, summary, access, Handler::Account(handler))
 }
 
@@ -152,6 +169,9 @@ impl Route {
             parameters: &[],
             takes: None,
             returns: Vec::new(),
+            paging: None,
+            has_csv: false,
+            csv_file: None,
             errors: &[],
         }
     }
@@ -209,7 +229,37 @@ impl Route {
 
     fn returns_with(mut self, status: u16, content: Content) -> Self {
         self.returns.push((status, content));
+        if self.method == Method::GET && content.is_list() && self.paging.is_none() {
+            return self.paged_by(Paging::Whole);
+        }
         self
+    }
+
+    /// Says that the handler returns only a part of its list at a time.
+    pub(crate) fn paged_by(self, paging: Paging) -> Self {
+        Self { paging: Some(paging), has_csv: paging != Paging::Feed, ..self }
+    }
+
+    /// Gives the CSV file of its list this name, and only these fields.
+    pub(crate) fn csv_file(self, name: &'static str, columns: &'static [&'static str]) -> Self {
+        Self { csv_file: Some((name, columns)), ..self }
+    }
+
+    /// Says that the handler of a report, which is not a list, can send it as CSV.
+    pub(crate) fn with_csv(self) -> Self {
+        Self { has_csv: true, ..self }
+    }
+
+    /// What the router needs to serve its list.
+    pub(super) fn list(&self) -> Option<Arc<List>> {
+        let last_word = self.path.rsplit('/').find(|part| !part.starts_with('{'));
+        let (file_name, columns) = self.csv_file.unwrap_or((last_word?, &[]));
+        Some(Arc::new(List {
+            paging: self.paging?,
+            file_name: file_name.to_owned(),
+            columns,
+            is_crossbar: matches!(self.handler, Handler::Account(_)),
+        }))
     }
 
     pub(crate) fn errors(self, errors: &'static [u16]) -> Self {

@@ -15,6 +15,7 @@ use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
 use super::action::Action;
 use super::idempotency::refuse_key;
+use super::lists::{self, Fetch, List};
 use super::outcome::Failure;
 use super::refusal::missing;
 use super::route::{Access, AccountHandler, Handler, Route};
@@ -27,16 +28,27 @@ use crate::state::ApiState;
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {
     let (mut open, mut locked, mut accounts) = (Router::new(), Router::new(), Vec::new());
-    for Route { method, path, access, roles, action, handler, has_dry_run, parameters, .. } in
-        routes
-    {
+    for route in routes {
+        let list = route.list();
+        let Route { method, path, access, roles, action, handler, has_dry_run, parameters, .. } =
+            route;
         match handler {
-            Handler::Axum(handler) if access == Access::Open => open = open.route(&path, *handler),
-            Handler::Axum(handler) => locked = locked.route(&path, *handler),
+            Handler::Axum(handler) => {
+                let handler = match list {
+                    Some(list) => handler.route_layer(from_fn_with_state(list, lists::apply)),
+                    None => *handler,
+                };
+                if access == Access::Open {
+                    open = open.route(&path, handler);
+                } else {
+                    locked = locked.route(&path, handler);
+                }
+            }
             Handler::Account(handler) => {
                 accounts.push(AccountRoute {
                     method,
-                    path,
+                    path: path.into(),
+                    list,
                     access,
                     roles,
                     action,
@@ -118,7 +130,8 @@ async fn wrong_method(request: Request) -> Failure {
 
 struct AccountRoute {
     method: Method,
-    path: String,
+    path: Arc<str>,
+    list: Option<Arc<List>>,
     access: Access,
     roles: &'static [Role],
     action: Action,
@@ -169,7 +182,7 @@ async fn dispatch(
     if !route.takes_key {
         refuse_key(&request.headers)?;
     }
-    request.action = route.action;
+    request.enter(route.path.clone(), route.action);
     if route.access != Access::Open {
         request.authenticate().await?;
     }
@@ -188,7 +201,17 @@ async fn dispatch(
     if wanted.is_dry_run && !route.has_dry_run {
         return Err(scrutiny::unsupported("dry_run"));
     }
-    Ok(scrutiny::report(&wanted, (route.handler)(request).await?))
+    let response = match route.list.clone() {
+        Some(list) => {
+            let headers = request.headers.clone();
+            let pairs = request.pairs().to_vec();
+            let handler = route.handler.clone();
+            let fetch: Fetch = Box::new(move |pairs| handler(request.with_query(pairs)));
+            list.respond(&headers, pairs, fetch).await?
+        }
+        None => (route.handler)(request).await?,
+    };
+    Ok(scrutiny::report(&wanted, response))
 }
 
 fn find<'a>(

@@ -13,8 +13,9 @@ use fipple_store::journal::Key;
 use serde_json::{Value, json};
 
 use crate::accounts::request::AccountRequest;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{invalid, log_page, number, page_size, place};
+use crate::http::paging::{invalid, log_page, log_search, number};
 use crate::http::refusal::{conflict, sentence, try_again};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::{Data, List, Other};
@@ -42,7 +43,7 @@ pub(crate) fn routes() -> Vec<Route> {
                 list,
                 format!("List the faxes in {folder}"),
             )
-            .parameters(&["PageSize", "StartKey"])
+            .paged_by(Paging::StartKey)
             .returns(List("Fax")),
             account_route(get.clone(), &one, AccountAdmin, read, "Get a fax").returns(Data("Fax")),
             account_route(
@@ -80,19 +81,19 @@ fn shown(id: &str, fax: &Fields) -> Value {
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let before = place("start_key", request.parameter("start_key"))?;
+    let wanted = log_search(&request)?;
     let all = request.state.documents.find_all(&database(&request), TYPE_INDEX, FAX).await?;
     let faxes = all.iter().filter_map(|entry| {
         let fax = entry.fields();
         let at_s = Fax(&fax).timestamp();
         let key = Key { at_ms: at_s, id: entry.document.clone() };
         let is_wanted =
-            key < before && request.path.get(3).is_some_and(|it| it == Fax(&fax).folder());
+            key < wanted.before && request.path.get(3).is_some_and(|it| it == Fax(&fax).folder());
         is_wanted.then(|| (key, shown(&entry.document, &fax)))
     });
     let mut faxes: Vec<_> = faxes.collect();
     faxes.sort_by(|one, other| other.0.cmp(&one.0));
-    let rest = faxes.split_off(faxes.len().min(page_size(&request)?.max(1) as usize));
+    let rest = faxes.split_off(faxes.len().min(wanted.limit.max(1) as usize));
     let next = faxes.last().filter(|_| !rest.is_empty()).map(|(key, _)| key.clone());
     log_page(&request, &faxes.into_iter().map(|(_, fax)| fax).collect::<Vec<_>>(), next, &[])
 }

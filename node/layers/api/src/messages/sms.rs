@@ -9,6 +9,7 @@ use serde::Deserialize;
 
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::search_of;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::log_page;
 use crate::http::refusal::sentence;
@@ -26,7 +27,8 @@ pub(crate) fn routes() -> Vec<Route> {
             list,
             "List text messages, the latest first",
         )
-        .parameters(&["PageSize", "StartKey", "CreatedFrom", "CreatedTo", "SmsNumber"])
+        .paged_by(Paging::StartKey)
+        .parameters(&["CreatedFrom", "CreatedTo", "SmsNumber"])
         .returns(List("Sms")),
         account_route(Method::PUT, path, AccountAdmin, send, "Send a text message")
             .describe("To an extension, or as SMS to a public number. 402 without credit.")

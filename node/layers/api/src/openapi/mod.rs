@@ -20,11 +20,12 @@ use fipple_base::packed;
 use serde_json::{Map, Value, json};
 
 use self::bodies::json_of;
-use self::operation_ids::{operation_id, parameter};
+use self::operation_ids::operation_id;
 use self::schemas::{Schemas, named, parsed};
+use super::http::lists::Paging;
 use super::http::outcome::{Failure, Success};
 use super::http::route::Content::{List, Other};
-use super::http::route::{Access, Content, Handler, Route, route};
+use super::http::route::{Access, Content, Handler, Route, parameter_in, route};
 use super::state::ApiState;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -147,7 +148,7 @@ fn reference(section: &str, name: &str) -> Value {
 
 /// The entry of a path: the parameters that all of its operations share.
 fn with_path_parameters(path: &str) -> Value {
-    let names = path.split('/').filter_map(parameter);
+    let names = path.split('/').filter_map(parameter_in);
     let parameters: Vec<_> = names
         .map(|name| {
             let schema = json!({ "type": "string" });
@@ -166,7 +167,14 @@ fn operation(route: &Route, schemas: &mut Schemas) -> Value {
     if !route.description.is_empty() {
         operation.insert("description".into(), route.description.into());
     }
-    let mut parameters = route.parameters.to_vec();
+    let of_paging = route.paging.map_or(&[][..], Paging::parameters);
+    let of_csv: &[&str] = if route.has_csv { &["Partial", "Accept"] } else { &[] };
+    let mut parameters = Vec::new();
+    for name in [of_paging, route.parameters, of_csv].concat() {
+        if !parameters.contains(&name) {
+            parameters.push(name);
+        }
+    }
     if route.method != Method::GET && matches!(route.handler, Handler::Account(_)) {
         parameters.push("Strict");
     }

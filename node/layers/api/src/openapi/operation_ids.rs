@@ -6,7 +6,7 @@
 use axum::http::Method;
 use fipple_pbx::accounts::types::type_of_collection;
 
-use crate::http::route::{Content, Route};
+use crate::http::route::{Route, parameter_in};
 
 /// Where the rule gives a name twice, or a poor one.
 const EXCEPTIONS: [(&str, &str, &str); 19] = [
@@ -53,9 +53,9 @@ pub(super) fn operation_id(route: &Route) -> String {
     let verb = verb(route);
     let parts: Vec<_> = route.path.split('/').filter(|part| !["", "v2"].contains(part)).collect();
     let mut words = vec![verb.to_owned()];
-    for (place, word) in parts.iter().enumerate().filter(|(_, part)| parameter(part).is_none()) {
+    for (place, word) in parts.iter().enumerate().filter(|(_, part)| parameter_in(part).is_none()) {
         let is_last = place + 2 >= parts.len();
-        words.push(match parts.get(place + 1).map(|next| parameter(next)) {
+        words.push(match parts.get(place + 1).map(|next| parameter_in(next)) {
             Some(Some("id")) if !is_last => singular(word),
             Some(Some(name)) if (is_last && verb == "list") || singular(word) == *word => {
                 format!("{word}_by_{name}")
@@ -68,18 +68,9 @@ pub(super) fn operation_id(route: &Route) -> String {
     words.join("_").replace(['-', '.'], "_").replace("__", "_")
 }
 
-/// The name in a part of a path such as `{id}`.
-pub(super) fn parameter(part: &str) -> Option<&str> {
-    part.strip_prefix('{')?.strip_suffix('}')
-}
-
 fn verb(route: &Route) -> &'static str {
-    let is_list = |(_, content): &(u16, Content)| {
-        matches!(content, Content::List(_) | Content::ListWithGaps(_))
-            || matches!(content, Content::Data("Ids" | "NumberList"))
-    };
     match route.method {
-        Method::GET if route.returns.iter().any(is_list) => "list",
+        Method::GET if route.paging.is_some() => "list",
         Method::GET => "get",
         Method::DELETE => "delete",
         Method::PATCH => "update",

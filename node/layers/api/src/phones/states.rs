@@ -19,6 +19,7 @@ use serde_json::{Map, Value, json};
 
 use super::registered::{all_rows, ask_about};
 use crate::data::documents::Parameters;
+use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Content::List;
 use crate::http::route::{Route, route};
@@ -29,7 +30,8 @@ pub(crate) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/phones", list, "List the phones of all accounts")
             .describe("`refused_logins` beside `data` lists logins that match no phone.")
-            .parameters(&["RecordAccount", "After"])
+            .parameters(&["RecordAccount"])
+            .paged_by(Paging::AfterOnly)
             .returns(List("Phone"))
             .errors(&[400, 404]),
     ]
