@@ -141,7 +141,7 @@ async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/schemas/{name}`
 async fn schema(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(1).map_or("", String::as_str);
+    let name = request.param("name")?;
     let schema =
         schema_named(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
     Ok(Success::ok(&schema)?.into_response())
@@ -280,7 +280,7 @@ pub(crate) async fn list_of_user(
     request: AccountRequest,
     kind: &'static Type,
 ) -> Result<Response, Failure> {
-    let user = request.path.get(3).map_or("", String::as_str);
+    let user = request.param("user_id")?;
     let (accounts, query) = (&request.state.accounts, request.query()?.of_owner(user));
     request.page(&accounts.list(request.rights()?, request.account(), kind, &query).await?)
 }

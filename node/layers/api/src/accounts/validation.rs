@@ -39,7 +39,7 @@ fn unknown(name: &str) -> Rejection {
 }
 
 async fn validate(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(1).map_or("", String::as_str);
+    let name = request.param("name")?;
     let (found, fields) = match name.strip_prefix("callflows.").and_then(step_type) {
         Some(step) => {
             let data = request.fields()?;
@@ -63,7 +63,7 @@ fn setting_findings(module: &str, data: &Fields) -> Vec<Finding> {
 }
 
 async fn validate_in_account(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(3).map_or("", String::as_str);
+    let name = request.param("name")?;
     let kind = type_of_collection(name).ok_or_else(|| unknown(name))?;
     let sent = request.fields()?;
     let place = Place { account: request.account(), kind, id: Document(&sent).id() };

@@ -108,7 +108,7 @@ pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let service = request.path.get(3).map(String::as_str);
+    let service = request.optional_param("service");
     let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
     let page = request.state.server.credit.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
@@ -143,7 +143,7 @@ async fn credit(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn write_off(request: AccountRequest) -> Result<Response, Failure> {
-    let switch = request.path.get(3).map_or("", String::as_str);
+    let switch = request.param("switch")?;
     request.state.server.credit.write_off(request.account(), switch).await?;
     credit(request).await
 }
@@ -164,7 +164,7 @@ async fn record(request: AccountRequest) -> Result<Response, Failure> {
     }
     check_above(&request)?;
     let Given { amount, source, description, switch, mut details } = request.data()?;
-    let is_debit = request.path.last().is_some_and(|last| last == "debit");
+    let is_debit = request.route().ends_with("/debit");
     let amount = match &amount {
         Value::String(text) => text.parse().ok(),
         other => other.as_f64().map(Money::from_number),

@@ -197,7 +197,7 @@ async fn price(request: AccountRequest) -> Result<Response, Failure> {
     state.accounts.read(request.rights()?, place).await?;
     let account = state.accounts.stored(&Rights::All, Place::of_account(place.account)).await?;
     let country = account_country(&account);
-    let number = normalized(request.path.get(5).map_or("", String::as_str), &country);
+    let number = normalized(request.param("number")?, &country);
     let Found::Tariff(tariff) = state.rates.listed(place.account, place.id, &number).await? else {
         return Err(Rejection::Unknown(format!("price for {number} in this list")).into());
     };

@@ -75,7 +75,8 @@ impl Line {
 }
 
 async fn statement(request: AccountRequest) -> Result<Response, Failure> {
-    let (own, month) = (request.account(), request.path.get(3).map_or("", String::as_str));
+    let own = request.account();
+    let month = request.param("month")?;
     let first = format!("{month}-01").parse::<Date>();
     let first = first.map_err(|_| invalid("month", "must be a month, such as 2026-12"))?;
     let period = Period::of(&request, Some(first), Some(first.last_of_month())).await?;

@@ -161,7 +161,7 @@ struct ActionRequest<Action> {
 
 /// The name of the room on the switches, if the caller may see the conference.
 async fn room(request: &AccountRequest) -> Result<String, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("id")?;
     let unknown = || Rejection::Unknown(format!("conference {id:?}"));
     let kind = type_of_collection("conferences").ok_or_else(unknown)?;
     let place = Place { account: request.account(), kind, id };
@@ -194,7 +194,7 @@ async fn participants(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET /v2/accounts/{account_id}/conferences/{id}/participants/{participant}`
 async fn participant(request: AccountRequest) -> Result<Response, Failure> {
     let people = people(&request, &room(&request).await?).await?;
-    let wanted = request.path.get(5).map_or("", String::as_str);
+    let wanted = request.param("participant")?;
     let found = people.iter().find(|(_, member)| member.uuid == wanted);
     let unknown = || Rejection::Unknown(format!("participant {wanted:?}"));
     let (_, member) = found.ok_or_else(unknown)?;
@@ -207,8 +207,8 @@ async fn control_participants(request: AccountRequest) -> Result<Response, Failu
     let ActionRequest::<ParticipantAction> { action } = request.data()?;
     let room = room(&request).await?;
     let mut people = people(&request, &room).await?;
-    if let Some(wanted) = request.path.get(5) {
-        people.retain(|(_, member)| member.uuid == *wanted);
+    if let Some(wanted) = request.optional_param("participant") {
+        people.retain(|(_, member)| member.uuid == wanted);
         if people.is_empty() {
             return Err(Rejection::Unknown(format!("participant {wanted:?}")).into());
         }

@@ -89,12 +89,8 @@ fn routes_at(path: &str, access: Access) -> Vec<Route> {
 
 /// The account, which is empty under `/v2/probes`, and the probe's ID if the path has one.
 fn place(request: &AccountRequest) -> (&str, &str) {
-    match &request.path[..] {
-        [first, account, _, rest @ ..] if first == "accounts" => {
-            (account, rest.first().map_or("", |id| id))
-        }
-        own => ("", own.get(1).map_or("", |id| id)),
-    }
+    let account = request.optional_param("account_id").unwrap_or_default();
+    (account, request.optional_param("id").unwrap_or_default())
 }
 
 fn refused((field, why): Invalid) -> Failure {

@@ -303,11 +303,11 @@ async fn page(request: &AccountRequest, query: Query) -> Result<Response, Failur
 
 /// `GET /v2/accounts/{account_id}/users/{id}/cdrs`
 async fn of_user(request: AccountRequest) -> Result<Response, Failure> {
-    let user = request.path.get(3).cloned();
-    if matches!(request.rights()?, Rights::Own(own) if Some(own) != user.as_ref()) {
+    let user = request.param("id")?;
+    if matches!(request.rights()?, Rights::Own(own) if own != user) {
         return log_page(&request, &Vec::<Value>::new(), None, &[]);
     }
-    page(&request, Query { user, ..with_owners(&request).await? }).await
+    page(&request, Query { user: Some(user.to_owned()), ..with_owners(&request).await? }).await
 }
 
 /// A query whose CDRs all get an `owner_id`.
@@ -321,14 +321,14 @@ async fn with_owners(request: &AccountRequest) -> Result<Query, Failure> {
 
 /// `GET /v2/accounts/{account_id}/cdrs/legs/{interaction_id}`. The ID of any leg does too.
 async fn legs(request: AccountRequest) -> Result<Response, Failure> {
-    let id = request.path.get(4).map_or("", String::as_str);
+    let id = request.param("interaction_id")?;
     let call = record(&request, id).await?.map_or_else(|| id.to_owned(), |leg| leg.uuid);
     page(&request, Query { call: Some(call), ..with_owners(&request).await? }).await
 }
 
 /// `GET /v2/accounts/{account_id}/cdrs/{id}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("id")?;
     let unknown = || Rejection::Unknown(format!("call record {id:?}"));
     let record = record(&request, id).await?.ok_or_else(unknown)?;
     Ok(Success::ok(&cdr(&record, &owners(&request).await?))?.into_response())

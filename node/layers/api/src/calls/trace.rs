@@ -90,7 +90,7 @@ async fn story(
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}/story`
 async fn story_in_account(request: AccountRequest) -> Result<Response, Failure> {
-    let uuid = request.path.get(3).map_or("", String::as_str);
+    let uuid = request.param("uuid")?;
     let (rights, owners) = (request.rights()?, owners(&request).await?);
     let Reach(limit) = Reach::of(&request).await?;
     let is_visible = |call: &Call| match rights {

@@ -33,14 +33,14 @@ const FOLDERS: [&str; 3] = ["inbox", "outbox", "outgoing"];
 
 pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/faxes/{rest}");
-    let of_folder = |folder: &str| {
+    let of_folder = |folder: &'static str| {
         let (one, get) = (path(&format!("{folder}/{{id}}")), Method::GET);
         [
             account_route(
                 get.clone(),
                 &path(folder),
                 AccountAdmin,
-                list,
+                move |request| list(request, folder),
                 format!("List the faxes in {folder}"),
             )
             .paged_by(Paging::StartKey)
@@ -80,15 +80,14 @@ fn shown(id: &str, fax: &Fields) -> Value {
     shown
 }
 
-async fn list(request: AccountRequest) -> Result<Response, Failure> {
+async fn list(request: AccountRequest, folder: &str) -> Result<Response, Failure> {
     let wanted = log_search(&request)?;
     let all = request.state.documents.find_all(&database(&request), TYPE_INDEX, FAX).await?;
     let faxes = all.iter().filter_map(|entry| {
         let fax = entry.fields();
         let at_s = Fax(&fax).timestamp();
         let key = Key { at_ms: at_s, id: entry.document.clone() };
-        let is_wanted =
-            key < wanted.before && request.path.get(3).is_some_and(|it| it == Fax(&fax).folder());
+        let is_wanted = key < wanted.before && Fax(&fax).folder() == folder;
         is_wanted.then(|| (key, shown(&entry.document, &fax)))
     });
     let mut faxes: Vec<_> = faxes.collect();
@@ -105,17 +104,13 @@ async fn fax(request: &AccountRequest, id: &str) -> Result<Fields, Failure> {
     Ok(fax.ok_or_else(|| Rejection::Unknown(format!("fax {id:?}")))?)
 }
 
-fn id_in(request: &AccountRequest) -> &str {
-    request.path.get(4).map_or("", String::as_str)
-}
-
 async fn read(request: AccountRequest) -> Result<Response, Failure> {
-    let id = id_in(&request);
+    let id = request.param("id")?;
     Ok(Success::ok(&shown(id, &fax(&request, id).await?))?.into_response())
 }
 
 async fn download(request: AccountRequest) -> Result<Response, Failure> {
-    let fax = fax(&request, id_in(&request)).await?;
+    let fax = fax(&request, request.param("id")?).await?;
     let missing = "No running node has this fax yet: try again.";
     let pdf = request.state.server.faxes.pdf(request.account(), &fax).await?;
     let pdf = pdf.ok_or_else(|| try_again("fax_unavailable", missing.to_owned()))?;
@@ -127,7 +122,7 @@ async fn download(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn delete(request: AccountRequest) -> Result<Response, Failure> {
-    let id = id_in(&request);
+    let id = request.param("id")?;
     let fax = fax(&request, id).await?;
     if Fax(&fax).status() == Some(FaxStatus::Processing) {
         let message = "The fax is being sent: delete it when this attempt is over.";

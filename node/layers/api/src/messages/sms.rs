@@ -74,7 +74,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("id")?;
     let message = request.state.server.sms.get(request.account(), id).await?;
     let message = message.ok_or_else(|| Rejection::Unknown(format!("text message {id:?}")))?;
     Ok(Success::ok(&message.shown())?.into_response())

@@ -121,7 +121,7 @@ struct Mailbox<'a> {
 
 /// The mailbox that the path names, if the caller may read it.
 async fn mailbox(request: &AccountRequest) -> Result<Mailbox<'_>, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("id")?;
     let unknown = || Rejection::Unknown(format!("mailbox {id:?}"));
     let kind = type_of_collection("vmboxes").ok_or_else(unknown)?;
     let place = Place { account: request.account(), kind, id };
@@ -140,7 +140,7 @@ async fn realm(request: &AccountRequest) -> Result<String, Failure> {
 /// The message that the path names.
 async fn message(request: &AccountRequest) -> Result<(&str, Fields, Mailbox<'_>), Failure> {
     let mailbox = mailbox(request).await?;
-    let id = request.path.get(5).map_or("", String::as_str);
+    let id = request.param("message")?;
     Ok((id, message_in(request, mailbox.id, id).await?, mailbox))
 }
 
