@@ -12,13 +12,16 @@ class Result:
     commit: str
     seconds: int
     first_seed: int
-    checksum: int = 0
+    # Of the files that the unit covered. Empty if they changed while it ran.
+    digest: str = ""
     is_outdated: bool = False
 
 
 class Results:
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, digests: dict[str, str]) -> None:
+        """`digests` has each unit's present one."""
         self.folder = folder
+        self.digests = digests
 
     def log(self, name: str) -> Path:
         file = self.folder / f"{name}.log"
@@ -27,9 +30,11 @@ class Results:
 
     def get(self, name: str) -> Result | None:
         try:
-            return Result(**json.loads((self.folder / f"{name}.json").read_text()))
+            stored = json.loads((self.folder / f"{name}.json").read_text())
         except (FileNotFoundError, ValueError):
             return None
+        # The script of another commit may have written other fields.
+        return Result(**{key: stored[key] for key in stored.keys() & Result.__annotations__})
 
     def put(self, name: str, result: Result) -> None:
         self.log(name).with_suffix(".json").write_text(json.dumps(asdict(result)))
@@ -42,7 +47,9 @@ class Results:
         last = self.get(name)
         if last is None:
             return "not run"
-        return "FAILED" if not last.has_passed else "outdated" if last.is_outdated else "passed"
+        if not last.has_passed:
+            return "FAILED"
+        return "outdated" if last.is_outdated or last.digest != self.digests[name] else "passed"
 
     def line(self, name: str) -> str:
         last, text = self.get(name), f"{self.state(name):9}{name:42}"

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
 from results import Result, Results, current_commit
+from selection import Selection
 from units import Load, Unit
 
 # For a test to stop its switches and remove its namespaces.
@@ -38,8 +39,9 @@ def end_group(process: subprocess.Popen[bytes]) -> None:
 
 
 class Runner:
-    def __init__(self, results: Results, seconds: float) -> None:
+    def __init__(self, results: Results, selection: Selection, seconds: float) -> None:
         self.results = results
+        self.selection = selection
         self.deadline = time.monotonic() + max(seconds - CLEANUP_SECONDS, seconds / 2)
         for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
             signal.signal(number, self.stop)
@@ -78,7 +80,8 @@ class Runner:
         # A failure must not go away by drawing other seeds.
         seed = last.first_seed if last and not last.has_passed else secrets.randbelow(10**9)
         script = unit.command.replace("$SEEDS", f"{seed}..{seed + unit.seeds}")
-        commit, checksum, began = current_commit(), unit.checksum(), time.monotonic()
+        commit = current_commit()
+        began = time.monotonic()
         if last is None or last.has_passed:
             log.truncate(0)
         print(f"=== {time.ctime()}, {commit}: {os.path.expandvars(script)}", file=log, flush=True)
@@ -88,13 +91,12 @@ class Runner:
         has_passed = self.execute(command, log)
         if has_passed is not None:
             seconds = round(time.monotonic() - began)
-            self.results.put(unit.name, Result(has_passed, commit, seconds, seed, checksum))
+            digest = self.selection.digest(unit) if self.selection.is_current(unit) else ""
+            self.results.put(unit.name, Result(has_passed, commit, seconds, seed, digest))
             print(self.results.line(unit.name), flush=True)
 
     def run_all(self, units: list[Unit], jobs: int) -> None:
         """Sweeps get the CPU time that tests leave. Heavy tests and benchmarks run last, alone."""
-        # Short runs must get past the failures.
-        units = sorted(units, key=lambda it: self.results.state(it.name) == "FAILED")
         with ThreadPoolExecutor(jobs) as tests, ThreadPoolExecutor(os.cpu_count()) as sweeps:
             pools = {Load.WAITS: tests, Load.COMPUTES: sweeps}
             for job in [pools[it.load].submit(self.run, it) for it in units if it.load in pools]:

@@ -2,15 +2,20 @@
 
 import math
 import re
-import zlib
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import Enum, auto
+from fnmatch import fnmatchcase
 from pathlib import Path
+
+from tree import PLANTED_BUGS
 
 TASKS = ".ci/proof/tasks"
 SCENARIOS = Path("simulation/scenarios")
 SEEDS_PER_UNIT = 10
+
+# What cargo compiles only for tests, benchmarks and fuzzing.
+RUST_TESTS = ("tests/*.rs", "*/tests/*.rs", "*[/_]tests.rs", "*/benches/*", "*/fuzz/*")
 
 # Each scenario's share of the fresh seeds. Those with a small one are slow.
 SHARES = {
@@ -65,11 +70,16 @@ class Unit:
     command: str
     # How many fresh seeds it gets in $SEEDS.
     seeds: int = 0
-    # Its test file. An edit outdates the result.
+    # Its test file.
     file: Path | None = None
+    # Patterns for the files that it reads, although neither its command nor its test names them.
+    reads: tuple[str, ...] = ()
 
-    def checksum(self) -> int:
-        return zlib.crc32(self.file.read_bytes()) if self.file else 0
+    def is_named(self, name: str) -> bool:
+        if name == "all" or (name.startswith("tests/") and name in self.command.split()):
+            return True
+        patterns = ALIASES.get(name, [name.rstrip("/")])
+        return any(fnmatchcase(f"{self.name}/", f"{pattern}/*") for pattern in patterns)
 
 
 def previous_for(file: Path) -> str:
@@ -91,20 +101,23 @@ def test_files() -> Iterator[Unit]:
 def other_tests() -> Iterator[Unit]:
     ignored = f"{TASKS} ignored"
     real = f'tests/rig/with-switch "$BINARY" {ignored} real_switch real_freeswitch'
-    yield Unit("test/real-switch", Load.WAITS, real)
-    yield Unit("test/hundred-switches", Load.WAITS, f"{ignored} a_hundred_switches")
-    yield Unit("test/restrictions", Load.COMPUTES, f"{ignored} each_restriction_holds")
+    yield Unit("test/real-switch", Load.WAITS, real, reads=RUST_TESTS)
+    hundred = f"{ignored} a_hundred_switches"
+    yield Unit("test/hundred-switches", Load.WAITS, hundred, reads=RUST_TESTS)
+    restrictions = f"{ignored} each_restriction_holds"
+    yield Unit("test/restrictions", Load.COMPUTES, restrictions, reads=RUST_TESTS)
     scripts = ("check", "check-services", "check-two-machines")
     checks = [f'{TASKS} debian deploy/debian/{script} "$BINARY"' for script in scripts]
     yield Unit("packages", Load.WAITS, " && ".join(checks))
-    yield Unit("router", Load.WAITS, f"{TASKS} router")
+    yield Unit("router", Load.WAITS, f"{TASKS} router", reads=RUST_TESTS)
 
 
 def static_checks() -> Iterator[Unit]:
     for_routers = "-p fipple -p fipple-tests --bin fipple --bin takeover --no-default-features"
-    yield Unit("clippy", Load.COMPUTES, f"cargo clippy {for_routers} --locked -- --deny warnings")
+    clippy = f"cargo clippy {for_routers} --locked -- --deny warnings"
+    yield Unit("clippy", Load.COMPUTES, clippy, reads=("*.rs",))
     rustdoc = "RUSTDOCFLAGS='--deny warnings' cargo doc --workspace --no-deps --locked"
-    yield Unit("docs", Load.COMPUTES, rustdoc)
+    yield Unit("docs", Load.COMPUTES, rustdoc, reads=("*.rs",))
 
 
 def simulator(name: str, arguments: str, seeds: int = 0) -> Unit:
@@ -131,9 +144,11 @@ def sweeps(total: int) -> Iterator[Unit]:
 
 
 def planted_bugs() -> Iterator[Unit]:
-    lines = Path(".ci/planted-bugs.txt").read_text().splitlines()[1:]
-    for bug in dict.fromkeys(line.split()[0] for line in lines):
-        yield Unit(f"planted/{bug}", Load.COMPUTES, f'bash .ci/planted-bugs "$SIMULATOR" {bug}')
+    rows = [line.split() for line in Path(PLANTED_BUGS).read_text().splitlines()[1:]]
+    for bug in dict.fromkeys(row[0] for row in rows):
+        command = f'bash .ci/planted-bugs "$SIMULATOR" {bug}'
+        scenarios = [f"{SCENARIOS / row[1]}.toml" for row in rows if row[0] == bug]
+        yield Unit(f"planted/{bug}", Load.COMPUTES, command, reads=(PLANTED_BUGS, *scenarios))
 
 
 def measurements() -> Iterator[Unit]:
@@ -154,7 +169,7 @@ def measurements() -> Iterator[Unit]:
         name = f"bench/{file.parent.name}/{file.stem.removeprefix('benchmark_')}"
         commands[name] = f'{previous_for(file)}tests/run "$RELEASE" {file} --capture no'
     for name, command in commands.items():
-        yield Unit(name, Load.MEASURES, command)
+        yield Unit(name, Load.MEASURES, command, reads=RUST_TESTS)
 
 
 def all_units(seeds: int) -> list[Unit]:
