@@ -2,6 +2,7 @@
 
 #[cfg(feature = "server")]
 pub(super) mod allowed_addresses;
+pub(super) mod documents;
 pub(super) mod export;
 pub(super) mod feed;
 pub(super) mod handlers;

@@ -1,10 +1,10 @@
-//! Limits a supervisor to their queues, on the routes that the role opens.
+//! Limits that go beyond a route's access: a supervisor's queues, and what only a parent may do.
 
 use fipple_model::{Role, Supervisor};
-use fipple_pbx::accounts::{Caller, Place, Rights};
+use fipple_pbx::accounts::{Caller, Place, Rejection, Rights};
 
+use super::documents::kind;
 use super::request::AccountRequest;
-use crate::crossbar::kind;
 use crate::http::outcome::Failure;
 
 /// A limited supervisor's ID and queues. None for everybody else, whose [`Rights`] say it all.
@@ -29,5 +29,15 @@ impl Reach {
     /// A supervisor can also be an agent in somebody else's queue.
     pub(crate) fn has_agent_in(&self, agent: &str, queue: &str) -> bool {
         self.has_queue(queue) || self.0.as_ref().is_some_and(|(own, _)| own == agent)
+    }
+}
+
+/// Checks that the caller is above the account.
+pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
+    match request.caller()? {
+        Caller::Member(session) if session.account == request.account() => {
+            Err(Rejection::ForAccountAbove.into())
+        }
+        _ => Ok(()),
     }
 }

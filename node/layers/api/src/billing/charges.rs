@@ -18,10 +18,10 @@ use serde_json::Value;
 
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::{search_of, until_ms};
-use crate::data::documents::Parameters;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{log_page, place};
+use crate::http::query::Parameters;
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, account_route, route};

@@ -7,7 +7,7 @@ use fipple_callflow::FRAUD_ALARM;
 use fipple_rest::account::FraudAlarm;
 use fipple_store::documents::database_of;
 
-use super::ledgers::check_above;
+use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

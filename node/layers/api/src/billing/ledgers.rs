@@ -3,7 +3,6 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::Limits;
-use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_rates::Money;
 use fipple_rest::account::LedgerAccount;
 use fipple_services::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
@@ -11,6 +10,7 @@ use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::{search_of, until_ms};
 use crate::http::lists::Paging;
@@ -94,16 +94,6 @@ impl From<Refused> for Failure {
             Refused::Unavailable(_) => try_again("credit_unavailable", message),
             Refused::Node(error) => error.into(),
         }
-    }
-}
-
-/// Checks that the caller is above the account.
-pub(crate) fn check_above(request: &AccountRequest) -> Result<(), Failure> {
-    match request.caller()? {
-        Caller::Member(session) if session.account == request.account() => {
-            Err(Rejection::ForAccountAbove.into())
-        }
-        _ => Ok(()),
     }
 }
 

@@ -13,9 +13,9 @@ use fipple_rest::account::{
 use fipple_sheet::FILE_MAX_BYTES;
 use serde_json::Map;
 
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::accounts::spreadsheets::{self, choices};
-use crate::crossbar::kind;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::invalid;
 use crate::http::route::Access::AccountAdmin;

@@ -19,11 +19,11 @@ use serde_json::{Value, json};
 
 use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
 use crate::accounts::request::AccountRequest;
-use crate::data::documents::Parameters;
 use crate::http::action::Action;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{invalid, log_page, place};
+use crate::http::query::Parameters;
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{LIST, Route, account_route, route};

@@ -9,7 +9,7 @@ use fipple_cluster::{Role, Terms, tokens};
 use fipple_pbx::accounts::zones::ZoneChange;
 use fipple_rest::operator::{Zone, ZoneAccount, ZoneAccounts};
 
-use crate::http::body::{Data, RequestData};
+use crate::http::body::Data;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
@@ -27,10 +27,6 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(Content::Data("Zone"))
             .errors(&[404, 409]),
     ]
-}
-
-impl RequestData for ZoneChange {
-    const EXAMPLE: &'static str = r#"{"data":{"add":["Office"]}}"#;
 }
 
 /// The zones that have a member, an account, or a token from this node.

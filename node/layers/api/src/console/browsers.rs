@@ -8,8 +8,8 @@ use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::directory::BrowserLogin;
 use serde_json::json;
 
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
-use crate::crossbar::kind;
 use crate::http::outcome::{Failure, Success};
 use crate::http::refusal::concealed;
 use crate::http::route::Access::{AccountUser, Open};

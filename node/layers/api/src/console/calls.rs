@@ -17,7 +17,7 @@ use serde_json::json;
 use super::legs::{Call, live_calls};
 use super::period::Period;
 use super::spreadsheet::Spreadsheet;
-use super::timezone;
+use crate::accounts::documents::timezone;
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::calls::history::query_of;

@@ -10,7 +10,7 @@ use fipple_pbx::carriers::state::{
 };
 use fipple_pbx::carriers::{presets, refusals};
 
-use super::{all_of, kind};
+use crate::accounts::documents::{all_of, kind};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

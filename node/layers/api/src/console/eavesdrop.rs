@@ -13,7 +13,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::queue_calls::{Conversation, ask_able, conversations, lines};
-use super::{all_of, kind};
+use crate::accounts::documents::{all_of, kind};
 use crate::accounts::request::AccountRequest;
 use crate::applications::state::Switch;
 use crate::applications::steering::spare_emergency;

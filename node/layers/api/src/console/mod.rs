@@ -33,15 +33,6 @@ pub(super) mod spreadsheet;
 mod trunk_test;
 mod webhooks;
 
-use std::collections::BTreeMap;
-
-use fipple_model::Account;
-use fipple_pbx::accounts::{Place, Rights};
-use serde_json::{Map, Value};
-
-use super::accounts::request::AccountRequest;
-use super::crossbar::kind;
-use super::http::outcome::Failure;
 use super::http::route::Route;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -72,19 +63,4 @@ pub(super) fn routes() -> Vec<Route> {
         code_sheet::routes(),
     ];
     all.into_iter().flatten().collect()
-}
-
-/// All documents of a collection in the request's account, by their IDs, for any user.
-async fn all_of(
-    request: &AccountRequest,
-    collection: &str,
-) -> Result<BTreeMap<String, Map<String, Value>>, Failure> {
-    Ok(request.state.accounts.all_of(&Rights::All, request.account(), kind(collection)?).await?)
-}
-
-/// The time zone of the request's account.
-async fn timezone(request: &AccountRequest) -> Result<String, Failure> {
-    let place = Place::of_account(request.account());
-    let account = request.state.accounts.stored(&Rights::All, place).await?;
-    Ok(Account::new(request.account(), &account).timezone().to_owned())
 }

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 
-use super::timezone;
+use crate::accounts::documents::timezone;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::paging::invalid;

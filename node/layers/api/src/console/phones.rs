@@ -8,7 +8,7 @@ use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_pbx::provisioning::mac_address;
 use serde_json::json;
 
-use super::all_of;
+use crate::accounts::documents::all_of;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

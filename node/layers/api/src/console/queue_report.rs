@@ -12,8 +12,9 @@ use serde_json::json;
 
 use super::period::Period;
 use super::queue_figures::{Effort, Figures, waits};
+use super::spreadsheet;
 use super::spreadsheet::Column::{self, Number, Text};
-use super::{all_of, spreadsheet};
+use crate::accounts::documents::all_of;
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Gaps, Success};

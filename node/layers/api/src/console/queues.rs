@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::period::Period;
 use super::queue_calls::{conversations, waiting};
 use super::queue_figures::{Effort, Figures, waits};
-use super::{all_of, kind};
+use crate::accounts::documents::{all_of, kind};
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::agent_states::Staff;

@@ -6,7 +6,7 @@ use fipple_model::Webhook;
 use fipple_pbx::webhook_events::{NOTICE, sample};
 use fipple_services::webhooks::WebClient;
 
-use super::kind;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountAdmin;

@@ -15,8 +15,9 @@ use serde_json::{Map, Value, json};
 
 use super::agent_call::current_call;
 use super::agent_states::{Staff, best, callers_in};
+use super::below;
 use super::registrations::Devices;
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;

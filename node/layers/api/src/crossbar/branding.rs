@@ -5,7 +5,8 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Place, Rejection, Rights};
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::handlers;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};

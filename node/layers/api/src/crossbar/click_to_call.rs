@@ -15,8 +15,9 @@ use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 
+use super::below;
 use super::channels::start_call;
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::applications::steering::PHONE_CONTEXT;
 use crate::calls::dry_run::{authorize_call, is_intercepted};

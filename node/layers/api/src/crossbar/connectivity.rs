@@ -15,8 +15,9 @@ use fipple_pbx::accounts::{Edit, Place, Rights};
 use fipple_store::documents::database_of;
 use serde_json::{Map, Value, json};
 
+use super::below;
 use super::secrets::reveal;
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

@@ -10,8 +10,8 @@ use fipple_pbx::accounts::{Place, Rights};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
-use super::kind;
 use super::secrets::reveal;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 

@@ -13,7 +13,8 @@ use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection};
 use serde_json::json;
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser, Open};

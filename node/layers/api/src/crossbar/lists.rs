@@ -10,8 +10,9 @@ use fipple_pbx::accounts::types::LIST_ENTRY_FIELDS;
 use fipple_pbx::accounts::{Place, Problems, Rejection, checked};
 use serde_json::{Map, Value, json};
 
+use super::below;
 use super::people::vcard;
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

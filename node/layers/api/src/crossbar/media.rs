@@ -7,7 +7,8 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Media;
 use serde_json::json;
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountUser;

@@ -36,10 +36,7 @@ mod webhooks;
 
 #[cfg(feature = "server")]
 pub(super) use channel_control::control_channel;
-use fipple_pbx::accounts::Rejection;
-use fipple_pbx::accounts::types::{Type, type_of_collection};
 
-use super::http::outcome::Failure;
 use super::http::route::Route;
 
 /// All routes of these resources.
@@ -88,9 +85,4 @@ fn for_programs_of_kazoo() -> Vec<Route> {
 /// A path below an account.
 fn below(rest: &str) -> String {
     format!("/v2/accounts/{{account_id}}/{rest}")
-}
-
-pub(super) fn kind(collection: &str) -> Result<&'static Type, Failure> {
-    let unknown = || Rejection::Unknown(collection.to_owned());
-    Ok(type_of_collection(collection).ok_or_else(unknown)?)
 }

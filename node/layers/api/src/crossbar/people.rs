@@ -9,8 +9,9 @@ use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
 use serde_json::json;
 
+use super::below;
 use super::registrations::{devices, owned_by};
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::logins::logged_in;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;

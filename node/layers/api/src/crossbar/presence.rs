@@ -8,8 +8,9 @@ use fipple_model::{Account, view};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use serde_json::{Map, Value, json};
 
+use super::below;
 use super::registrations::{devices, owned_by};
-use super::{below, kind};
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

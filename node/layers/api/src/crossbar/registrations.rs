@@ -10,7 +10,8 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
 use serde_json::json;
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};

@@ -5,7 +5,8 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Edit, Place};
 use serde_json::{Map, Value, json};
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

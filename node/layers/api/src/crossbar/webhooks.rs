@@ -12,7 +12,8 @@ use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
 use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
 use serde_json::{Value, json};
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};

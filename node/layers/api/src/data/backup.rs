@@ -13,8 +13,8 @@ use futures_util::stream;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::documents::Parameters;
 use crate::http::outcome::{Failure, Success};
+use crate::http::query::Parameters;
 use crate::http::route::Content::{Lines, List};
 use crate::http::route::{Route, route};
 use crate::state::ApiState;

@@ -15,12 +15,12 @@ use futures_util::{StreamExt, stream};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::documents::Parameters;
 use super::restore::Origin;
 use crate::http::body::{Data, RequestData, read_file};
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
+use crate::http::query::Parameters;
 use crate::http::route::{Content, Route, route};
 use crate::state::ApiState;
 

@@ -4,8 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Extension;
-use axum::extract::rejection::QueryRejection;
-use axum::extract::{FromRequestParts, Query, State};
+use axum::extract::{FromRequestParts, State};
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use fipple_base::fair_share::Who;
@@ -18,7 +17,6 @@ use fipple_rest::operator::{
 };
 use fipple_store::documents::{Pulled, redact};
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
@@ -29,6 +27,7 @@ use crate::http::idempotency::NoKey;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
+use crate::http::query::Parameters;
 use crate::http::route::Content::{self, List};
 use crate::http::route::{Route, route};
 use crate::http::slot::Slot;
@@ -150,24 +149,6 @@ pub const API_PAGE_ROWS_DEFAULT: usize = 100;
 /// How long a request may wait for a change, in seconds: proxies close connections that are silent
 /// for a minute.
 pub const API_CHANGES_WAIT_MAX_SECONDS: u64 = 50;
-
-/// Extracts the query parameters.
-pub(crate) struct Parameters<T>(pub(crate) T);
-
-impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Parameters<T> {
-    type Rejection = Failure;
-
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Failure> {
-        let parameters = Query::from_request_parts(parts, state).await;
-        let Query(parameters) = parameters.map_err(|error: QueryRejection| {
-            let text = error.body_text();
-            let problem = text.trim_start_matches("Failed to deserialize query string: ");
-            let message = format!("Invalid query parameter: {problem}.");
-            Failure::new(StatusCode::BAD_REQUEST, "invalid_argument", message)
-        })?;
-        Ok(Self(parameters))
-    }
-}
 
 /// Selects a page of a list.
 #[derive(Deserialize)]

@@ -14,8 +14,8 @@ use fipple_store::retention::{Caller, Order, Subject};
 use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
+use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
-use crate::billing::ledgers::check_above;
 use crate::http::body::{Data, RequestData};
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::invalid;

@@ -12,10 +12,10 @@ use fipple_services::backup::policy::{Verdict, goes_first, review};
 use fipple_store::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument, TYPE_INDEX};
 use serde::Deserialize;
 
-use super::documents::Parameters;
 use crate::http::body::{Data, RequestData};
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
+use crate::http::query::Parameters;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, route};
 use crate::state::ApiState;

@@ -14,8 +14,8 @@ use fipple_store::retention::periods::{FOREVER, RECORDING_DAYS, RETENTION};
 use serde::Deserialize;
 use serde_json::Map;
 
+use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
-use crate::billing::ledgers::check_above;
 use crate::http::body::{Data, RequestData};
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::invalid;

@@ -10,6 +10,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_base::encoding::decode;
+use fipple_pbx::accounts::zones::ZoneChange;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 use futures_util::TryStreamExt;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
@@ -184,6 +185,10 @@ fn parse<T: RequestData>(body: &[u8]) -> Result<T, Failure> {
         let message = format!("{problem}: {error}. Example: {}", T::EXAMPLE);
         Failure::new(StatusCode::BAD_REQUEST, code, message)
     })
+}
+
+impl RequestData for ZoneChange {
+    const EXAMPLE: &'static str = r#"{"data":{"add":["Office"]}}"#;
 }
 
 #[cfg(test)]

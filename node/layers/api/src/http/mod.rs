@@ -26,6 +26,7 @@ pub(super) mod paging;
 pub(super) mod path;
 pub(super) mod proxies;
 pub(super) mod published;
+pub(super) mod query;
 pub(super) mod recheck;
 pub mod refusal;
 pub(super) mod route;

@@ -8,9 +8,54 @@ use fipple_base::message::{Coded, Message};
 use fipple_base::{Error, message};
 use fipple_pbx::accounts::Rejection;
 use fipple_protocol::peer::Refusal;
+use fipple_rest::account::RouteRefusal;
 use serde_json::json;
 
 use super::outcome::Failure;
+
+/// The errors of routes outside of accounts: the status, the name of the response in
+/// `/openapi.json`, and its description with the words for programs.
+pub(crate) const ERRORS: [(u16, &str, &str); 9] = [
+    (
+        400,
+        "Wrong",
+        "The request is malformed: invalid_json, invalid_request, invalid_argument, invalid_path, \
+         invalid_document, invalid_idempotency_key, body_incomplete",
+    ),
+    (401, "Unauthorized", "The key is missing or wrong: unauthorized"),
+    (
+        404,
+        "Unknown",
+        "There is no such thing: unknown_channel, unknown_call, unknown_switch, unknown_member, \
+         unknown_token, unknown_document, unknown_zone; or this node does not keep it: \
+         database_elsewhere",
+    ),
+    (408, "TooSlow", "The body took too long; nothing was done: body_too_slow"),
+    (
+        409,
+        "Refused",
+        "refused_by_switch: the command failed, and `message` has the switch's cause. Otherwise \
+         nothing was done. key_reused: the key was used for another command. document_exists, \
+         document_changed, value_taken, not_permitted: the document cannot be written like this. \
+         Others: the cluster cannot do this now; `message` says why",
+    ),
+    (413, "TooLarge", "The body is too long; nothing was done: body_too_large"),
+    (429, "Overloaded", "Too many requests are waiting; nothing was done: overloaded"),
+    (
+        503,
+        "NotNow",
+        "Nothing was done; try again. switch_unavailable, node_unreachable: the connection is \
+         down. owner_moved, fenced: another node is taking over the call. not_understood: a node \
+         on the way runs an older version. disk_failed, secrets_locked, not_ready, catching_up: \
+         this node cannot do it now",
+    ),
+    (
+        504,
+        "TimedOut",
+        "There was no answer in time, and the command may have run: check the channel, or repeat \
+         the request with the same Idempotency-Key: timed_out",
+    ),
+];
 
 /// When to try again after an error that passes by itself, such as a takeover or a reconnect.
 pub const API_RETRY_AFTER_SECONDS: u32 = 1;
@@ -49,6 +94,15 @@ pub(crate) fn conflict(code: &'static str, message: String) -> Failure {
 
 fn not_found(code: &'static str, message: String) -> Failure {
     Failure::new(StatusCode::NOT_FOUND, code, message)
+}
+
+impl From<Coded<RouteRefusal>> for Failure {
+    fn from(Coded { value: refusal, codes }: Coded<RouteRefusal>) -> Self {
+        let message = Message { value: refusal.message, codes };
+        let failure = Self::coded(StatusCode::FORBIDDEN, "call_refused", message);
+        let data = json!({ "reason": refusal.code, "message": failure.message });
+        failure.with(data)
+    }
 }
 
 impl From<Refusal> for Failure {
@@ -248,13 +302,13 @@ impl From<Error> for Failure {
 }
 
 #[cfg(test)]
-pub(crate) mod tests {
+mod tests {
     use fipple_protocol::NodeId;
 
     use super::*;
 
     /// One of each kind, with its status and its word for programs.
-    pub(crate) fn refusals() -> Vec<(Refusal, u16, &'static str)> {
+    fn refusals() -> Vec<(Refusal, u16, &'static str)> {
         let detail = || "why".to_owned();
         vec![
             (Refusal::UnknownChannel { channel: detail() }, 404, "unknown_channel"),
@@ -300,6 +354,18 @@ pub(crate) mod tests {
                 status == 503 || status == 429,
                 "{code}"
             );
+        }
+    }
+
+    #[test]
+    fn every_refusal_is_described_with_its_word_and_status() {
+        // A client never sees `repeated`: with a key, it gets a success.
+        let refusals = refusals().into_iter().filter(|(_, _, code)| *code != "repeated");
+        for (refusal, status, code) in refusals {
+            let is_described = |(described, _, description): &(u16, &str, &str)| {
+                *described == status && description.contains(code)
+            };
+            assert!(ERRORS.iter().any(is_described), "{refusal:?}: {status} {code}");
         }
     }
 }

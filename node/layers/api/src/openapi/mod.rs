@@ -27,6 +27,7 @@ use super::http::outcome::{Failure, Success};
 use super::http::route::Content::{List, Other};
 use super::http::route::{Access, Content, Handler, Route, parameter_in, route};
 use super::state::ApiState;
+use crate::http::refusal::ERRORS;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -45,50 +46,6 @@ const SCHEMAS: Packed = packed!("openapi.json");
 
 /// Shows `/openapi.json` in a browser. Loads nothing from other servers.
 const DOCS: Packed = packed!("docs.html");
-
-/// The errors of routes outside of accounts: the status, the name of the response in
-/// `/openapi.json`, and its description with the words for programs.
-const ERRORS: [(u16, &str, &str); 9] = [
-    (
-        400,
-        "Wrong",
-        "The request is malformed: invalid_json, invalid_request, invalid_argument, invalid_path, \
-         invalid_document, invalid_idempotency_key, body_incomplete",
-    ),
-    (401, "Unauthorized", "The key is missing or wrong: unauthorized"),
-    (
-        404,
-        "Unknown",
-        "There is no such thing: unknown_channel, unknown_call, unknown_switch, unknown_member, \
-         unknown_token, unknown_document, unknown_zone; or this node does not keep it: \
-         database_elsewhere",
-    ),
-    (408, "TooSlow", "The body took too long; nothing was done: body_too_slow"),
-    (
-        409,
-        "Refused",
-        "refused_by_switch: the command failed, and `message` has the switch's cause. Otherwise \
-         nothing was done. key_reused: the key was used for another command. document_exists, \
-         document_changed, value_taken, not_permitted: the document cannot be written like this. \
-         Others: the cluster cannot do this now; `message` says why",
-    ),
-    (413, "TooLarge", "The body is too long; nothing was done: body_too_large"),
-    (429, "Overloaded", "Too many requests are waiting; nothing was done: overloaded"),
-    (
-        503,
-        "NotNow",
-        "Nothing was done; try again. switch_unavailable, node_unreachable: the connection is \
-         down. owner_moved, fenced: another node is taking over the call. not_understood: a node \
-         on the way runs an older version. disk_failed, secrets_locked, not_ready, catching_up: \
-         this node cannot do it now",
-    ),
-    (
-        504,
-        "TimedOut",
-        "There was no answer in time, and the command may have run: check the channel, or repeat \
-         the request with the same Idempotency-Key: timed_out",
-    ),
-];
 
 /// `GET /v2`
 pub(super) async fn list(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
@@ -248,7 +205,6 @@ mod tests {
     use serde::de::{self, Deserialize, Deserializer, Visitor};
 
     use super::super::http::body::RequestData;
-    use super::super::http::refusal;
     use super::super::routes;
     use super::*;
 
@@ -280,19 +236,6 @@ mod tests {
                 let is_used = section == "securitySchemes" || references.contains(&reference);
                 assert!(is_used, "{reference}");
             }
-        }
-    }
-
-    #[test]
-    fn every_refusal_is_described_with_its_word_and_status() {
-        // A client never sees `repeated`: with a key, it gets a success.
-        let refusals =
-            refusal::tests::refusals().into_iter().filter(|(_, _, code)| *code != "repeated");
-        for (refusal, status, code) in refusals {
-            let is_described = |(described, _, description): &(u16, &str, &str)| {
-                *described == status && description.contains(code)
-            };
-            assert!(ERRORS.iter().any(is_described), "{refusal:?}: {status} {code}");
         }
     }
 

@@ -17,8 +17,8 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::servers;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
-use crate::crossbar::kind;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, Operator};
 use crate::http::route::Content::Data;

@@ -18,9 +18,9 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::registered::{all_rows, ask_about};
-use crate::data::documents::Parameters;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
+use crate::http::query::Parameters;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, route};
 use crate::state::ApiState;

@@ -6,7 +6,7 @@ mod emergency;
 mod refusal;
 mod report;
 
-use axum::http::{Method, StatusCode};
+use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use caller::Caller;
 use fipple_base::message::{Coded, Message};
@@ -15,7 +15,6 @@ use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::routing::Trial;
 use fipple_rest::account::RouteRefusal;
 use fipple_store::documents::database_of;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -138,13 +137,4 @@ pub(crate) async fn authorize_placed(
 ) -> Result<(), Failure> {
     refuse_emergency(state, call, None).await?;
     refusal::of_run(state, call, run).await.map_or(Ok(()), |it| Err(refusal::coded(it, run).into()))
-}
-
-impl From<Coded<RouteRefusal>> for Failure {
-    fn from(Coded { value: refusal, codes }: Coded<RouteRefusal>) -> Self {
-        let message = Message { value: refusal.message, codes };
-        let failure = Self::coded(StatusCode::FORBIDDEN, "call_refused", message);
-        let data = json!({ "reason": refusal.code, "message": failure.message });
-        failure.with(data)
-    }
 }

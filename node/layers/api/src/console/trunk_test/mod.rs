@@ -24,7 +24,7 @@ use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::carriers::switches_of;
-use super::kind;
+use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

@@ -26,7 +26,8 @@ use run::Run;
 use serde_json::{Map, Value, json};
 use sheet::{Row, Sheet};
 
-use super::{below, kind};
+use super::below;
+use crate::accounts::documents::kind;
 use crate::accounts::handlers;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
