@@ -23,6 +23,7 @@ pub mod http;
 mod messages;
 mod openapi;
 mod phones;
+mod router;
 mod routes;
 #[cfg(feature = "server")]
 mod speech;
@@ -140,7 +141,7 @@ impl Api {
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
         });
-        let router = http::router::router(state.clone(), routes);
+        let router = router::router(state.clone(), routes);
         #[cfg(feature = "server")]
         host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
         Self { server: settings.listening.serve(&host, router, metrics), host }

@@ -30,7 +30,6 @@ pub(super) mod query;
 pub(super) mod recheck;
 pub mod refusal;
 pub(super) mod route;
-pub(super) mod router;
 pub(super) mod scrutiny;
 pub mod server;
 pub(super) mod slot;

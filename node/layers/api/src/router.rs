@@ -13,16 +13,16 @@ use axum::routing::any;
 use fipple_model::Role;
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 
-use super::action::Action;
-use super::idempotency::refuse_key;
-use super::lists::{self, Fetch, List};
-use super::outcome::Failure;
-use super::refusal::missing;
-use super::route::{Access, AccountHandler, Handler, Route};
-use super::{admission, authentication, cors, envelope, proxies, scrutiny};
 use crate::accounts::request::{AccountRequest, malformed};
 #[cfg(feature = "server")]
 use crate::calls::websocket;
+use crate::http::action::Action;
+use crate::http::idempotency::refuse_key;
+use crate::http::lists::{self, Fetch, List};
+use crate::http::outcome::Failure;
+use crate::http::refusal::missing;
+use crate::http::route::{Access, AccountHandler, Handler, Route};
+use crate::http::{admission, authentication, cors, envelope, proxies, scrutiny};
 use crate::state::ApiState;
 
 /// Builds the router for all routes.
