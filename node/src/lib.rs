@@ -14,10 +14,10 @@ pub mod planted;
 
 #[cfg(feature = "demo")]
 pub use cli::demo;
-pub use fipple_api::support::RecentLog;
 pub use fipple_base::Error;
 pub use fipple_cluster as cluster;
 pub use fipple_cluster::{counters as metrics, net};
+pub use fipple_services::runtime::support::RecentLog;
 pub use node::Node;
 pub(crate) use node::Surroundings;
 

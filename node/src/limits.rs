@@ -3,17 +3,6 @@
 
 pub use fipple_api::cluster::membership::TOKEN_TTL_DEFAULT_SECONDS;
 pub use fipple_api::data::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
-pub use fipple_api::http::body::{API_BODY_MAX_BYTES, API_BODY_READ_TIMEOUT};
-pub use fipple_api::http::capacity::{
-    API_LISTENERS_MAX, API_REQUESTS_MAX, API_REQUESTS_RESERVED, API_TURN_TIMEOUT, API_UPLOADS_MAX,
-    API_WAITING_MAX,
-};
-pub use fipple_api::http::refusal::API_RETRY_AFTER_SECONDS;
-pub use fipple_api::http::server::{
-    API_ACCEPT_RETRY, API_CONNECTIONS_MAX, API_CROWDED_HEADER_READ_TIMEOUT, API_HEADER_MAX_BYTES,
-    API_HEADER_READ_TIMEOUT, API_STOP_TIMEOUT, API_TLS_HANDSHAKE_TIMEOUT, API_WRITE_STALL_TIMEOUT,
-};
-pub use fipple_api::support::RECENT_LOG_BYTES;
 pub use fipple_cluster::limits::*;
 pub use fipple_control::attached::appoint::{
     APPOINT_CONCURRENCY, APPOINT_SINGLY_MAX, APPOINT_TIMEOUT_MS,
@@ -97,6 +86,17 @@ pub use fipple_protocol::limits::{
     GATE_CHECK_MS, GATE_DETACH_MS, GATE_PATIENCE_MS, GATE_UNREAD_MS,
 };
 pub use fipple_services::notices::CERTIFICATE_WARNING_BEFORE_END;
+pub use fipple_services::runtime::http::body::{API_BODY_MAX_BYTES, API_BODY_READ_TIMEOUT};
+pub use fipple_services::runtime::http::capacity::{
+    API_LISTENERS_MAX, API_REQUESTS_MAX, API_REQUESTS_RESERVED, API_TURN_TIMEOUT, API_UPLOADS_MAX,
+    API_WAITING_MAX,
+};
+pub use fipple_services::runtime::http::refusal::API_RETRY_AFTER_SECONDS;
+pub use fipple_services::runtime::http::server::{
+    API_ACCEPT_RETRY, API_CONNECTIONS_MAX, API_CROWDED_HEADER_READ_TIMEOUT, API_HEADER_MAX_BYTES,
+    API_HEADER_READ_TIMEOUT, API_STOP_TIMEOUT, API_TLS_HANDSHAKE_TIMEOUT, API_WRITE_STALL_TIMEOUT,
+};
+pub use fipple_services::runtime::support::RECENT_LOG_BYTES;
 pub use fipple_store::documents::fetching::{FETCH_TIMEOUT, FETCH_TURN};
 pub use fipple_store::documents::keeping::PULL_TIMEOUT;
 pub use fipple_store::documents::replication::{

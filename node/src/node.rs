@@ -5,7 +5,6 @@ mod dispatch;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use fipple_api::support::{RecentLog, Support};
 use fipple_api::{
     AdminKey, Api, ApiSettings, Listening, PublishedApi, TlsMaterial, read_admin_key,
 };
@@ -18,6 +17,7 @@ use fipple_pbx::catalog::stored::Announced;
 use fipple_pbx::catalog::{PairClaim, Sip};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
+use fipple_services::runtime::support::{RecentLog, Support};
 use fipple_services::{Inboxes, Services};
 use fipple_store::Store;
 use fipple_store::disk_health::StorageWatch;

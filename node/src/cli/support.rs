@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use axum::body::Bytes;
-use fipple_api::support::registry;
 use fipple_cluster::net::Host;
 use fipple_cluster::read_registry;
+use fipple_services::runtime::support::registry;
 use hyper::Method;
 use serde_json::{Map, Value, json};
 

@@ -52,7 +52,7 @@ pub(crate) fn secrets(config: &Config, admin_key: Option<String>) -> Vec<String>
 mod tests {
     use std::io::Write;
 
-    use fipple_api::support::{RecentLog, Support};
+    use fipple_services::runtime::support::{RecentLog, Support};
 
     use super::*;
     use crate::config::Settings;

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_api::http::capacity::{API_REQUESTS_MAX, API_WAITING_MAX};
 use fipple_api::{TOKEN_HEADER, operations, read_admin_key};
 use fipple_base::testing::TestDirectory;
 use fipple_cluster::net::{BoxStream, Host, StoreJob, StoreThread};
+use fipple_services::runtime::http::capacity::{API_REQUESTS_MAX, API_WAITING_MAX};
 use futures_util::future::select_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;

@@ -19,7 +19,6 @@ pub mod cluster;
 mod console;
 mod crossbar;
 pub mod data;
-pub mod http;
 mod messages;
 mod openapi;
 mod phones;
@@ -27,8 +26,6 @@ mod router;
 mod routes;
 #[cfg(feature = "server")]
 mod speech;
-mod state;
-pub mod support;
 mod switches;
 #[cfg(test)]
 mod tests;
@@ -43,21 +40,22 @@ use fipple_cluster::net::Host;
 use fipple_pbx::Pbx;
 use fipple_pbx::directory_lookups::Lookups;
 use fipple_services::Services;
-pub use http::admin_key::{
+pub use fipple_services::runtime::http::admin_key::{
     AdminKey, CHALLENGE_HEADER, KeyDigest, PROOF, TOKEN_HEADER, ensure_admin_key, read_admin_key,
 };
-use http::capacity::Places;
-pub use http::idempotency::IDEMPOTENCY_KEY;
-use http::metrics::ApiMetrics;
-pub use http::published::PublishedApi;
-pub use http::server::Listening;
-use http::server::Server;
-pub use http::tls::{ShownCertificate, TlsMaterial, acceptor};
-use phones::switch_login::Phones;
+use fipple_services::runtime::http::capacity::Places;
+pub use fipple_services::runtime::http::idempotency::IDEMPOTENCY_KEY;
+use fipple_services::runtime::http::metrics::ApiMetrics;
+pub use fipple_services::runtime::http::published::PublishedApi;
+pub use fipple_services::runtime::http::server::Listening;
+use fipple_services::runtime::http::server::Server;
+pub use fipple_services::runtime::http::tls::{ShownCertificate, TlsMaterial, acceptor};
+use fipple_services::runtime::state;
+use fipple_services::runtime::state::ApiState;
+use fipple_services::runtime::support::Support;
+use fipple_services::runtime::switch_login::Phones;
+pub use fipple_services::runtime::{http, support};
 use prometheus_client::registry::Registry;
-use state::ApiState;
-
-use crate::support::Support;
 
 /// The method and path of each route.
 pub fn operations() -> BTreeSet<(String, String)> {
@@ -83,7 +81,7 @@ pub struct ApiSettings {
 
 /// Checks whether REST can use a certificate with its key.
 pub fn check_certificate(material: &TlsMaterial) -> Result<(), Error> {
-    http::tls::ShownCertificate::new(material).map(drop)
+    fipple_services::runtime::http::tls::ShownCertificate::new(material).map(drop)
 }
 
 /// The REST server of a node.

@@ -44,7 +44,7 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::usage::routes(),
         super::messages::voicemail::routes(),
         super::calls::conferences::routes(),
-        super::messages::audio::routes(),
+        fipple_services::runtime::audio::routes(),
         super::accounts::export::routes(),
         super::switches::dispatcher::routes(),
         super::switches::added::routes(),

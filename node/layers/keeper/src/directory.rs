@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use fipple_api::KeyDigest;
 use fipple_cluster::net::BoxStream;
 use fipple_pbx::directory::{FETCH_MAX_BYTES, NOT_FOUND};
 use fipple_services::managed::problem::Problem;
+use fipple_services::runtime::http::admin_key::KeyDigest;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use hyper::Request;

@@ -4,10 +4,10 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::process::Command;
 
-use fipple_api::PublishedApi;
 use fipple_cluster::net::Host;
 use fipple_services::managed::folder::{NodeApi, Process, Removed};
 use fipple_services::managed::problem::Problem;
+use fipple_services::runtime::http::published::PublishedApi;
 use hyper::Request;
 use tokio::time::sleep;
 

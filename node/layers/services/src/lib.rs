@@ -11,6 +11,7 @@ pub mod applications;
 pub mod backup;
 #[cfg(feature = "server")]
 pub mod backup_schedule;
+mod compat;
 pub mod copies;
 #[cfg(feature = "server")]
 pub mod credit;
@@ -19,30 +20,25 @@ mod delivery;
 pub mod emergency_alerts;
 #[cfg(feature = "server")]
 pub mod faxes;
-mod health;
 #[cfg(feature = "server")]
 pub mod https;
 #[cfg(all(unix, feature = "server"))]
 pub mod managed;
 mod mwi;
-mod notice;
 pub mod notices;
 #[cfg(feature = "server")]
 pub mod notifications;
-#[cfg(feature = "server")]
-pub mod outbox;
 pub mod probes;
 pub mod purge;
 #[cfg(feature = "server")]
 pub mod reachability;
+pub mod runtime;
 #[cfg(feature = "server")]
 pub mod sms;
-pub mod sound_nodes;
 #[cfg(feature = "server")]
 pub mod speech;
 mod standby;
 mod start;
-mod stewards;
 #[cfg(feature = "server")]
 pub mod streams;
 #[cfg(feature = "server")]
@@ -50,14 +46,13 @@ mod switch_copies;
 #[cfg(feature = "server")]
 mod trunk_certificates;
 #[cfg(feature = "server")]
-pub mod webhooks;
-#[cfg(feature = "server")]
 pub mod what_if;
 
 #[cfg(test)]
 #[path = "../../../../tests/fixtures/rules/mod.rs"]
 mod vectors;
 
+pub use compat::paths::*;
 #[cfg(feature = "server")]
 pub use start::server;
 pub use start::{Inboxes, Services, Settings};

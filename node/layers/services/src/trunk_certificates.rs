@@ -17,7 +17,7 @@ use fipple_store::documents::Documents;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::webhooks::{Purpose, permitted};
+use crate::runtime::web_client::{Purpose, permitted};
 
 /// Lets the switch load a new gateway first.
 const SETTLE_PAUSE: Duration = Duration::from_secs(2);

@@ -1,11 +1,11 @@
 //! Sends a backup to a node, in requests of the largest size that it accepts.
 
 use axum::body::Bytes;
-use fipple_api::http::body::API_BODY_MAX_BYTES;
 use fipple_rest::operator::{RestoredDocument, RestoredLog, WantedAudio};
 use fipple_rest::read;
 use fipple_services::backup::policy::goes_first;
 use fipple_services::backup::{Audio, Item, Reader, Source, Summary, Tally, retrying};
+use fipple_services::runtime::http::body::API_BODY_MAX_BYTES;
 use fipple_store::documents::{CLUSTER_DATABASE, SavedDocument, database_of};
 use serde::Deserialize;
 use serde_json::value::RawValue;

@@ -5,7 +5,7 @@ use fipple_base::external::{connect, encrypt};
 use fipple_base::http_client::send_once;
 use fipple_cluster::net::Host;
 use fipple_model::Webhook;
-use fipple_services::webhooks::request::{Secrets, Target, request, target};
+use fipple_services::runtime::web_client::request::{Secrets, Target, request, target};
 use hyper::Uri;
 use serde_json::{Map, json};
 

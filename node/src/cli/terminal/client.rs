@@ -5,7 +5,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use axum::body::Bytes;
-use fipple_api::http::body::API_BODY_MAX_BYTES;
 use fipple_api::{
     CHALLENGE_HEADER, IDEMPOTENCY_KEY, KeyDigest, PROOF, PublishedApi, TOKEN_HEADER, read_admin_key,
 };
@@ -17,6 +16,7 @@ use fipple_base::pinned;
 use fipple_cluster::Identity;
 use fipple_cluster::net::{BoxStream, Host};
 use fipple_protocol::peer::IdempotencyKey;
+use fipple_services::runtime::http::body::API_BODY_MAX_BYTES;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
 use hyper::http::request;
 use hyper::{Method, Request};

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::AllowedAddresses;
-use fipple_services::webhooks::{allow, allowed};
+use fipple_services::runtime::web_client::{allow, allowed};
 use serde::Deserialize;
 
 use super::request::AccountRequest;

@@ -7,10 +7,10 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
 use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
+use fipple_services::runtime::accounts::reach::Reach;
 use serde_json::{Map, json};
 
 use super::own_login::LoginChange;
-use super::reach::Reach;
 use super::request::AccountRequest;
 use crate::crossbar::recovery::Welcome;
 use crate::crossbar::{derived, secrets, speech};

@@ -2,7 +2,6 @@
 
 #[cfg(feature = "server")]
 pub(super) mod allowed_addresses;
-pub(super) mod documents;
 pub(super) mod export;
 pub(super) mod feed;
 pub(super) mod handlers;
@@ -10,10 +9,8 @@ pub(super) mod history;
 pub(super) mod kinds;
 pub(super) mod logins;
 pub(super) mod own_login;
-pub(super) mod reach;
-pub(super) mod request;
-#[cfg(feature = "server")]
-pub(crate) mod spreadsheets;
 pub(super) mod star_codes;
 pub(super) mod usage;
 pub(super) mod validation;
+
+pub(crate) use fipple_services::runtime::accounts::request;

@@ -15,14 +15,14 @@ use fipple_pbx::accounts::types::API_KEY;
 use fipple_pbx::accounts::{Caller, Problems, Rejection};
 use fipple_pbx::routing::{Staged, Trial};
 use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, PhoneDials};
-use fipple_services::webhooks::request::target;
-use fipple_services::webhooks::{Purpose, permitted};
+use fipple_services::runtime::calls::placing::{NewCall, call_id, place};
+use fipple_services::runtime::calls::state::{CallState, get};
+use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, limits_of};
+use fipple_services::runtime::web_client::request::target;
+use fipple_services::runtime::web_client::{Purpose, permitted};
 use fipple_store::documents::database_of;
 use serde_json::json;
 
-use super::placing::{NewCall, call_id, place};
-use super::state::{CallState, get};
-use super::steering::{PHONE_CONTEXT, limits_of};
 use crate::calls::dry_run::authorize_placed;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
@@ -157,7 +157,9 @@ impl Tenant {
         if let Err(refusal) = authorize_placed(state, trial, &run).await {
             // The call may have used up the credit since the first request.
             let earlier = match wish.key {
-                Some(_) => super::state::find(state, account, &id).await?,
+                Some(_) => {
+                    fipple_services::runtime::calls::state::find(state, account, &id).await?
+                }
                 None => None,
             };
             return earlier.filter(|it| it.to == to).map(|it| (it, true)).ok_or(refusal);

@@ -8,11 +8,11 @@ use fipple_callflow::engine::Fields;
 use fipple_callflow::schema::check::flow_findings;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_services::applications::hand_down;
+use fipple_services::runtime::calls::{state, steering};
 use serde::Deserialize;
 use serde_json::json;
 
 use super::requests::{RING_S, Tenant, Wish, invalid, occasions};
-use super::{state, steering};
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
 use crate::http::idempotency::key_in;

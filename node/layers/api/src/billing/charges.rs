@@ -11,13 +11,13 @@ use fipple_pbx::records::totals::{Group, Subtotal, Totals, stored};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
 use fipple_rest::account::StoredTotal;
+use fipple_services::runtime::calls::history::{search_of, until_ms};
 use fipple_store::documents::database_of;
 use fipple_store::journal::{Key, PAGE_MAX, Search};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::accounts::request::AccountRequest;
-use crate::calls::history::{search_of, until_ms};
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{log_page, place};

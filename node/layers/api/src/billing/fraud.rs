@@ -5,9 +5,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, take_codes};
 use fipple_callflow::FRAUD_ALARM;
 use fipple_rest::account::FraudAlarm;
+use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::database_of;
 
-use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

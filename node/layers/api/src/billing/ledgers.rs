@@ -6,13 +6,13 @@ use fipple_model::Limits;
 use fipple_rates::Money;
 use fipple_rest::account::LedgerAccount;
 use fipple_services::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
+use fipple_services::runtime::accounts::reach::check_above;
+use fipple_services::runtime::calls::history::{search_of, until_ms};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
-use crate::calls::history::{search_of, until_ms};
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{coded_page, invalid};

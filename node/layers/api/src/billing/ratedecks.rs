@@ -10,12 +10,12 @@ use fipple_rates::import::{MEANINGS, Options, Preview, Steps, read_iso_time};
 use fipple_rest::account::{
     ImportLayout, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff,
 };
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::spreadsheets::{self, choices};
 use fipple_sheet::FILE_MAX_BYTES;
 use serde_json::Map;
 
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
-use crate::accounts::spreadsheets::{self, choices};
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::invalid;
 use crate::http::route::Access::AccountAdmin;

@@ -9,6 +9,7 @@ use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection};
 use fipple_protocol::inert;
 use fipple_protocol::inert::plain_name;
+use fipple_services::runtime::broadcast::ask_attached;
 use futures_util::future::try_join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -19,7 +20,6 @@ use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
-use crate::switches::broadcast::ask_attached;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

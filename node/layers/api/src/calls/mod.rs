@@ -6,7 +6,6 @@ pub(super) mod conferences;
 pub(super) mod dry_run;
 pub(super) mod emergency;
 pub(super) mod events;
-pub(super) mod history;
 #[cfg(feature = "server")]
 pub(super) mod probes;
 pub(super) mod records;

@@ -12,9 +12,9 @@ use fipple_rest::account::{self as rest, ProbeListing};
 use fipple_services::probes::{
     ID_PREFIX, Invalid, Path, Period, Probe, Stored, database_of, mean_uptime,
 };
+use fipple_services::runtime::calls::history::search_of;
 use serde_json::{Map, Value, json};
 
-use super::history::search_of;
 use crate::accounts::request::AccountRequest;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};

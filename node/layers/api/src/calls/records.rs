@@ -13,11 +13,13 @@ use fipple_pbx::history::{History, Owners, Query, user_of};
 use fipple_pbx::records::Record;
 use fipple_rates::Money;
 use fipple_rest::account::RecordNews;
+use fipple_services::runtime::calls::history::{
+    end_at, owners, owners_in, query_of, search_of, terms,
+};
 use fipple_store::journal::{Key, News, Search, time_text};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::history::{end_at, owners, owners_in, query_of, search_of, terms};
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
 use crate::http::lists::Paging;

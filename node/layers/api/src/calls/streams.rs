@@ -8,7 +8,7 @@ use fipple_control::switch::scripts::{Command, Feature, Features};
 use fipple_pbx::stream_ticket::seal;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
 use fipple_protocol::{Inert, inert};
-use fipple_services::sound_nodes::carriers_of;
+use fipple_services::runtime::media_nodes::carriers_of;
 use serde_json::{Map, Value};
 
 use crate::http::outcome::Failure;

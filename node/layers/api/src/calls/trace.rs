@@ -10,9 +10,9 @@ use fipple_pbx::history::{Call, History};
 use fipple_pbx::timelines::Stories;
 use fipple_protocol::peer::Refusal;
 use fipple_rest::operator::TraceEntry;
+use fipple_services::runtime::accounts::reach::Reach;
+use fipple_services::runtime::calls::history::owners;
 
-use super::history::owners;
-use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::path::Names;

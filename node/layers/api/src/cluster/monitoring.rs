@@ -10,6 +10,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use fipple_cluster::{MemberState, Role, SwitchLink};
 use fipple_rest::operator::Health;
+use fipple_services::runtime::support;
 use serde::Serialize;
 use serde_json::json;
 
@@ -20,7 +21,6 @@ use crate::http::refusal::API_RETRY_AFTER_SECONDS;
 use crate::http::route::Content::{Data, Other};
 use crate::http::route::{Route, route};
 use crate::state::ApiState;
-use crate::support;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -6,16 +6,16 @@ use fipple_base::address::is_web_name;
 use fipple_model::User;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::directory::BrowserLogin;
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::broadcast::ask_all;
 use serde_json::json;
 
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::refusal::concealed;
 use crate::http::route::Access::{AccountUser, Open};
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
-use crate::switches::broadcast::ask_all;
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
 const PHONE_PORT: u16 = 7443;

@@ -9,14 +9,14 @@ use fipple_pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
 };
 use fipple_pbx::carriers::{presets, refusals};
+use fipple_services::runtime::accounts::documents::{all_of, kind};
+use fipple_services::runtime::broadcast::{ask_all, ask_attached};
 
-use crate::accounts::documents::{all_of, kind};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, account_route};
-use crate::switches::broadcast::{ask_all, ask_attached};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/status";

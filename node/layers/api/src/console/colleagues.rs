@@ -7,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_protocol::inert;
+use fipple_services::runtime::broadcast::ask_attached;
 use serde_json::json;
 
 use super::calls::calls_up;
@@ -17,7 +18,6 @@ use crate::http::route::Access::AccountUser;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
 use crate::phones::states::Registrations;
-use crate::switches::broadcast::ask_attached;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/colleagues";

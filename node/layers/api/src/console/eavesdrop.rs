@@ -9,14 +9,14 @@ use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Account, Device, Document, Queue, Supervision, Supervisor};
 use fipple_pbx::accounts::{Caller, Place, Problems, Rejection, Rights};
 use fipple_protocol::{Inert, inert};
+use fipple_services::runtime::accounts::documents::{all_of, kind};
+use fipple_services::runtime::calls::state::Switch;
+use fipple_services::runtime::calls::steering::spare_emergency;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::queue_calls::{Conversation, ask_able, conversations, lines};
-use crate::accounts::documents::{all_of, kind};
 use crate::accounts::request::AccountRequest;
-use crate::applications::state::Switch;
-use crate::applications::steering::spare_emergency;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::{Route, SUPERVISORS, account_route};

@@ -4,12 +4,12 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, REGIONS, holidays, rule_applies};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_services::runtime::accounts::documents::{all_of, timezone};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde_json::json;
 
-use crate::accounts::documents::{all_of, timezone};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

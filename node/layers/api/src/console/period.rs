@@ -3,11 +3,11 @@
 use std::ops::Range;
 
 use fipple_pbx::history::waits::Wait;
+use fipple_services::runtime::accounts::documents::timezone;
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 
-use crate::accounts::documents::timezone;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::paging::invalid;

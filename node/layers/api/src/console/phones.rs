@@ -6,9 +6,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Device;
 use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_pbx::provisioning::mac_address;
+use fipple_services::runtime::accounts::documents::all_of;
 use serde_json::json;
 
-use crate::accounts::documents::all_of;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

@@ -9,13 +9,13 @@ use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
 use fipple_protocol::Inert;
 use fipple_protocol::inert::plain_name;
 use fipple_protocol::peer::ChannelInfo;
+use fipple_services::runtime::broadcast::{Answers, ask_all, ask_some};
 use jiff::civil::DateTime;
 use serde::Serialize;
 
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::agent_states::{Staff, callers_in};
 use crate::http::outcome::Failure;
-use crate::switches::broadcast::{Answers, ask_all, ask_some};
 
 /// Asks a switch for its local time, in the form in which it says when a caller came.
 const LOCAL_TIME: &str = "strftime %Y-%m-%d %T";

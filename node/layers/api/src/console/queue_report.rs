@@ -7,6 +7,8 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Document, Queue};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::records::words;
+use fipple_services::runtime::accounts::documents::all_of;
+use fipple_services::runtime::accounts::reach::Reach;
 use jiff::civil::Date;
 use serde_json::json;
 
@@ -14,8 +16,6 @@ use super::period::Period;
 use super::queue_figures::{Effort, Figures, waits};
 use super::spreadsheet;
 use super::spreadsheet::Column::{self, Number, Text};
-use crate::accounts::documents::all_of;
-use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Gaps, Success};
 use crate::http::paging::{check_whole, invalid};

@@ -9,13 +9,13 @@ use fipple_model::{AgentStatus, Device, Party, Queue, Supervisor, User, no_field
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 use fipple_pbx::records::words;
 use fipple_protocol::peer::ChannelInfo;
+use fipple_services::runtime::accounts::documents::{all_of, kind};
+use fipple_services::runtime::accounts::reach::Reach;
 use serde_json::{Value, json};
 
 use super::period::Period;
 use super::queue_calls::{conversations, waiting};
 use super::queue_figures::{Effort, Figures, waits};
-use crate::accounts::documents::{all_of, kind};
-use crate::accounts::reach::Reach;
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::agent_states::Staff;
 use crate::http::outcome::{Failure, Success};

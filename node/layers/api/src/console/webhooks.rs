@@ -4,9 +4,9 @@ use axum::http::Method;
 use axum::response::Response;
 use fipple_model::Webhook;
 use fipple_pbx::webhook_events::{NOTICE, sample};
-use fipple_services::webhooks::WebClient;
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::web_client::WebClient;
 
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::route::Access::AccountAdmin;

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use fipple_callflow::queue_name;
 use fipple_model::{AgentLogin, AgentStatus, Device, Queue, User};
 use fipple_protocol::inert;
+use fipple_services::runtime::broadcast::ask_attached;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
-use crate::switches::broadcast::ask_attached;
 
 /// One queue on all attached switches.
 pub(crate) struct Staff<'a> {

@@ -4,9 +4,9 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Place, Rejection, Rights};
+use fipple_services::runtime::accounts::documents::kind;
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::handlers;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};

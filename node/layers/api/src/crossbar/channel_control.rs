@@ -11,9 +11,9 @@ use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 use fipple_protocol::{Inert, inert};
+use fipple_services::runtime::calls::state::Switch;
+use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
 
-use crate::applications::state::Switch;
-use crate::applications::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
 use crate::calls::dry_run::{authorize_transfer, refuse_emergency};
 #[cfg(feature = "server")]
 use crate::calls::streams::{self, Afterwards};

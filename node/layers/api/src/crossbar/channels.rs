@@ -10,6 +10,9 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
+use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::calls::placing::{self, NewCall, call_id};
+use fipple_services::runtime::calls::steering::limits_of;
 use fipple_store::documents::BROWSER_DEVICE;
 use serde_json::{Map, Value, json};
 
@@ -17,8 +20,6 @@ use super::below;
 use super::channel_control::{channel, control_channel};
 use super::registrations::{Devices, devices};
 use crate::accounts::request::AccountRequest;
-use crate::applications::placing::{self, NewCall, call_id};
-use crate::applications::steering::limits_of;
 use crate::calls::dry_run::{authorize_call, refuse_emergency};
 use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
@@ -26,7 +27,6 @@ use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
 use crate::state::ApiState;
-use crate::switches::broadcast::ask_attached;
 
 /// How long a phone rings that is to dial a number, in seconds, as in Kazoo.
 const QUICKCALL_SECONDS: u32 = 30;

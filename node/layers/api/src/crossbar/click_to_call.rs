@@ -12,14 +12,14 @@ use fipple_pbx::changes::of_document;
 use fipple_pbx::emergency_numbers::is_emergency;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::calls::steering::PHONE_CONTEXT;
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 
 use super::below;
 use super::channels::start_call;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
-use crate::applications::steering::PHONE_CONTEXT;
 use crate::calls::dry_run::{authorize_call, is_intercepted};
 use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};

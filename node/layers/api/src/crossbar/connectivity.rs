@@ -12,12 +12,12 @@ use fipple_callflow::number::normalized;
 use fipple_model::{Callflow, Connectivity, Device, Document, Fields, Pbx, PbxCallerId};
 use fipple_pbx::accounts::types::{CONNECTIVITY, Type};
 use fipple_pbx::accounts::{Edit, Place, Rights};
+use fipple_services::runtime::accounts::documents::kind;
 use fipple_store::documents::database_of;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::secrets::reveal;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

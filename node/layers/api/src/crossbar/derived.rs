@@ -7,11 +7,11 @@ use fipple_callflow::schema::references_in_flow;
 use fipple_model::{Callflow, Document, Fields, Folder, Message, Step, User};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Place, Rights};
+use fipple_services::runtime::accounts::documents::kind;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
 use super::secrets::reveal;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 

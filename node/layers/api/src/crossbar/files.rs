@@ -11,10 +11,10 @@ use base64::engine::general_purpose::STANDARD;
 use fipple_base::message;
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::json;
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser, Open};

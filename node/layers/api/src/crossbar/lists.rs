@@ -8,11 +8,11 @@ use fipple_model::ListedCaller;
 use fipple_pbx::accounts::checker::findings;
 use fipple_pbx::accounts::types::LIST_ENTRY_FIELDS;
 use fipple_pbx::accounts::{Place, Problems, Rejection, checked};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::people::vcard;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Media;
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::json;
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountUser;

@@ -7,11 +7,11 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::json;
 
 use super::below;
 use super::registrations::{devices, owned_by};
-use crate::accounts::documents::kind;
 use crate::accounts::logins::logged_in;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;

@@ -10,10 +10,10 @@ use fipple_callflow::number::{self, Class, Dialed};
 use fipple_model::{Callflow, Document, PhoneNumber};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::{Map, Value, json};
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};

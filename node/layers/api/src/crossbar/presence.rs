@@ -6,17 +6,17 @@ use fipple_callflow::{lamp, user_of};
 use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_model::{Account, view};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::broadcast::ask_attached;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::registrations::{devices, owned_by};
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
-use crate::switches::broadcast::ask_attached;
 
 /// What a lamp can show, as phones name it.
 const STATES: [&str; 3] = ["early", "confirmed", "terminated"];

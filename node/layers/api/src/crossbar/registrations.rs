@@ -8,10 +8,11 @@ use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Account, Device, Fields};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::broadcast::ask_attached;
 use serde_json::json;
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
 use crate::http::outcome::{Failure, Success};
@@ -20,7 +21,6 @@ use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
 use crate::phones::registered::{Row, registered};
 use crate::phones::states::Registrations;
-use crate::switches::broadcast::ask_attached;
 
 pub(crate) type Devices = BTreeMap<String, Fields>;
 

@@ -3,10 +3,10 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Edit, Place};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::{Map, Value, json};
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

@@ -3,12 +3,12 @@
 use axum::http::StatusCode;
 use fipple_model::{Fields, Media};
 use fipple_pbx::accounts::Edit;
+use fipple_services::runtime::broadcast::ask_all;
 use serde_json::Value;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
-use crate::switches::broadcast::ask_all;
 
 /// Lets a new text in what a client sends replace the media's audio. `before` is empty for a new
 /// one.

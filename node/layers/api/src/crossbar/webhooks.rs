@@ -9,11 +9,11 @@ use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::TYPES;
 use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
 use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
+use fipple_services::runtime::accounts::documents::kind;
 use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
 use serde_json::{Value, json};
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};

@@ -8,13 +8,13 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::account_country;
 use fipple_pbx::accounts::Rejection;
 use fipple_rest::account::ErasurePreview;
+use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::{OPERATORS_DATABASE, database_of};
 use fipple_store::journal::Search;
 use fipple_store::retention::{Caller, Order, Subject};
 use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
-use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
 use crate::http::body::{Data, RequestData};
 use crate::http::outcome::{Failure, Success};

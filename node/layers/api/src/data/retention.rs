@@ -8,13 +8,13 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_crdt::{Edit, Write};
 use fipple_rest::account::RetentionPeriod;
+use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX, database_of};
 use fipple_store::retention::Category;
 use fipple_store::retention::periods::{FOREVER, RECORDING_DAYS, RETENTION};
 use serde::Deserialize;
 use serde_json::Map;
 
-use crate::accounts::reach::check_above;
 use crate::accounts::request::AccountRequest;
 use crate::http::body::{Data, RequestData};
 use crate::http::outcome::{Failure, Success};

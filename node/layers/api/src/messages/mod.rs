@@ -1,6 +1,5 @@
 //! Routes for voicemail, audio files, faxes and SMS.
 
-pub(super) mod audio;
 #[cfg(feature = "server")]
 pub(super) mod faxes;
 #[cfg(feature = "server")]

@@ -3,12 +3,12 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_services::runtime::calls::history::search_of;
 use fipple_services::sms::{Draft, Message, Refused};
 use fipple_store::journal::{Kind, Search};
 use serde::Deserialize;
 
 use crate::accounts::request::AccountRequest;
-use crate::calls::history::search_of;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::log_page;

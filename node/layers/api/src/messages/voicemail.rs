@@ -6,11 +6,11 @@ use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Audio, Fields, Folder, Message};
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Problems, Rejection};
+use fipple_services::runtime::audio::download;
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::audio::download;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountUser;

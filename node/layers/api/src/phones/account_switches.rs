@@ -12,12 +12,12 @@ use fipple_pbx::catalog::choices;
 use fipple_pbx::provisioning::dns;
 use fipple_pbx::provisioning::servers::{Server, Servers};
 use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
+use fipple_services::runtime::accounts::documents::kind;
 use futures_util::future::join_all;
 use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::servers;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, Operator};

@@ -5,5 +5,4 @@ pub(super) mod provision;
 pub(super) mod registered;
 pub(super) mod servers;
 pub(super) mod states;
-pub(super) mod switch_login;
 pub(super) mod xml_curl;

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use fipple_control::switch::scripts::Script;
 use fipple_pbx::directory::device_of_registration;
+use fipple_services::runtime::broadcast::{Answers, ask_all};
 use serde::Deserialize;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
-use crate::switches::broadcast::{Answers, ask_all};
 
 /// A row of the answer.
 #[derive(Default, Deserialize)]

@@ -7,10 +7,10 @@ use fipple_base::address::is_web_name;
 use fipple_pbx::catalog::{Listed, Sip};
 use fipple_pbx::provisioning::servers::Servers;
 use fipple_pbx::provisioning::{Placement, Security, Transport};
+use fipple_services::runtime::broadcast::ask_some;
 use serde_json::{Map, Value};
 
 use crate::state::ApiState;
-use crate::switches::broadcast::ask_some;
 
 const QUESTION: &str = "eval ${internal_sip_port},${local_ip_v4},${external_sip_ip},\
                         ${fipple_phone_host},${internal_ssl_enable},${internal_tls_port}";

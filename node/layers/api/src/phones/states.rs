@@ -12,6 +12,7 @@ use fipple_pbx::directory::{
     notes_command, read_notes, read_unknown_logins, unknown_logins_command,
 };
 use fipple_rest::account::{DeviceStatus, Phone, PhoneListing, RefusedLogin};
+use fipple_services::runtime::broadcast::ask_all;
 use fipple_store::documents::database_of;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::Deserialize;
@@ -24,7 +25,6 @@ use crate::http::query::Parameters;
 use crate::http::route::Content::List;
 use crate::http::route::{Route, route};
 use crate::state::ApiState;
-use crate::switches::broadcast::ask_all;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -131,7 +131,7 @@ fn checked(new: &NewSwitch, usual_zone: Option<&String>) -> Result<SwitchConfig,
 
 /// Refuses a second name for one FreeSWITCH, and a second FreeSWITCH for one name.
 async fn check_identity(state: &ApiState, name: &str, core_uuid: &str) -> Result<(), Failure> {
-    for (other, answer) in super::broadcast::ask_all(state, CORE_UUID).await {
+    for (other, answer) in fipple_services::runtime::broadcast::ask_all(state, CORE_UUID).await {
         let Some(Ok(uuid)) = answer else { continue };
         let is_uuid = !uuid.trim().is_empty() && !uuid.starts_with('-');
         let message = match (other == name, uuid.trim() == core_uuid.trim()) {

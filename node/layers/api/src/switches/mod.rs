@@ -1,7 +1,6 @@
 //! Routes that add, configure and drain switches.
 
 pub(super) mod added;
-pub(super) mod broadcast;
 pub(super) mod dispatcher;
 #[cfg(all(unix, feature = "server"))]
 pub(super) mod managed;

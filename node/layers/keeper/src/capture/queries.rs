@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use fipple_api::KeyDigest;
 use fipple_cluster::net::{BoxStream, Locked};
 use fipple_rest::operator::SipGapReason;
 use fipple_services::managed::diagnostics::{Answer, Found, MESSAGE_MAX_BYTES, Query};
+use fipple_services::runtime::http::admin_key::KeyDigest;
 use fipple_store::retention::{Order, Rules, Subject};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;

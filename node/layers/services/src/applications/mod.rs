@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 use url::Url;
 
 use crate::https::Https;
-use crate::webhooks::{ServerResponse, WebClient};
+use crate::runtime::web_client::{ServerResponse, WebClient};
 
 /// The longest response, in bytes, as at Twilio.
 const RESPONSE_MAX_BYTES: usize = 64 * 1024;

@@ -11,7 +11,9 @@ use hyper::Method;
 use hyper::header::{CONTENT_TYPE, COOKIE};
 use serde_json::Value;
 
-use crate::webhooks::request::{ID, SIGNATURE, Target, form, head, signature, target, with_login};
+use crate::runtime::web_client::request::{
+    ID, SIGNATURE, Target, form, head, signature, target, with_login,
+};
 
 const TWILIO_ID: &str = "i-twilio-idempotency-token";
 const TWILIO_SIGNATURE: &str = "x-twilio-signature";

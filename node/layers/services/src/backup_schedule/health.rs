@@ -6,7 +6,7 @@ use fipple_base::message::Coded;
 use fipple_rest::operator::BackupHealth;
 
 use super::Scheduler;
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 #[async_trait]
 impl HealthCheck for Scheduler {

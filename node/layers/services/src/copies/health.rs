@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use fipple_base::{Error, message};
 
 use super::Copies;
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 #[async_trait]
 impl HealthCheck for Copies {

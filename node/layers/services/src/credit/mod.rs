@@ -33,7 +33,7 @@ use fipple_store::journal::Log;
 pub use ledger::{CALLS_SERVICE, SMS_SERVICE};
 pub use payments::Refused;
 
-use crate::stewards::Stewards;
+use crate::runtime::stewards::Stewards;
 
 /// The prepaid credit of all accounts. Cloning is cheap: clones are the same credit.
 #[derive(Clone)]

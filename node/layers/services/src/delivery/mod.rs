@@ -33,7 +33,7 @@ use serde_json::json;
 use servers::{Server, Servers};
 use tokio::time::{Instant, interval, sleep_until};
 
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// How many requests are under way at a time, of all accounts together, at some 40 KB each. A
 /// server that has just begun to hang keeps its places for ten seconds, and hundreds can begin at

@@ -3,7 +3,7 @@
 use fipple_cluster::planted::Planted;
 use fipple_store::journal::Progress;
 
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// Where a node resumes the deliveries to a receiver.
 pub(super) fn progress(outbox: &Outbox, progress: Option<Progress>) -> Option<Progress> {

@@ -18,8 +18,8 @@ use super::line::Line;
 use super::servers::{Permission, Server, Servers, mail_server};
 use crate::applications::Applications;
 use crate::notifications::Mailer;
-use crate::outbox::Outbox;
-use crate::webhooks::WebClient;
+use crate::runtime::outbox::Outbox;
+use crate::runtime::web_client::WebClient;
 
 /// What sends to each kind of receiver.
 #[derive(Clone)]

@@ -24,8 +24,8 @@ use fipple_pbx::routing::outside::Outgoing;
 use fipple_store::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 use serde_json::json;
 
-use crate::outbox::Outbox;
-use crate::stewards::Stewards;
+use crate::runtime::outbox::Outbox;
+use crate::runtime::stewards::Stewards;
 
 /// The `pvt_type` of a fax, and what its ID begins with.
 pub const FAX: &str = "fax";

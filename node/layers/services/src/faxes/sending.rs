@@ -17,7 +17,7 @@ use serde_json::json;
 use tokio::time::{Instant, timeout};
 
 use super::{Faxes, ID_PREFIX, SEND, call_of, header, pages_of};
-use crate::outbox::DocumentId;
+use crate::runtime::outbox::DocumentId;
 
 /// The name of the work for which one node is chosen.
 const SENDING: &str = "faxes";

@@ -5,7 +5,7 @@ use fipple_base::message::Message;
 use fipple_base::{Error, message};
 
 use super::Https;
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 #[async_trait]
 impl HealthCheck for Https {

@@ -13,8 +13,8 @@ use fipple_store::journal::Log;
 use tokio::time::{Instant, timeout};
 
 use super::Https;
-use crate::health::{HealthCheck, Notice};
-use crate::stewards::Stewards;
+use crate::runtime::health::{HealthCheck, Notice};
+use crate::runtime::stewards::Stewards;
 
 /// Where the console's phone connects: see `profile.xml`.
 const WSS_PORT: u16 = 7443;

@@ -5,7 +5,7 @@ use fipple_base::message::Message;
 
 use super::LocalSwitch;
 use super::problem::Problem;
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 impl HealthCheck for LocalSwitch {
     fn on_node(&self, _: &str) -> Vec<Notice> {

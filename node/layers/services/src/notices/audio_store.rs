@@ -4,7 +4,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_pbx::media::Sounds;
 
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 impl HealthCheck for Sounds {
     fn on_node(&self, node: &str) -> Vec<Notice> {

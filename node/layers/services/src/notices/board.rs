@@ -6,7 +6,7 @@ use fipple_pbx::catalog::Switches;
 use fipple_rest::operator::Severity;
 
 use super::causes::{explains, is_cause};
-use crate::notice::Notice;
+use crate::runtime::notice::Notice;
 
 /// How long a problem must last before people are notified, in milliseconds: three rounds. A node
 /// that restarts for an upgrade is back sooner.

@@ -9,7 +9,7 @@ use fipple_cluster::net::Locked;
 use fipple_cluster::{Cluster, SwitchFact, SwitchLink, SwitchTrouble};
 use tokio::time::Instant;
 
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 /// A crash is over, so it is a notice only until people have been told.
 const SHOWN: Duration = Duration::from_secs(120);

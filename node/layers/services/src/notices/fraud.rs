@@ -24,8 +24,8 @@ use fipple_store::journal::{Log, Search, Term};
 use futures_util::future::join_all;
 use serde_json::json;
 
-use crate::health::{HealthCheck, Notice, fields};
-use crate::stewards::Stewards;
+use crate::runtime::health::{HealthCheck, Notice, fields};
+use crate::runtime::stewards::Stewards;
 
 /// The `pvt_type` of an alarm.
 const ALARM: &str = "fraud_alarm";

@@ -9,7 +9,7 @@ use fipple_cluster::is_off;
 use fipple_cluster::net::Room;
 
 use super::{Notice, Notices, clock};
-use crate::health::HealthCheck;
+use crate::runtime::health::HealthCheck;
 
 /// How long before a certificate ends the node warns. By then no full member has renewed it for
 /// eight hours.

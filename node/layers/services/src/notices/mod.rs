@@ -78,8 +78,8 @@ pub use returning::how_to_replace;
 pub(crate) use scripts::ScriptWatch;
 use tokio::time::sleep;
 
-use crate::health::{self, HealthCheck};
-pub(crate) use crate::notice::Notice;
+use crate::runtime::health::{self, HealthCheck};
+pub(crate) use crate::runtime::notice::Notice;
 
 /// How often a node looks at what it has in memory, and for signs of failing calls.
 const ROUND: Duration = Duration::from_secs(15);

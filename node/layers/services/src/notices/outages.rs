@@ -4,7 +4,7 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_base::outages::{Kind, Outages, Service};
 
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 impl HealthCheck for Outages {
     fn on_node(&self, _: &str) -> Vec<Notice> {

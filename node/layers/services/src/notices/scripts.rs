@@ -16,7 +16,7 @@ use fipple_protocol::peer::Refusal;
 use fipple_protocol::{Fence, inert};
 use tokio::time::sleep;
 
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 /// Right after a takeover, the switch is busy with waiting calls.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);

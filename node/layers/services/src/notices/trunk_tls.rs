@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 use super::Notices;
 use super::trunk_faults::Hop;
-use crate::webhooks::{Purpose, permitted};
+use crate::runtime::web_client::{Purpose, permitted};
 
 /// For the connection, and again for the handshake. `fipple status` waits for both.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -196,7 +196,7 @@ impl Notices {
         #[cfg(feature = "server")]
         warnings.extend(self.about_documents().await?);
         #[cfg(feature = "server")]
-        if crate::webhooks::is_loopback_open(&self.documents).await? {
+        if crate::runtime::web_client::is_loopback_open(&self.documents).await? {
             let message = "the webhooks of every account can reach each port of the nodes' own \
                            machines. Allow single addresses with `fipple account allow`, and take \
                            loopback out of the document `webhooks` in the database `cluster`";

@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::{Afterwards, Letters};
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// What follows the usual text if the message has a transcript.
 const TRANSCRIPT: &str = "\n{transcript}\n";

@@ -10,7 +10,7 @@ use fipple_store::documents::ACCOUNT_DATABASE;
 
 use super::letter::{File, Letter, caller_in, language_of};
 use super::mailer::Letters;
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The subject and the text.
 fn words(fax: Fax<'_>, language: &Language, account: Account<'_>) -> [String; 2] {

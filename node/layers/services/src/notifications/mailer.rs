@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::letter::Letter;
 use super::smtp::Server;
 use super::{email, recovery};
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The longest `email_problem` of a mailbox, in characters: room for a few answers of a server.
 const PROBLEM_MAX: usize = 1_000;

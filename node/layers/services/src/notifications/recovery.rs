@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::letter::{Letter, language_of};
 use super::mailer::{Afterwards, Letters};
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The email with a link. None if the user has opened it already, or has no address.
 pub(super) async fn letters(

@@ -22,7 +22,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::timeout;
 
 use super::letter::Letter;
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// How long a server may take for one email.
 const SEND_TIMEOUT: Duration = Duration::from_secs(120);

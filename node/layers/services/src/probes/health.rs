@@ -5,7 +5,7 @@ use fipple_base::message::Message;
 use fipple_base::{Error, message};
 
 use super::{Path, Probes, Stored};
-use crate::health::{HealthCheck, Notice, name_of};
+use crate::runtime::health::{HealthCheck, Notice, name_of};
 
 #[async_trait]
 impl HealthCheck for Probes {

@@ -29,7 +29,7 @@ pub use paths::Path;
 pub(crate) use result::ProbeResult;
 pub use sums::mean_uptime;
 
-use crate::stewards::Stewards;
+use crate::runtime::stewards::Stewards;
 
 /// The probes of the cluster and of all accounts. Cloning is cheap.
 #[derive(Clone)]

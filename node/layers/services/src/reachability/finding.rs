@@ -7,7 +7,7 @@ use fipple_base::message::Message;
 use serde::{Deserialize, Serialize};
 
 use super::{PORTS_MAX, Reachability};
-use crate::health::{HealthCheck, Notice};
+use crate::runtime::health::{HealthCheck, Notice};
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Traffic {

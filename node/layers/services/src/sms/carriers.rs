@@ -17,7 +17,7 @@ use super::dispatching::Dispatcher;
 use super::link::{Link, Submission, WINDOW};
 use super::pace::Pace;
 use super::{Sms, pdu};
-use crate::webhooks::{Purpose, connect};
+use crate::runtime::web_client::{Purpose, connect};
 
 /// How long connecting may take.
 const CONNECT_PATIENCE: Duration = Duration::from_secs(15);

@@ -39,8 +39,8 @@ use futures_util::future::join;
 pub use message::Message;
 
 use crate::credit::Credit;
-use crate::outbox::Outbox;
-use crate::stewards::Stewards;
+use crate::runtime::outbox::Outbox;
+use crate::runtime::stewards::Stewards;
 
 /// The text messages of all accounts. Cloning is cheap: clones are the same messages.
 #[derive(Clone)]

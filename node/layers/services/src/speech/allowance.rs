@@ -10,7 +10,7 @@ use fipple_model::{Account, Limits};
 use fipple_store::documents::database_of;
 use tokio::time::Instant;
 
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 const HOUR: Duration = Duration::from_secs(3_600);
 

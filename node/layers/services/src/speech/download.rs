@@ -15,8 +15,8 @@ use tokio::time::timeout;
 
 use super::Synthesizer;
 use super::cache::{KEPT_FOR, Key, Outcome};
-use crate::webhooks::ServerResponse;
-use crate::webhooks::request::{head, target, with_login};
+use crate::runtime::web_client::ServerResponse;
+use crate::runtime::web_client::request::{head, target, with_login};
 
 /// How long a caller waits: as long as a webhook may take.
 const CALLER_WAIT: Duration = Duration::from_secs(10);

@@ -28,8 +28,8 @@ pub use self::engines::{Audio, SpeechCommand};
 pub use self::storing::Progress;
 pub(crate) use self::transcribing::Transcriber;
 pub use self::trying::TranscriptionTrial;
-use crate::outbox::Outbox;
-use crate::webhooks::WebClient;
+use crate::runtime::outbox::Outbox;
+use crate::runtime::web_client::WebClient;
 
 /// How many requests a node has open at speech services. A local one renders one at a time anyway.
 const REQUESTS_MAX: usize = 32;

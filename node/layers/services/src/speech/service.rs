@@ -18,9 +18,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::allowance::{Allowance, Quota, Resource};
-use crate::outbox::Outbox;
-use crate::webhooks::request::{head, target};
-use crate::webhooks::{ServerResponse, WebClient};
+use crate::runtime::outbox::Outbox;
+use crate::runtime::web_client::request::{head, target};
+use crate::runtime::web_client::{ServerResponse, WebClient};
 
 const SPEECH: &str = "/audio/speech";
 const TRANSCRIPTIONS: &str = "/audio/transcriptions";

@@ -24,9 +24,9 @@ use tokio::time::{Instant, timeout};
 use super::Synthesizer;
 use super::allowance::Allowance;
 use super::service::{NoTranscript, Service};
-use crate::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
+use crate::runtime::outbox::{DocumentId, Outbox, Preparation, TRANSCRIPT};
+use crate::runtime::web_client::WebClient;
 use crate::streams::{TRANSCRIPT_MAX, transcribe_by_stream};
-use crate::webhooks::WebClient;
 
 /// How long an email waits for the transcript, including the wait for a slot.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(120);

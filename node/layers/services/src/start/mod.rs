@@ -19,11 +19,11 @@ use prometheus_client::registry::Registry;
 
 use crate::copies::Copies;
 use crate::emergency_alerts::Alerts;
-use crate::health::HealthCheck;
 use crate::mwi::Lamps;
 use crate::notices::{Notices, ScriptWatch};
 use crate::purge::Purge;
-use crate::sound_nodes::SoundNodes;
+use crate::runtime::health::HealthCheck;
+use crate::runtime::media_nodes::SoundNodes;
 use crate::standby::Standby;
 
 type Receiver = Arc<dyn Fn(NodeId, &[u8]) + Send + Sync>;

@@ -26,17 +26,17 @@ use crate::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use crate::notices::Notices;
 use crate::notices::fraud::Fraud;
 use crate::notifications::Mailer;
-use crate::outbox::{Outbox, Preparation};
 use crate::probes::Probes;
 use crate::purge::Purge;
 use crate::reachability::{self, Reachability};
+use crate::runtime::outbox::{Outbox, Preparation};
+use crate::runtime::stewards::{Bells, Stewards};
+use crate::runtime::web_client::WebClient;
 use crate::sms::{Inbox, Sms};
 use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
-use crate::stewards::{Bells, Stewards};
 use crate::streams::{Endpoint, Port};
 use crate::switch_copies::Auditor;
 use crate::trunk_certificates::TrunkCertificates;
-use crate::webhooks::WebClient;
 use crate::what_if::{CopyReporter, Failover};
 
 /// What a server's machine has beside the node.

@@ -11,7 +11,7 @@ use prometheus_client::registry::Registry;
 
 use super::conversation::Conversation;
 use super::stream::Stream;
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The most streams of a node, of which one account can have half. One thread carries all of them:
 /// see tests/benches/README.md.

@@ -18,8 +18,8 @@ use tokio_tungstenite::tungstenite::{Error as SocketError, Message};
 
 use super::program::{Socket, has_returned, is_done, open_for, purpose_of};
 use super::stream::{Cause, Event, Stream};
-use crate::outbox::Outbox;
-use crate::webhooks::connect;
+use crate::runtime::outbox::Outbox;
+use crate::runtime::web_client::connect;
 
 /// For how long, and how often, a program is called whose connection has broken.
 const RETRIES_FOR: Duration = Duration::from_secs(5);

@@ -30,7 +30,7 @@ use tokio::time::{Instant, interval};
 
 use super::admission::{Admission, STREAMS_MAX};
 use super::stream::{Cause, Event, Stream};
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The legs are spread over so many ticks of a frame, so that not all packets leave at once.
 const PHASES: u64 = 4;

@@ -12,9 +12,9 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, WebSocketConfig};
 
-use crate::outbox::Outbox;
-use crate::webhooks::request::target;
-use crate::webhooks::{Purpose, connect};
+use crate::runtime::outbox::Outbox;
+use crate::runtime::web_client::request::target;
+use crate::runtime::web_client::{Purpose, connect};
 
 /// The header that proves to a program who calls, as at Twilio.
 pub(super) const SIGNATURE: &str = "x-twilio-signature";

@@ -12,7 +12,7 @@ use futures_util::{SinkExt, StreamExt};
 use tokio_tungstenite::tungstenite::Message;
 
 use super::program::{Socket, open_for};
-use crate::outbox::Outbox;
+use crate::runtime::outbox::Outbox;
 
 /// The longest transcript, in characters: a quarter of an hour of speech.
 pub(crate) const TRANSCRIPT_MAX: usize = 12_000;

@@ -22,7 +22,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use self::audit::{Audit, Missing};
-use crate::stewards::Stewards;
+use crate::runtime::stewards::Stewards;
 
 /// The pause between audits while there is progress. An empty folder costs the switch one script.
 const AUDIT_INTERVAL: Duration = Duration::from_secs(10);

@@ -18,7 +18,7 @@ use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::ping::{Reply, ping};
 use fipple_pbx::carriers::state::GATEWAYS;
 use fipple_protocol::inert;
-use fipple_services::webhooks::{Purpose, permitted};
+use fipple_services::runtime::web_client::{Purpose, permitted};
 use tokio::time::{Instant, sleep};
 
 use super::Verdict::{self, Failed, Passed, Skipped};

@@ -19,12 +19,12 @@ use fipple_pbx::carriers::trunk::is_for;
 use fipple_pbx::carriers::{GatewayPosition, Server, problem};
 use fipple_protocol::{Inert, inert};
 use fipple_rest::account::{GatewayState, TrunkTestStep};
+use fipple_services::runtime::accounts::documents::kind;
 use futures_util::future::{try_join, try_join_all};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::carriers::switches_of;
-use crate::accounts::documents::kind;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

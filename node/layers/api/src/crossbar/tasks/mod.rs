@@ -22,12 +22,12 @@ use fipple_model::{Document, Fields, Task, TaskStatus};
 use fipple_pbx::accounts::checker::discarded;
 use fipple_pbx::accounts::types::{Naming, TYPES, Type};
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection, Rights, checked};
+use fipple_services::runtime::accounts::documents::kind;
 use run::Run;
 use serde_json::{Map, Value, json};
 use sheet::{Row, Sheet};
 
 use super::below;
-use crate::accounts::documents::kind;
 use crate::accounts::handlers;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};

@@ -11,13 +11,13 @@ use fipple_pbx::accounts::people::Roster;
 use fipple_pbx::accounts::people::list::{Entry, List, extension_in, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
 use fipple_rest::account::{ImportedExtension, PeopleImport};
+use fipple_services::runtime::accounts::spreadsheets::{self, choices};
 use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
 
 use super::failures::reason;
 use super::run::{Line, Run};
 use super::{CREATE, INPUT_MAX_BYTES, Input, PEOPLE, begin, below, create, invalid, lines};
 use crate::accounts::request::AccountRequest;
-use crate::accounts::spreadsheets::{self, choices};
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;

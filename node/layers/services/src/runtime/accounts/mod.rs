@@ -1,0 +1,7 @@
+//! A request to an account's route, and what its handlers share.
+
+pub mod documents;
+pub mod reach;
+pub mod request;
+#[cfg(feature = "server")]
+pub mod spreadsheets;

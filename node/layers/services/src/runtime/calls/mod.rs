@@ -1,0 +1,6 @@
+//! An account's calls: `placing` one, finding its `state`, `steering` it, and reading its `history`.
+
+pub mod history;
+pub mod placing;
+pub mod state;
+pub mod steering;

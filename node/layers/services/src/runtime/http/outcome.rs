@@ -1,0 +1,212 @@
+//! What a handler returns: a [`Success`] or a [`Failure`]. `envelope` turns either into JSON.
+
+use axum::body::Body;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use fipple_base::message::{Coded, Codes, Message};
+use fipple_rest::UnansweredNode;
+use serde::Serialize;
+use serde_json::value::{RawValue, to_raw_value};
+use serde_json::{Map, Value};
+
+use super::csv::CsvPage;
+
+/// Continues if the client leaves, so that no half of a change remains.
+pub async fn to_the_end(
+    work: impl Future<Output = Result<Response, Failure>> + Send + 'static,
+) -> Result<Response, Failure> {
+    let message = "The request has failed. Look at the result before you repeat it.";
+    let failed = |_| Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message);
+    fipple_cluster::spawn(work).await.map_err(failed)?
+}
+
+/// The response to a request that was carried out.
+#[derive(Clone, Debug)]
+pub struct Success {
+    pub status: StatusCode,
+    pub data: Box<RawValue>,
+    pub gaps: Option<Gaps>,
+    pub revision: Option<String>,
+    pub next: Option<String>,
+    /// Further fields next to `data`.
+    pub(crate) extra: Map<String, Value>,
+    pub codes: Codes,
+    /// What a CSV file has in place of `data`.
+    pub csv: Option<Box<CsvPage>>,
+}
+
+/// What may be missing from a list that other nodes contribute to.
+#[derive(Clone, Debug, Serialize)]
+pub struct Gaps {
+    /// Nodes whose entries are missing.
+    pub unanswered: Vec<UnansweredNode>,
+    /// Whether there are more entries than one response can hold.
+    pub truncated: bool,
+}
+
+impl Success {
+    /// 200 with `data`.
+    pub fn ok(data: &impl Serialize) -> Result<Self, Failure> {
+        let data = to_raw_value(data).map_err(|error| {
+            let message = format!("The response cannot be written as JSON: {error}.");
+            Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
+        })?;
+        let (status, extra) = (StatusCode::OK, Map::new());
+        Ok(Self {
+            status,
+            data,
+            gaps: None,
+            revision: None,
+            next: None,
+            extra,
+            codes: Codes::default(),
+            csv: None,
+        })
+    }
+
+    /// 200 with `data` that has sentences in it.
+    pub fn coded(data: Coded<impl Serialize>) -> Result<Self, Failure> {
+        Ok(Self { codes: data.codes, ..Self::ok(&data.value)? })
+    }
+
+    /// Replaces the status 200.
+    pub fn status(self, status: StatusCode) -> Self {
+        Self { status, ..self }
+    }
+
+    /// Adds the revision of the document in `data`.
+    pub fn revision(self, revision: String) -> Self {
+        Self { revision: Some(revision), ..self }
+    }
+
+    /// Adds the name after which the next page of a list starts, if there may be one.
+    pub fn next(self, next: Option<String>) -> Self {
+        Self { next, ..self }
+    }
+
+    /// Adds a field next to `data`.
+    pub fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
+        self.extra.insert(name.to_owned(), value.into());
+        self
+    }
+
+    /// Adds the fields of an object next to `data`.
+    pub fn beside(mut self, fields: Value) -> Self {
+        if let Value::Object(fields) = fields {
+            self.extra.extend(fields);
+        }
+        self
+    }
+
+    /// Says what is missing from a list.
+    pub fn gaps(self, gaps: Gaps) -> Self {
+        Self { gaps: Some(gaps), ..self }
+    }
+
+    /// Where the next page of a list starts.
+    pub(super) fn cursor(&self) -> Option<&str> {
+        self.next.as_deref().or_else(|| self.extra.get("next_start_key")?.as_str())
+    }
+
+    /// Whether the entries of a node that does not answer are missing from a list.
+    pub(super) fn lacks_a_node(&self) -> bool {
+        let beside = self.extra.get("unanswered").and_then(Value::as_array);
+        beside.is_some_and(|nodes| !nodes.is_empty())
+            || self.gaps.as_ref().is_some_and(|gaps| !gaps.unanswered.is_empty())
+    }
+
+    /// Whether a list has more entries than it can show.
+    pub(super) fn is_truncated(&self) -> bool {
+        self.extra.get("truncated").is_some_and(|truncated| *truncated == true)
+            || self.gaps.as_ref().is_some_and(|gaps| gaps.truncated)
+    }
+}
+
+/// The response to a request that was not carried out.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// The HTTP status.
+    pub status: StatusCode,
+    /// A word for programs.
+    pub code: &'static str,
+    /// A sentence for people: what is wrong, and what to do about it.
+    pub message: String,
+    /// The same for the command line, if `message` names requests or headers.
+    pub for_commands: Option<Box<str>>,
+    /// How long to wait before trying again, if that can help.
+    pub retry_after_seconds: Option<u32>,
+    /// Details for programs.
+    pub data: Option<Value>,
+    /// Whether the JSON has the form that Kazoo's Crossbar gives errors.
+    pub is_crossbar: bool,
+    /// For the sentences in `message` and `data`.
+    pub codes: Codes,
+}
+
+impl Failure {
+    /// A failure that trying again does not fix.
+    pub fn new(status: StatusCode, code: &'static str, message: impl Into<String>) -> Self {
+        Self {
+            status,
+            code,
+            message: message.into(),
+            for_commands: None,
+            retry_after_seconds: None,
+            data: None,
+            is_crossbar: false,
+            codes: Codes::default(),
+        }
+    }
+
+    /// The same for a message with arguments.
+    pub fn coded(status: StatusCode, code: &'static str, message: Message) -> Self {
+        let Message { value, codes } = message.sentence();
+        Self { codes, ..Self::new(status, code, value) }
+    }
+
+    /// Words it for the command line.
+    pub fn for_commands(self, message: &str) -> Self {
+        Self { for_commands: Some(message.into()), ..self }
+    }
+
+    /// Adds a sentence that the command line leaves out.
+    pub fn rest_hint(self, hint: &str) -> Self {
+        let message = format!("{} {hint}", self.message);
+        Self { for_commands: Some(self.message.into()), message, ..self }
+    }
+
+    /// Adds details for programs.
+    pub fn with(self, data: Value) -> Self {
+        Self { data: Some(data), ..self }
+    }
+
+    /// Tells the client to try again after this many seconds.
+    pub fn retry_after(self, seconds: u32) -> Self {
+        Self { retry_after_seconds: Some(seconds), ..self }
+    }
+}
+
+/// Travels through axum as an extension of an empty response.
+#[derive(Clone)]
+pub enum Outcome {
+    Success(Success),
+    Failure(Failure),
+}
+
+impl IntoResponse for Success {
+    fn into_response(self) -> Response {
+        carry(Outcome::Success(self))
+    }
+}
+
+impl IntoResponse for Failure {
+    fn into_response(self) -> Response {
+        carry(Outcome::Failure(self))
+    }
+}
+
+fn carry(outcome: Outcome) -> Response {
+    let mut response = Response::new(Body::empty());
+    response.extensions_mut().insert(outcome);
+    response
+}
