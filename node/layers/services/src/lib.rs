@@ -30,6 +30,7 @@ pub mod notices;
 pub mod notifications;
 pub mod probes;
 pub mod purge;
+pub mod queues;
 #[cfg(feature = "server")]
 pub mod reachability;
 pub mod runtime;

@@ -6,6 +6,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::records::closed::Amounts;
 use fipple_rates::Money;
+use fipple_services::runtime::accounts::period::Period;
 use fipple_store::journal::{Key, Search};
 use jiff::civil::Date;
 use serde::Serialize;
@@ -13,7 +14,6 @@ use serde_json::{Value, json};
 
 use super::charges::{add_up, field};
 use crate::accounts::request::AccountRequest;
-use crate::console::period::Period;
 use crate::console::spreadsheet;
 use crate::console::spreadsheet::Column::{self, Number, Text};
 use crate::http::outcome::{Failure, Success};

@@ -11,6 +11,7 @@ use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
 use fipple_services::runtime::accounts::documents::timezone;
+use fipple_services::runtime::accounts::period::Period;
 use fipple_services::runtime::accounts::reach::Reach;
 use fipple_services::runtime::calls::history::query_of;
 use fipple_store::documents::database_of;
@@ -18,7 +19,6 @@ use fipple_store::journal::PAGE_MAX;
 use serde_json::json;
 
 use super::legs::{Call, live_calls};
-use super::period::Period;
 use super::spreadsheet::Spreadsheet;
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
@@ -148,7 +148,7 @@ async fn live(request: AccountRequest) -> Result<Response, Failure> {
     if let Rights::Own(user) = request.rights()? {
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
     } else if let Reach(Some((user, queues))) = Reach::of(&request).await? {
-        let own = super::queue_calls::legs_in(&request, &queues).await?;
+        let own = fipple_services::queues::calls::legs_in(&request, &queues).await?;
         calls.retain(|call| call.legs.iter().any(|it| it.user_id == user || own.contains(&it.id)));
     }
     log_page(&request, &calls, None, &unanswered)

@@ -10,7 +10,6 @@ mod code_sheet;
 mod colleagues;
 mod customers;
 mod did_blocks;
-mod eavesdrop;
 mod email;
 mod example;
 pub(super) mod files;
@@ -21,13 +20,9 @@ mod logins;
 mod number_formats;
 mod operators;
 mod people;
-pub(super) mod period;
 mod phone_setup;
 mod phones;
-mod queue_calls;
-mod queue_figures;
 mod queue_report;
-mod queues;
 mod session;
 pub(super) mod spreadsheet;
 mod trunk_test;
@@ -51,9 +46,9 @@ pub(super) fn routes() -> Vec<Route> {
         number_formats::routes(),
         phones::routes(),
         hours::routes(),
-        queues::routes(),
+        fipple_services::queues::wallboard::routes(),
         queue_report::routes(),
-        eavesdrop::routes(),
+        fipple_services::queues::eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),
         email::routes(),

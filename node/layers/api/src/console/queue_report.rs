@@ -7,13 +7,13 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Document, Queue};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::records::words;
+use fipple_services::queues::figures::{Effort, Figures, waits};
 use fipple_services::runtime::accounts::documents::all_of;
+use fipple_services::runtime::accounts::period::Period;
 use fipple_services::runtime::accounts::reach::Reach;
 use jiff::civil::Date;
 use serde_json::json;
 
-use super::period::Period;
-use super::queue_figures::{Effort, Figures, waits};
 use super::spreadsheet;
 use super::spreadsheet::Column::{self, Number, Text};
 use crate::accounts::request::AccountRequest;

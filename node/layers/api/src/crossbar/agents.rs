@@ -9,6 +9,7 @@ use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
 use fipple_model::{Account, AgentLogin, AgentStatus, Device, Fields, Queue, User, pause_reasons};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
+use fipple_services::queues::agent_states::{Staff, best, callers_in};
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_services::runtime::accounts::reach::Reach;
 use fipple_services::runtime::broadcast::ask_attached;
@@ -17,7 +18,6 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::agent_call::current_call;
-use super::agent_states::{Staff, best, callers_in};
 use super::below;
 use super::registrations::Devices;
 use crate::accounts::request::AccountRequest;

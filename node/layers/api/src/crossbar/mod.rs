@@ -5,7 +5,6 @@
 #![cfg_attr(not(feature = "crossbar"), allow(dead_code))]
 
 mod agent_call;
-pub(super) mod agent_states;
 mod agents;
 mod apps;
 mod branding;

@@ -9,13 +9,13 @@ use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
 use fipple_protocol::Inert;
 use fipple_protocol::inert::plain_name;
 use fipple_protocol::peer::ChannelInfo;
-use fipple_services::runtime::broadcast::{Answers, ask_all, ask_some};
 use jiff::civil::DateTime;
 use serde::Serialize;
 
-use crate::accounts::request::AccountRequest;
-use crate::crossbar::agent_states::{Staff, callers_in};
-use crate::http::outcome::Failure;
+use super::agent_states::{Staff, callers_in};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::broadcast::{Answers, ask_all, ask_some};
+use crate::runtime::http::outcome::Failure;
 
 /// Asks a switch for its local time, in the form in which it says when a caller came.
 const LOCAL_TIME: &str = "strftime %Y-%m-%d %T";
@@ -52,7 +52,7 @@ pub(super) struct Waiting {
 }
 
 /// A line of `fipple_eavesdrop.lua calls`.
-pub(super) struct Conversation {
+pub(crate) struct Conversation {
     pub(super) caller: Caller,
     pub(super) agent: String,
     pub(super) agent_leg: String,
@@ -67,13 +67,13 @@ fn answer<'a>(all: &'a Answers, switch: &str) -> &'a str {
 }
 
 /// The words of each line. Older scripts tell nothing.
-pub(super) fn lines<'a>(all: &'a Answers, switch: &str) -> Vec<Vec<&'a str>> {
+pub(crate) fn lines<'a>(all: &'a Answers, switch: &str) -> Vec<Vec<&'a str>> {
     let lines = Reply(answer(all, switch)).lines().into_iter().flatten();
     lines.map(|line| line.split(' ').collect()).collect()
 }
 
 /// In the order in which they are served.
-pub(super) async fn waiting(
+pub(crate) async fn waiting(
     request: &AccountRequest,
     staff: &Staff<'_>,
     channels: &[ChannelInfo],
@@ -117,7 +117,7 @@ fn seconds_between(since: &str, now: &str) -> Option<u64> {
 }
 
 /// Those of the switches that answer, and whose scripts can tell.
-pub(super) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<Conversation> {
+pub(crate) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<Conversation> {
     let Some(name) = queue_name(request.account(), queue) else { return Vec::new() };
     let told = ask_able(request, Script::EAVESDROP.verb("calls").arg(name).line()).await;
     let link = |word: &str| (word != "-").then(|| word.to_owned());
@@ -138,7 +138,7 @@ pub(super) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<
 }
 
 /// Asks the account's switches that have `fipple_eavesdrop.lua`. The others would log an error.
-pub(super) async fn ask_able(request: &AccountRequest, command: Inert) -> Answers {
+pub(crate) async fn ask_able(request: &AccountRequest, command: Inert) -> Answers {
     let state = &request.state;
     let serves = |switch: &str| state.catalog.may_serve(switch, request.account());
     let all = ask_some(state, Features::QUESTION, serves).await;
@@ -147,7 +147,7 @@ pub(super) async fn ask_able(request: &AccountRequest, command: Inert) -> Answer
 }
 
 /// The legs of those who wait in these queues, and of their conversations.
-pub(super) async fn legs_in(
+pub async fn legs_in(
     request: &AccountRequest,
     queues: &[String],
 ) -> Result<BTreeSet<String>, Failure> {

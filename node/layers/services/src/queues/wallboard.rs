@@ -9,24 +9,24 @@ use fipple_model::{AgentStatus, Device, Party, Queue, Supervisor, User, no_field
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 use fipple_pbx::records::words;
 use fipple_protocol::peer::ChannelInfo;
-use fipple_services::runtime::accounts::documents::{all_of, kind};
-use fipple_services::runtime::accounts::reach::Reach;
 use serde_json::{Value, json};
 
-use super::period::Period;
-use super::queue_calls::{conversations, waiting};
-use super::queue_figures::{Effort, Figures, waits};
-use crate::accounts::request::AccountRequest;
-use crate::crossbar::agent_states::Staff;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::Data;
-use crate::http::route::{BOTH_ROLES, Route, account_route};
+use super::agent_states::Staff;
+use super::calls::{conversations, waiting};
+use super::figures::{Effort, Figures, waits};
+use crate::runtime::accounts::documents::{all_of, kind};
+use crate::runtime::accounts::period::Period;
+use crate::runtime::accounts::reach::Reach;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::AccountUser;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{BOTH_ROLES, Route, account_route};
 
 /// A wallboard asks every few seconds.
 const EFFORT: Effort = Effort { pages_max: 5, has_talk_times: false };
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/{id}/board";
     vec![
         account_route(Method::GET, path, AccountUser, board, "Get the wallboard of a queue")

@@ -5,22 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use fipple_callflow::queue_name;
 use fipple_model::{AgentLogin, AgentStatus, Device, Queue, User};
 use fipple_protocol::inert;
-use fipple_services::runtime::broadcast::ask_attached;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::broadcast::ask_attached;
+use crate::runtime::http::outcome::Failure;
 
 /// One queue on all attached switches.
-pub(crate) struct Staff<'a> {
-    pub(crate) queue: &'a str,
+pub struct Staff<'a> {
+    pub queue: &'a str,
     /// Each switch with its answer to `fifo list`, the account's best one first.
-    pub(crate) lists: Vec<(String, String)>,
+    pub lists: Vec<(String, String)>,
     /// The usernames that are logged in at each of them.
     phones: Vec<BTreeSet<String>>,
 }
 
 impl<'a> Staff<'a> {
-    pub(crate) async fn ask(request: &AccountRequest, queue: &'a str) -> Result<Self, Failure> {
+    pub async fn ask(request: &AccountRequest, queue: &'a str) -> Result<Self, Failure> {
         let mut lists = match queue_name(request.account(), queue) {
             Some(name) => ask_attached(&request.state, inert!("fifo list {}", name)).await?,
             None => Vec::new(),
@@ -34,14 +34,14 @@ impl<'a> Staff<'a> {
     }
 
     /// The status of an agent with these phones.
-    pub(crate) fn status(&self, user: User<'_>, phones: &[Device<'_>]) -> AgentStatus {
+    pub fn status(&self, user: User<'_>, phones: &[Device<'_>]) -> AgentStatus {
         if phones.is_empty() {
             return AgentStatus::of_agent(Some(user), None, (self.queue, Queue::default()));
         }
         best(phones.iter().map(|phone| self.status_of(Some(user), *phone)))
     }
 
-    pub(crate) fn pause_reason<'u>(&self, user: User<'u>) -> Option<&'u str> {
+    pub fn pause_reason<'u>(&self, user: User<'u>) -> Option<&'u str> {
         user.queue_logins().get(self.queue)?.reason()
     }
 
@@ -61,13 +61,13 @@ impl<'a> Staff<'a> {
     }
 
     /// How many phones are logged in anywhere.
-    pub(super) fn count(&self, devices: &[Device<'_>]) -> usize {
+    pub fn count(&self, devices: &[Device<'_>]) -> usize {
         devices.iter().filter(|phone| self.status_of(None, **phone) == AgentStatus::Ready).count()
     }
 }
 
 /// The status of an agent with several phones or queues.
-pub(super) fn best(all: impl Iterator<Item = AgentStatus>) -> AgentStatus {
+pub fn best(all: impl Iterator<Item = AgentStatus>) -> AgentStatus {
     all.min_by_key(|status| *status as u8).unwrap_or(AgentStatus::LoggedOut)
 }
 
@@ -78,7 +78,7 @@ fn phones_in(list: &str) -> BTreeSet<String> {
 }
 
 /// The UUID of each caller who waits, and the switch's local time at which they came.
-pub(crate) fn callers_in(list: &str) -> impl Iterator<Item = (&str, &str)> {
+pub fn callers_in(list: &str) -> impl Iterator<Item = (&str, &str)> {
     let callers = list.split_once("<callers>").and_then(|(_, rest)| rest.split_once("</callers>"));
     callers.unwrap_or_default().0.split("<caller").filter_map(|caller| {
         let attribute = |name: &str| caller.split_once(&format!(" {name}=\""))?.1.split('"').next();

@@ -9,17 +9,17 @@ use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Account, Device, Document, Queue, Supervision, Supervisor};
 use fipple_pbx::accounts::{Caller, Place, Problems, Rejection, Rights};
 use fipple_protocol::{Inert, inert};
-use fipple_services::runtime::accounts::documents::{all_of, kind};
-use fipple_services::runtime::calls::state::Switch;
-use fipple_services::runtime::calls::steering::spare_emergency;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::queue_calls::{Conversation, ask_able, conversations, lines};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::{Route, SUPERVISORS, account_route};
+use super::calls::{Conversation, ask_able, conversations, lines};
+use crate::runtime::accounts::documents::{all_of, kind};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::state::Switch;
+use crate::runtime::calls::steering::spare_emergency;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::{Route, SUPERVISORS, account_route};
 
 /// Kazoo's names. With `full`, the caller hears the supervisor too.
 const MODES: [&str; 3] = ["listen", "whisper", "full"];
@@ -30,7 +30,7 @@ const OWN_CALL: &str = "Supervisors cannot join their own calls.";
 const NO_PHONE: &str = "None of the supervisor's phones is connected.";
 const EMERGENCY: &str = "This may be an emergency call or its callback. Nobody can join it.";
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/{id}/eavesdrop";
     let summary = "Listen, whisper or barge in on a queue call";
     vec![

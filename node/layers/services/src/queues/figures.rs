@@ -7,25 +7,25 @@ use fipple_pbx::records::Page;
 use fipple_store::journal::{Key, Search, Term};
 use serde::Serialize;
 
-use super::period::Period;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
+use crate::runtime::accounts::period::Period;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::Failure;
 
 /// How long after the period its calls may have ended.
 const LATE_MS: u64 = 12 * 3_600_000;
 
 /// The sums of some waits. Each offered call is answered, abandoned, overflowed or a callback.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub(super) struct Figures {
+pub struct Figures {
     offered: u64,
     answered: u64,
-    pub(super) abandoned: u64,
-    pub(super) overflowed: u64,
+    pub(crate) abandoned: u64,
+    pub(crate) overflowed: u64,
     callbacks_requested: u64,
     callbacks_completed: u64,
     /// Of the answered calls.
     average_wait_seconds: Option<u64>,
-    pub(super) longest_wait_seconds: u64,
+    pub(crate) longest_wait_seconds: u64,
     /// Of the answered calls and the completed callbacks.
     talk_seconds: u64,
     average_talk_seconds: Option<u64>,
@@ -41,7 +41,7 @@ pub(super) struct Figures {
 
 impl Figures {
     /// `queue` has the service level for CDRs of earlier releases, which lack their own.
-    pub(super) fn add(&mut self, wait: &Wait, queue: Queue<'_>) {
+    pub(crate) fn add(&mut self, wait: &Wait, queue: Queue<'_>) {
         match wait.end {
             WaitEnd::Answered(_) => {
                 let target = wait.service_level_seconds.unwrap_or(queue.service_level_seconds());
@@ -68,15 +68,15 @@ impl Figures {
 
 /// How much of the log is read.
 #[derive(Clone, Copy)]
-pub(super) struct Effort {
+pub struct Effort {
     /// Of 1,000 records each.
-    pub(super) pages_max: usize,
-    pub(super) has_talk_times: bool,
+    pub(crate) pages_max: usize,
+    pub(crate) has_talk_times: bool,
 }
 
 /// The period's waits of those who were in these queues, the latest first. They may have waited in
 /// others too. With `next`, there are more.
-pub(super) async fn waits(
+pub async fn waits(
     request: &AccountRequest,
     period: &Period,
     queues: Vec<Term>,

@@ -3,30 +3,30 @@
 use std::ops::Range;
 
 use fipple_pbx::history::waits::Wait;
-use fipple_services::runtime::accounts::documents::timezone;
 use jiff::Timestamp;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::http::paging::invalid;
+use super::documents::timezone;
+use super::request::AccountRequest;
+use crate::runtime::http::outcome::Failure;
+use crate::runtime::http::paging::invalid;
 
-pub(crate) struct Period {
+pub struct Period {
     zone: TimeZone,
     /// The first and the last.
-    pub(super) days: [Date; 2],
+    pub days: [Date; 2],
     /// In Unix milliseconds.
-    pub(crate) times: Range<u64>,
+    pub times: Range<u64>,
 }
 
 impl Period {
-    pub(super) async fn today(request: &AccountRequest) -> Result<Self, Failure> {
+    pub async fn today(request: &AccountRequest) -> Result<Self, Failure> {
         Self::of(request, None, None).await
     }
 
     /// By default it ends today, and has one day.
-    pub(crate) async fn of(
+    pub async fn of(
         request: &AccountRequest,
         from: Option<Date>,
         to: Option<Date>,
@@ -45,11 +45,11 @@ impl Period {
     }
 
     /// A wait belongs to the time at which it began.
-    pub(super) fn has(&self, wait: &Wait) -> bool {
+    pub fn has(&self, wait: &Wait) -> bool {
         self.times.contains(&wait.entered_at_ms)
     }
 
-    pub(super) fn local(&self, unix_ms: u64) -> DateTime {
+    pub fn local(&self, unix_ms: u64) -> DateTime {
         local(unix_ms, &self.zone)
     }
 }
