@@ -33,6 +33,7 @@ pub mod purge;
 pub mod queues;
 #[cfg(feature = "server")]
 pub mod reachability;
+pub mod reports;
 pub mod runtime;
 #[cfg(feature = "server")]
 pub mod sms;

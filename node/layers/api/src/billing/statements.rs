@@ -6,6 +6,8 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::records::closed::Amounts;
 use fipple_rates::Money;
+use fipple_services::reports::spreadsheet;
+use fipple_services::reports::spreadsheet::Column::{self, Number, Text};
 use fipple_services::runtime::accounts::period::Period;
 use fipple_store::journal::{Key, Search};
 use jiff::civil::Date;
@@ -14,8 +16,6 @@ use serde_json::{Value, json};
 
 use super::charges::{add_up, field};
 use crate::accounts::request::AccountRequest;
-use crate::console::spreadsheet;
-use crate::console::spreadsheet::Column::{self, Number, Text};
 use crate::http::outcome::{Failure, Success};
 use crate::http::paging::{check_whole, invalid};
 use crate::http::route::Access::AccountAdmin;

@@ -8,11 +8,9 @@ pub(super) mod emergency;
 pub(super) mod events;
 #[cfg(feature = "server")]
 pub(super) mod probes;
-pub(super) mod records;
 #[cfg(all(unix, feature = "server"))]
 pub(super) mod sip_traces;
 #[cfg(feature = "server")]
 pub(super) mod streams;
-pub(super) mod trace;
 #[cfg(feature = "server")]
 pub(super) mod websocket;

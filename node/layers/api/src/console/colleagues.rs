@@ -7,10 +7,10 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_protocol::inert;
+use fipple_services::reports::calls::calls_up;
 use fipple_services::runtime::broadcast::ask_attached;
 use serde_json::json;
 
-use super::calls::calls_up;
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::channels::places_in;
 use crate::http::outcome::{Failure, Success};

@@ -3,7 +3,6 @@
 
 mod blocked_callers;
 mod browsers;
-mod calls;
 mod carriers;
 mod certificate;
 mod code_sheet;
@@ -14,7 +13,6 @@ mod email;
 mod example;
 pub(super) mod files;
 mod hours;
-mod legs;
 pub(super) mod listener;
 mod logins;
 mod number_formats;
@@ -22,9 +20,7 @@ mod operators;
 mod people;
 mod phone_setup;
 mod phones;
-mod queue_report;
 mod session;
-pub(super) mod spreadsheet;
 mod trunk_test;
 mod webhooks;
 
@@ -42,12 +38,12 @@ pub(super) fn routes() -> Vec<Route> {
         customers::routes(),
         phone_setup::routes(),
         browsers::routes(),
-        calls::routes(),
+        fipple_services::reports::calls::routes(),
         number_formats::routes(),
         phones::routes(),
         hours::routes(),
         fipple_services::queues::wallboard::routes(),
-        queue_report::routes(),
+        fipple_services::reports::queues::routes(),
         fipple_services::queues::eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),

@@ -22,13 +22,13 @@ const LOCAL_TIME: &str = "strftime %Y-%m-%d %T";
 
 /// A caller as agents see them.
 #[derive(Serialize)]
-pub(super) struct Caller {
-    pub(super) call_id: String,
+pub(crate) struct Caller {
+    pub(crate) call_id: String,
     name: String,
     number: String,
     /// How long they have waited or talked.
-    pub(super) seconds: u64,
-    pub(super) switch: String,
+    pub(crate) seconds: u64,
+    pub(crate) switch: String,
 }
 
 impl Caller {
@@ -43,9 +43,9 @@ impl Caller {
 }
 
 #[derive(Serialize)]
-pub(super) struct Waiting {
+pub(crate) struct Waiting {
     #[serde(flatten)]
-    pub(super) caller: Caller,
+    pub(crate) caller: Caller,
     priority: u8,
     /// Whether they have hung up, and keep their place for a callback.
     pub(super) is_callback: bool,
@@ -53,8 +53,8 @@ pub(super) struct Waiting {
 
 /// A line of `fipple_eavesdrop.lua calls`.
 pub(crate) struct Conversation {
-    pub(super) caller: Caller,
-    pub(super) agent: String,
+    pub(crate) caller: Caller,
+    pub(crate) agent: String,
     pub(super) agent_leg: String,
     /// What finds the agent's phone, if that is at another switch.
     pub(super) agent_link: Option<String>,

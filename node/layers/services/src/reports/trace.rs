@@ -10,19 +10,19 @@ use fipple_pbx::history::{Call, History};
 use fipple_pbx::timelines::Stories;
 use fipple_protocol::peer::Refusal;
 use fipple_rest::operator::TraceEntry;
-use fipple_services::runtime::accounts::reach::Reach;
-use fipple_services::runtime::calls::history::owners;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::path::Names;
-use crate::http::refusal::missing;
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::{Data, ListWithGaps};
-use crate::http::route::{BOTH_ROLES, Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::reach::Reach;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::owners;
+use crate::runtime::http::outcome::{Failure, Gaps, Success};
+use crate::runtime::http::path::Names;
+use crate::runtime::http::refusal::missing;
+use crate::runtime::http::route::Access::AccountUser;
+use crate::runtime::http::route::Content::{Data, ListWithGaps};
+use crate::runtime::http::route::{BOTH_ROLES, Route, account_route, route};
+use crate::runtime::state::ApiState;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         route(
             Method::GET,

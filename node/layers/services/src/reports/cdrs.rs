@@ -13,23 +13,21 @@ use fipple_pbx::history::{History, Owners, Query, user_of};
 use fipple_pbx::records::Record;
 use fipple_rates::Money;
 use fipple_rest::account::RecordNews;
-use fipple_services::runtime::calls::history::{
-    end_at, owners, owners_in, query_of, search_of, terms,
-};
 use fipple_store::journal::{Key, News, Search, time_text};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::paging::{invalid, log_page, place};
-use crate::http::query::Parameters;
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{LIST, Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::{end_at, owners, owners_in, query_of, search_of, terms};
+use crate::runtime::http::action::Action;
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Gaps, Success};
+use crate::runtime::http::paging::{invalid, log_page, place};
+use crate::runtime::http::query::Parameters;
+use crate::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{LIST, Route, account_route, route};
+use crate::runtime::state::ApiState;
 
 /// The parameters of lists of call records.
 const CDRS: &[&str] = &[
@@ -42,7 +40,7 @@ const CDRS: &[&str] = &[
     "RecordMissed",
 ];
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/records", list, "List the call records of all accounts")
             .parameters(&[
@@ -71,7 +69,7 @@ pub(crate) fn routes() -> Vec<Route> {
             )
             .parameters(&["RecordAccount", "RecordAfter"])
             .paged_by(Paging::Feed)
-            .returns(crate::http::route::Content::ListWithGaps("CallRecord")),
+            .returns(crate::runtime::http::route::Content::ListWithGaps("CallRecord")),
         account_route(
             Method::GET,
             "/v2/accounts/{account_id}/cdrs",

@@ -10,15 +10,15 @@ use serde::Serialize;
 
 /// One party of a call.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct Leg {
-    pub(super) id: String,
-    pub(super) name: String,
-    pub(super) number: String,
-    pub(super) device_id: String,
-    pub(super) user_id: String,
+pub struct Leg {
+    pub id: String,
+    pub name: String,
+    pub number: String,
+    pub device_id: String,
+    pub user_id: String,
     pub(super) started_at_ms: u64,
-    pub(super) answered_at_ms: Option<u64>,
-    pub(super) ended_at_ms: Option<u64>,
+    pub answered_at_ms: Option<u64>,
+    pub ended_at_ms: Option<u64>,
     /// Whether it was connected with another party. A cell phone's voicemail only answers.
     pub(super) has_talked: bool,
     /// As in its CDR, such as `busy`. None while it is up.
@@ -38,7 +38,7 @@ pub(super) struct Leg {
 }
 
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Call {
+pub struct Call {
     pub(super) id: String,
     /// The other values of `call` in its records and recordings, such as a consultation's.
     pub(super) aliases: BTreeSet<String>,
@@ -57,7 +57,7 @@ pub(super) struct Call {
     #[serde(skip)]
     pub(super) price: Option<(Money, String)>,
     /// The caller first, then the others in the order in which they were called.
-    pub(super) legs: Vec<Leg>,
+    pub legs: Vec<Leg>,
 }
 
 impl Leg {

@@ -7,21 +7,21 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Document, Queue};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::records::words;
-use fipple_services::queues::figures::{Effort, Figures, waits};
-use fipple_services::runtime::accounts::documents::all_of;
-use fipple_services::runtime::accounts::period::Period;
-use fipple_services::runtime::accounts::reach::Reach;
 use jiff::civil::Date;
 use serde_json::json;
 
 use super::spreadsheet;
 use super::spreadsheet::Column::{self, Number, Text};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::paging::{check_whole, invalid};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, SUPERVISORS, account_route};
+use crate::queues::figures::{Effort, Figures, waits};
+use crate::runtime::accounts::documents::all_of;
+use crate::runtime::accounts::period::Period;
+use crate::runtime::accounts::reach::Reach;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Gaps, Success};
+use crate::runtime::http::paging::{check_whole, invalid};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, SUPERVISORS, account_route};
 
 /// More pages would hold up other searches for minutes.
 const EFFORT: Effort = Effort { pages_max: 50, has_talk_times: true };
@@ -44,7 +44,7 @@ const COLUMNS: [Column; 12] = [
     Number("callbacks_completed", "Callbacks completed"),
 ];
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/report";
     vec![
         account_route(Method::GET, path, AccountAdmin, report, "Get a report on queue calls")

@@ -8,8 +8,8 @@ use fipple_pbx::records::csv::{BYTE_ORDER_MARK, cell};
 use serde_json::Value;
 
 use super::legs::{Call, Leg};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::Failure;
 
 const COLUMNS: [&str; 12] = [
     "Time",
@@ -79,14 +79,14 @@ impl Spreadsheet {
 
 /// A field of the rows, and its heading.
 #[derive(Clone, Copy)]
-pub(crate) enum Column {
+pub enum Column {
     Text(&'static str, &'static str),
     /// Also a date or a time. It must not come from users, because it is not escaped.
     Number(&'static str, &'static str),
 }
 
 /// A whole file of other rows.
-pub(crate) async fn respond(
+pub async fn respond(
     request: &AccountRequest,
     name: &str,
     columns: &[Column],

@@ -10,25 +10,25 @@ use fipple_model::{Callflow, Device, Party, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
-use fipple_services::runtime::accounts::documents::timezone;
-use fipple_services::runtime::accounts::period::Period;
-use fipple_services::runtime::accounts::reach::Reach;
-use fipple_services::runtime::calls::history::query_of;
 use fipple_store::documents::database_of;
 use fipple_store::journal::PAGE_MAX;
 use serde_json::json;
 
 use super::legs::{Call, live_calls};
 use super::spreadsheet::Spreadsheet;
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::csv::CsvPage;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{csv_page, log_page};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{BOTH_ROLES, Route, account_route};
+use crate::runtime::accounts::documents::timezone;
+use crate::runtime::accounts::period::Period;
+use crate::runtime::accounts::reach::Reach;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::query_of;
+use crate::runtime::http::action::Action;
+use crate::runtime::http::csv::CsvPage;
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::{csv_page, log_page};
+use crate::runtime::http::route::Access::AccountUser;
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{BOTH_ROLES, Route, account_route};
 
 const ALL: &str = "/v2/accounts/{account_id}/calls";
 
@@ -38,7 +38,7 @@ const PAGE_CALLS: u32 = 100;
 /// How many pages the chart of a day reads. Home asks for it every minute.
 const TODAY_PAGES_MAX: usize = 10;
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let get = Method::GET;
     vec![
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")
@@ -148,16 +148,14 @@ async fn live(request: AccountRequest) -> Result<Response, Failure> {
     if let Rights::Own(user) = request.rights()? {
         calls.retain(|call| call.legs.iter().any(|leg| leg.user_id == *user));
     } else if let Reach(Some((user, queues))) = Reach::of(&request).await? {
-        let own = fipple_services::queues::calls::legs_in(&request, &queues).await?;
+        let own = crate::queues::calls::legs_in(&request, &queues).await?;
         calls.retain(|call| call.legs.iter().any(|it| it.user_id == user || own.contains(&it.id)));
     }
     log_page(&request, &calls, None, &unanswered)
 }
 
 /// All calls of the account that are up, and the nodes that did not answer.
-pub(super) async fn calls_up(
-    request: &AccountRequest,
-) -> Result<(Vec<Call>, Vec<NodeId>), Failure> {
+pub async fn calls_up(request: &AccountRequest) -> Result<(Vec<Call>, Vec<NodeId>), Failure> {
     let listing = request.state.ask_calls(|calls| async move { calls.list().await }).await;
     let account = Some(request.account());
     let own = listing.channels.iter().filter(|channel| channel.account.as_deref() == account);
