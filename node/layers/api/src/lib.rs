@@ -11,8 +11,6 @@
 
 mod accounts;
 mod applications;
-#[cfg(feature = "server")]
-mod billing;
 mod calls;
 pub mod cluster;
 #[cfg(feature = "server")]

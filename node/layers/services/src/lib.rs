@@ -11,10 +11,10 @@ pub mod applications;
 pub mod backup;
 #[cfg(feature = "server")]
 pub mod backup_schedule;
+#[cfg(feature = "server")]
+pub mod billing;
 mod compat;
 pub mod copies;
-#[cfg(feature = "server")]
-pub mod credit;
 #[cfg(feature = "server")]
 mod delivery;
 pub mod emergency_alerts;

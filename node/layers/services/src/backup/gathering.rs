@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 
 use super::item::EXTENSION_FORMAT;
 use super::{ATTEMPTS, Audio, Engine, Head, Item, RETRY_PAUSE, Source, retrying};
-use crate::credit::Freshness;
+use crate::billing::credit::Freshness;
 
 /// The log entries in a backup. Balances are in their checkpoints, notices follow from the present,
 /// and waiting events and emails must not be sent twice.

@@ -46,7 +46,7 @@ pub struct Engine {
     pub(crate) catalog: fipple_pbx::catalog::Catalog,
     pub(crate) log: fipple_store::journal::Log,
     pub(crate) sounds: fipple_pbx::media::Sounds,
-    pub(crate) credit: crate::credit::Credit,
+    pub(crate) credit: crate::billing::credit::Credit,
     pub(crate) machines: machines::Machines,
 }
 

@@ -88,7 +88,9 @@ pub fn review(saved: &mut SavedDocument, present: Option<&Fields>, was_deleted: 
         None if is_unfinished => finish(&mut saved.fields),
         None => Verdict::Restore,
         #[cfg(feature = "server")]
-        Some(present) if crate::credit::is_later_checkpoint(saved, present) => Verdict::Restore,
+        Some(present) if crate::billing::credit::is_later_checkpoint(saved, present) => {
+            Verdict::Restore
+        }
         Some(_) if is_unfinished || saved.document.starts_with(PAYMENT_DOCUMENT) => Verdict::Skip,
         Some(_) if is_login || kind == "fraud_alarm" || is_irreversible(saved) => {
             Verdict::Withhold("it is never set back")

@@ -1,5 +1,7 @@
 //! The public paths of 0.3, whose modules are now in the folders of their features.
 
+#[cfg(feature = "server")]
+pub use crate::billing::credit;
 pub use crate::runtime::media_nodes as sound_nodes;
 #[cfg(feature = "server")]
 pub use crate::runtime::{outbox, web_client as webhooks};

@@ -19,8 +19,6 @@ mod deliveries;
 mod documents;
 mod dropped_calls;
 mod emergency;
-#[cfg(feature = "server")]
-pub(crate) mod fraud;
 mod gateways;
 mod machine;
 #[cfg(feature = "server")]

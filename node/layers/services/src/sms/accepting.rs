@@ -47,7 +47,7 @@ pub enum Refused {
     #[error("the account may send {0} SMS in 24 hours")]
     DailyLimit(u64),
     #[error(transparent)]
-    Credit(#[from] crate::credit::Refused),
+    Credit(#[from] crate::billing::credit::Refused),
     #[error(transparent)]
     Node(#[from] Error),
 }

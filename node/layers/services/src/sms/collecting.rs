@@ -13,7 +13,7 @@ use fipple_store::documents::database_of;
 use tokio::time::sleep;
 
 use super::{Draft, Message, Refused, Sms};
-use crate::credit;
+use crate::billing::credit;
 
 /// How often a steward polls a switch whose events it does not get.
 const POLL_INTERVAL: Duration = Duration::from_secs(3);

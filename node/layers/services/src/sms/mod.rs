@@ -38,7 +38,7 @@ use fipple_store::documents::database_of;
 use futures_util::future::join;
 pub use message::Message;
 
-use crate::credit::Credit;
+use crate::billing::credit::Credit;
 use crate::runtime::outbox::Outbox;
 use crate::runtime::stewards::Stewards;
 

@@ -9,7 +9,7 @@ use serde_json::Map;
 
 use super::message::State;
 use super::{Message, Refused, Sms};
-use crate::credit::{self, Payment, SMS_SERVICE, Source};
+use crate::billing::credit::{self, Payment, SMS_SERVICE, Source};
 
 impl Sms {
     /// Gives a message its price, and takes it from each prepaid account from the sender up to the

@@ -15,8 +15,9 @@ use crate::applications::{ApiAddress, Applications};
 use crate::backup::Engine;
 use crate::backup::machines::{Machines, Paths};
 use crate::backup_schedule::Scheduler;
+use crate::billing::credit::Credit;
+use crate::billing::fraud::Fraud;
 use crate::copies::Copies;
-use crate::credit::Credit;
 use crate::delivery::{Couriers, Deliveries};
 use crate::faxes::Faxes;
 use crate::https::Https;
@@ -24,7 +25,6 @@ use crate::https::switches::SwitchCertificates;
 #[cfg(unix)]
 use crate::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use crate::notices::Notices;
-use crate::notices::fraud::Fraud;
 use crate::notifications::Mailer;
 use crate::probes::Probes;
 use crate::purge::Purge;

@@ -22,7 +22,7 @@ use super::fleet::Fleets;
 use super::places::Places;
 use super::survey::{self, Survey};
 use super::{Machine, assess};
-use crate::credit::Credit;
+use crate::billing::credit::Credit;
 use crate::notices::Notices;
 use crate::probes::Probes;
 use crate::probes::outcomes::Outcomes;

@@ -11,27 +11,27 @@ use fipple_pbx::records::totals::{Group, Subtotal, Totals, stored};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
 use fipple_rest::account::StoredTotal;
-use fipple_services::runtime::calls::history::{search_of, until_ms};
 use fipple_store::documents::database_of;
 use fipple_store::journal::{Key, PAGE_MAX, Search};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::paging::{log_page, place};
-use crate::http::query::Parameters;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::{search_of, until_ms};
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Gaps, Success};
+use crate::runtime::http::paging::{log_page, place};
+use crate::runtime::http::query::Parameters;
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::List;
+use crate::runtime::http::route::{Route, account_route, route};
+use crate::runtime::state::ApiState;
 
 /// How many pages of records one request adds up. The client adds up the rest, and can show how
 /// far it is.
 const PAGES_MAX: usize = 10;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/charges";
     vec![
         account_route(Method::GET, path, AccountAdmin, charges, "Add up prices and costs")

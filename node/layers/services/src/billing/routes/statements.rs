@@ -6,21 +6,21 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::records::closed::Amounts;
 use fipple_rates::Money;
-use fipple_services::reports::spreadsheet;
-use fipple_services::reports::spreadsheet::Column::{self, Number, Text};
-use fipple_services::runtime::accounts::period::Period;
 use fipple_store::journal::{Key, Search};
 use jiff::civil::Date;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::charges::{add_up, field};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{check_whole, invalid};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use crate::reports::spreadsheet;
+use crate::reports::spreadsheet::Column::{self, Number, Text};
+use crate::runtime::accounts::period::Period;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::{check_whole, invalid};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
 
 /// The columns of a spreadsheet, by their fields.
 const COLUMNS: [Column; 7] = [
@@ -33,7 +33,7 @@ const COLUMNS: [Column; 7] = [
     Text("currency", "Currency"),
 ];
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/statements/{month}";
     vec![
         account_route(Method::GET, path, AccountAdmin, statement, "Get a month's statement")

@@ -5,16 +5,16 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, take_codes};
 use fipple_callflow::FRAUD_ALARM;
 use fipple_rest::account::FraudAlarm;
-use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::database_of;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use crate::runtime::accounts::reach::check_above;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/fraud";
     vec![
         account_route(Method::GET, path, AccountAdmin, get, "Get the fraud alarm")

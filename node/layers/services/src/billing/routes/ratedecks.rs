@@ -10,19 +10,19 @@ use fipple_rates::import::{MEANINGS, Options, Preview, Steps, read_iso_time};
 use fipple_rest::account::{
     ImportLayout, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, Tariff,
 };
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::accounts::spreadsheets::{self, choices};
 use fipple_sheet::FILE_MAX_BYTES;
 use serde_json::Map;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::invalid;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use crate::runtime::accounts::documents::kind;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::accounts::spreadsheets::{self, choices};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::invalid;
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
     vec![
         account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a rate deck")

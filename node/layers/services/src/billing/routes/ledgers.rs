@@ -5,21 +5,21 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Limits;
 use fipple_rates::Money;
 use fipple_rest::account::LedgerAccount;
-use fipple_services::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
-use fipple_services::runtime::accounts::reach::check_above;
-use fipple_services::runtime::calls::history::{search_of, until_ms};
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{coded_page, invalid};
-use crate::http::refusal::{conflict, missing, sentence, try_again};
-use crate::http::route::Access::{AccountAdmin, Operator};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use crate::billing::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
+use crate::runtime::accounts::reach::check_above;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::{search_of, until_ms};
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::{coded_page, invalid};
+use crate::runtime::http::refusal::{conflict, missing, sentence, try_again};
+use crate::runtime::http::route::Access::{AccountAdmin, Operator};
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
 
 /// The largest payment, in millionths: a hundred million of the currency.
 const AMOUNT_MAX: u64 = 100_000_000_000_000;
@@ -29,7 +29,7 @@ const AMOUNT_MAX: u64 = 100_000_000_000_000;
 const TEXT_MAX_BYTES: usize = 256;
 const DETAILS_MAX_BYTES: usize = 1_024;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/{rest}");
     let get = |rest: &str, summary| (Method::GET, path(rest), summary);
     let list = |(method, path, summary): (Method, String, &str)| {
