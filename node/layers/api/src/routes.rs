@@ -76,7 +76,7 @@ fn of_servers() -> Vec<Route> {
         fipple_services::billing::routes::ledgers::routes(),
         fipple_services::billing::routes::fraud::routes(),
         super::calls::probes::routes(),
-        super::messages::sms::routes(),
+        fipple_services::sms::routes::routes(),
         super::applications::routes::routes(),
         super::applications::twilio::routes(),
         super::accounts::allowed_addresses::routes(),

@@ -2,6 +2,4 @@
 
 #[cfg(feature = "server")]
 pub(super) mod faxes;
-#[cfg(feature = "server")]
-pub(super) mod sms;
 pub(super) mod voicemail;

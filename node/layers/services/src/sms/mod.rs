@@ -22,6 +22,7 @@ mod pace;
 mod pdu;
 mod phones;
 mod pricing;
+pub mod routes;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -3,21 +3,21 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Problems, Rejection};
-use fipple_services::runtime::calls::history::search_of;
-use fipple_services::sms::{Draft, Message, Refused};
 use fipple_store::journal::{Kind, Search};
 use serde::Deserialize;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::log_page;
-use crate::http::refusal::sentence;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use super::{Draft, Message, Refused};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::search_of;
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::log_page;
+use crate::runtime::http::refusal::sentence;
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/sms";
     vec![
         account_route(
