@@ -139,7 +139,8 @@ impl Api {
         });
         let router = router::router(state.clone(), routes);
         #[cfg(feature = "server")]
-        host.store_thread.serve(Box::pin(console::listener::run(state, router.clone())));
+        host.store_thread
+            .serve(Box::pin(fipple_services::https::listener::run(state, router.clone())));
         Self { server: settings.listening.serve(&host, router, metrics), host }
     }
 

@@ -46,8 +46,6 @@ pub mod streams;
 #[cfg(feature = "server")]
 mod switch_copies;
 #[cfg(feature = "server")]
-mod trunk_certificates;
-#[cfg(feature = "server")]
 pub mod what_if;
 
 #[cfg(test)]

@@ -5,11 +5,12 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::enrollment::Enrollment;
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_pbx::accounts::{Place, Rejection};
+use fipple_services::https::listener;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::phone_setup::qr_code;
-use super::{listener, session};
+use super::session;
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::recovery::{check_mail_server, has_mail_server};
 use crate::http::outcome::{Failure, Success};

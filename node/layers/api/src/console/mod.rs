@@ -4,7 +4,6 @@
 mod blocked_callers;
 mod browsers;
 mod carriers;
-mod certificate;
 mod code_sheet;
 mod colleagues;
 mod customers;
@@ -13,7 +12,6 @@ mod email;
 mod example;
 pub(super) mod files;
 mod hours;
-pub(super) mod listener;
 mod logins;
 mod number_formats;
 mod operators;
@@ -31,7 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
         session::routes(),
         logins::routes(),
         operators::routes(),
-        certificate::routes(),
+        fipple_services::https::routes::routes(),
         people::routes(),
         colleagues::routes(),
         blocked_callers::routes(),

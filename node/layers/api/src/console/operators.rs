@@ -4,9 +4,9 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::invitations::INVITATION_MINUTES;
 use fipple_rest::operator::{self, Invitation};
+use fipple_services::https::listener;
 use serde_json::json;
 
-use super::listener;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::Operator;

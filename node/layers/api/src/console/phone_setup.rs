@@ -10,10 +10,10 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
 use fipple_pbx::provisioning::{Placement, linphone};
 use fipple_rest::account::PhoneSettings;
+use fipple_services::https::listener;
 use qrcode::QrCode;
 use qrcode::render::svg;
 
-use super::listener;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::Failure;
 use crate::http::route::Content::Other;

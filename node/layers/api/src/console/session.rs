@@ -8,9 +8,9 @@ use fipple_cluster::Role;
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::accounts::sessions::SESSION_SECONDS;
 use fipple_pbx::accounts::visitors::Visitor;
+use fipple_services::https::listener;
 use serde_json::{Value, json};
 
-use super::listener;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::Open;

@@ -44,7 +44,7 @@ async fn request_link(request: AccountRequest) -> Result<Response, Failure> {
         })
     };
     #[cfg(feature = "server")]
-    let console = crate::console::listener::url(&request.state);
+    let console = fipple_services::https::listener::url(&request.state);
     #[cfg(not(feature = "server"))]
     let console = None;
     if !request.state.cors.iter().chain(&console).any(is_known) {

@@ -8,9 +8,12 @@ mod acme;
 mod certificate;
 mod client;
 mod health;
+pub mod listener;
+pub mod routes;
 mod schedule;
 mod stored;
 pub(crate) mod switches;
+pub(crate) mod trunks;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -22,6 +22,7 @@ use crate::delivery::{Couriers, Deliveries};
 use crate::faxes::Faxes;
 use crate::https::Https;
 use crate::https::switches::SwitchCertificates;
+use crate::https::trunks::TrunkCertificates;
 #[cfg(unix)]
 use crate::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use crate::notices::Notices;
@@ -36,7 +37,6 @@ use crate::sms::{Inbox, Sms};
 use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
 use crate::streams::{Endpoint, Port};
 use crate::switch_copies::Auditor;
-use crate::trunk_certificates::TrunkCertificates;
 use crate::what_if::{CopyReporter, Failover};
 
 /// What a server's machine has beside the node.

@@ -10,14 +10,14 @@ use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
-use fipple_services::https::Https;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use tokio::time::timeout;
 
-use crate::http::server::Listening;
-use crate::http::tls::acceptor;
-use crate::state::ApiState;
+use super::Https;
+use crate::runtime::http::server::Listening;
+use crate::runtime::http::tls::acceptor;
+use crate::runtime::state::ApiState;
 
 /// The protocol that a certificate authority asks for when it checks the name (RFC 8737).
 const ACME: &[u8] = b"acme-tls/1";
@@ -41,7 +41,7 @@ impl ResolvesServerCert for Certificates {
 }
 
 /// Where browsers reach the cluster, if it has a certificate.
-pub(crate) fn url(state: &ApiState) -> Option<String> {
+pub fn url(state: &ApiState) -> Option<String> {
     let name = state.server.https.name()?;
     Some(match state.https_address.port() {
         443 => format!("https://{name}"),
@@ -50,7 +50,7 @@ pub(crate) fn url(state: &ApiState) -> Option<String> {
 }
 
 /// Opens and closes the port, until the node leaves.
-pub(crate) async fn run(state: Arc<ApiState>, mut router: Router) {
+pub async fn run(state: Arc<ApiState>, mut router: Router) {
     if state.metrics_key.is_none() {
         router = router.layer(from_fn(hide_metrics));
     }

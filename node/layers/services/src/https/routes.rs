@@ -5,15 +5,15 @@ use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
 use super::listener;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Operator;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::Operator;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
 
 const PATH: &str = "/v2/https";
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         account_route(Method::GET, PATH, Operator, get, "Get the state of HTTPS")
             .returns(Data("Https")),
