@@ -8,12 +8,12 @@ use fipple_base::fair_share::Who;
 use fipple_control::calls::Calls;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand};
 use fipple_rest::operator::{Channel, CommandResult, StartedCall};
+#[cfg(feature = "server")]
+use fipple_services::streams::actions::{self, Afterwards};
 use serde::{Deserialize, Deserializer};
 #[cfg(feature = "server")]
 use serde_json::{Map, Value};
 
-#[cfg(feature = "server")]
-use super::streams::{self, Afterwards};
 use crate::http::body::{Data, RequestData};
 use crate::http::capacity::waits_for_people;
 use crate::http::idempotency::Key;
@@ -116,7 +116,7 @@ impl<'de> Deserialize<'de> for Command {
     #[cfg(feature = "server")]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let command = Value::deserialize(deserializer)?;
-        let action = command["action"].as_str().filter(|action| streams::is_action(action));
+        let action = command["action"].as_str().filter(|action| actions::is_action(action));
         match action.zip(command.as_object()) {
             Some((action, fields)) => Ok(Self::Stream(action.to_owned(), fields.clone())),
             None => {
@@ -156,7 +156,7 @@ async fn command(
         Command::Stream(action, settings) => {
             let channel =
                 state.ask_calls(|calls| async move { calls.find(&channel).await }).await?;
-            streams::start(&state, channel, (&action, &settings), key, Afterwards::Waits).await?
+            actions::start(&state, channel, (&action, &settings), key, Afterwards::Waits).await?
         }
     };
     Success::ok(&CommandResult { uuid, result: done.result, repeated: done.repeated })

@@ -11,6 +11,4 @@ pub(super) mod probes;
 #[cfg(all(unix, feature = "server"))]
 pub(super) mod sip_traces;
 #[cfg(feature = "server")]
-pub(super) mod streams;
-#[cfg(feature = "server")]
 pub(super) mod websocket;

@@ -13,10 +13,10 @@ use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 use fipple_protocol::{Inert, inert};
 use fipple_services::runtime::calls::state::Switch;
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
+#[cfg(feature = "server")]
+use fipple_services::streams::actions::{self, Afterwards};
 
 use crate::calls::dry_run::{authorize_transfer, refuse_emergency};
-#[cfg(feature = "server")]
-use crate::calls::streams::{self, Afterwards};
 use crate::http::outcome::Failure;
 use crate::state::ApiState;
 
@@ -72,12 +72,12 @@ pub(crate) async fn control_channel(
     let (action, settings) =
         (inner.module().unwrap_or(inner.action()), inner.data().unwrap_or(inner));
     #[cfg(feature = "server")]
-    if streams::is_action(action) {
+    if actions::is_action(action) {
         let channel = channel(state, account, uuid).await?;
         if action == "stream" {
             spare_emergency(state, &channel.switch, &channel.uuid).await?;
         }
-        let started = streams::start(state, channel, (action, settings.0), None, Afterwards::Ends);
+        let started = actions::start(state, channel, (action, settings.0), None, Afterwards::Ends);
         return started.await.map(drop);
     }
     let command = match action {

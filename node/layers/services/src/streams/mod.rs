@@ -6,6 +6,7 @@
 //!
 //! Builds for routers carry no sound, but let other nodes do it.
 
+pub mod actions;
 mod admission;
 mod conversation;
 mod endpoint;

@@ -8,26 +8,26 @@ use fipple_control::switch::scripts::{Command, Feature, Features};
 use fipple_pbx::stream_ticket::seal;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, IdempotencyKey, Refusal};
 use fipple_protocol::{Inert, inert};
-use fipple_services::runtime::media_nodes::carriers_of;
 use serde_json::{Map, Value};
 
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
+use crate::runtime::http::outcome::Failure;
+use crate::runtime::media_nodes::carriers_of;
+use crate::runtime::state::ApiState;
 
 /// Whether a command is `stream` or `listen`.
-pub(crate) fn is_action(action: &str) -> bool {
+pub fn is_action(action: &str) -> bool {
     ["stream", "listen"].contains(&action)
 }
 
 /// What becomes of a call when its program has closed.
 #[derive(Clone, Copy)]
-pub(crate) enum Afterwards {
+pub enum Afterwards {
     Waits,
     Ends,
 }
 
 /// Carries out `stream` or `listen` on a channel.
-pub(crate) async fn start(
+pub async fn start(
     state: &ApiState,
     channel: ChannelInfo,
     (action, settings): (&str, &Map<String, Value>),
