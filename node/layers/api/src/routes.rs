@@ -80,7 +80,7 @@ fn of_servers() -> Vec<Route> {
         super::applications::routes::routes(),
         super::applications::twilio::routes(),
         super::accounts::allowed_addresses::routes(),
-        super::messages::faxes::routes(),
+        fipple_services::faxes::routes::routes(),
         super::speech::routes(),
         super::data::document_history::routes(),
         super::data::backup_schedule::routes(),

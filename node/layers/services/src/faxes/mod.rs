@@ -7,6 +7,7 @@
 
 mod converting;
 mod header;
+pub mod routes;
 mod sending;
 
 use std::sync::Arc;

@@ -7,19 +7,19 @@ use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Document, Fax, FaxStatus, Fields};
 use fipple_pbx::accounts::{Problems, Rejection};
-use fipple_services::faxes::{FAX, Order, Rejected};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use fipple_store::journal::Key;
 use serde_json::{Value, json};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{invalid, log_page, log_search, number};
-use crate::http::refusal::{conflict, sentence, try_again};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List, Other};
-use crate::http::route::{Route, account_route};
+use super::{FAX, Order, Rejected};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::{invalid, log_page, log_search, number};
+use crate::runtime::http::refusal::{conflict, sentence, try_again};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::{Data, List, Other};
+use crate::runtime::http::route::{Route, account_route};
 
 /// The largest PDF, in bytes: a hundred scanned pages.
 const PDF_MAX_BYTES: usize = 32 * 1024 * 1024;
@@ -31,7 +31,7 @@ const RETRIES_MAX: u64 = 5;
 /// What has arrived, what has been sent or has failed, and what is still to be sent.
 const FOLDERS: [&str; 3] = ["inbox", "outbox", "outgoing"];
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/faxes/{rest}");
     let of_folder = |folder: &'static str| {
         let (one, get) = (path(&format!("{folder}/{{id}}")), Method::GET);
