@@ -75,7 +75,7 @@ fn of_servers() -> Vec<Route> {
         fipple_services::billing::routes::statements::routes(),
         fipple_services::billing::routes::ledgers::routes(),
         fipple_services::billing::routes::fraud::routes(),
-        super::calls::probes::routes(),
+        fipple_services::probes::routes::routes(),
         fipple_services::sms::routes::routes(),
         super::applications::routes::routes(),
         super::applications::twilio::routes(),

@@ -6,8 +6,6 @@ pub(super) mod conferences;
 pub(super) mod dry_run;
 pub(super) mod emergency;
 pub(super) mod events;
-#[cfg(feature = "server")]
-pub(super) mod probes;
 #[cfg(all(unix, feature = "server"))]
 pub(super) mod sip_traces;
 #[cfg(feature = "server")]

@@ -13,6 +13,8 @@ mod metrics;
 pub(crate) mod outcomes;
 mod paths;
 mod result;
+#[cfg(feature = "server")]
+pub mod routes;
 mod sums;
 
 use std::sync::Arc;

@@ -9,19 +9,17 @@ use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::{self as rest, ProbeListing};
-use fipple_services::probes::{
-    ID_PREFIX, Invalid, Path, Period, Probe, Stored, database_of, mean_uptime,
-};
-use fipple_services::runtime::calls::history::search_of;
 use serde_json::{Map, Value, json};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{coded_page, invalid, log_page, number};
-use crate::http::route::Access::{self, AccountAdmin, Operator};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use super::{ID_PREFIX, Invalid, Path, Period, Probe, Stored, database_of, mean_uptime};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::calls::history::search_of;
+use crate::runtime::http::lists::Paging;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::{coded_page, invalid, log_page, number};
+use crate::runtime::http::route::Access::{self, AccountAdmin, Operator};
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
 
 /// How many probes an account may have. It makes one call at a time, and each can ring for 30 s.
 const PROBES_MAX: usize = 20;
@@ -29,7 +27,7 @@ const PROBES_MAX: usize = 20;
 /// What a client may send back as it has got it.
 const READ_ONLY: [&str; 3] = ["id", "account_id", "paths"];
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/probes";
     let cost = format!("{path}/cost");
     let cost =
