@@ -21,7 +21,7 @@ pub(super) fn all() -> Vec<Route> {
         super::cluster::membership::routes(),
         super::cluster::leaving::routes(),
         super::cluster::zones::routes(),
-        super::cluster::notices::routes(),
+        fipple_services::notices::routes::routes(),
         super::calls::emergency::routes(),
         super::phones::states::routes(),
         super::calls::channels::routes(),

@@ -6,6 +6,5 @@ pub mod join_commands;
 pub(super) mod leaving;
 pub mod membership;
 pub(super) mod monitoring;
-pub(super) mod notices;
 pub(super) mod overview;
 pub(super) mod zones;

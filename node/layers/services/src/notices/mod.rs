@@ -30,6 +30,7 @@ mod outbound;
 mod phones;
 mod references;
 mod returning;
+pub mod routes;
 mod scripts;
 mod silence;
 mod sip;

@@ -8,14 +8,14 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::outages::Kind;
 use serde::{Deserialize, Serialize};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::route::Access::{AccountAdmin, Operator};
-use crate::http::route::Content::{Data, List, ListWithGaps};
-use crate::http::route::{Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Gaps, Success};
+use crate::runtime::http::route::Access::{AccountAdmin, Operator};
+use crate::runtime::http::route::Content::{Data, List, ListWithGaps};
+use crate::runtime::http::route::{Route, account_route, route};
+use crate::runtime::state::ApiState;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         route(
             Method::GET,
