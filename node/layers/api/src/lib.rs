@@ -17,7 +17,6 @@ pub mod cluster;
 mod console;
 mod crossbar;
 pub mod data;
-mod messages;
 mod openapi;
 mod phones;
 mod router;

@@ -42,7 +42,7 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::star_codes::routes(),
         super::accounts::history::routes(),
         super::accounts::usage::routes(),
-        super::messages::voicemail::routes(),
+        fipple_services::voicemail::routes::routes(),
         super::calls::conferences::routes(),
         fipple_services::runtime::audio::routes(),
         super::accounts::export::routes(),

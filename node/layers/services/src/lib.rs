@@ -24,7 +24,6 @@ pub mod faxes;
 pub mod https;
 #[cfg(all(unix, feature = "server"))]
 pub mod managed;
-mod mwi;
 pub mod notices;
 #[cfg(feature = "server")]
 pub mod notifications;
@@ -45,6 +44,7 @@ mod start;
 pub mod streams;
 #[cfg(feature = "server")]
 mod switch_copies;
+pub mod voicemail;
 #[cfg(feature = "server")]
 pub mod what_if;
 

@@ -19,12 +19,12 @@ use prometheus_client::registry::Registry;
 
 use crate::copies::Copies;
 use crate::emergency_alerts::Alerts;
-use crate::mwi::Lamps;
 use crate::notices::{Notices, ScriptWatch};
 use crate::purge::Purge;
 use crate::runtime::health::HealthCheck;
 use crate::runtime::media_nodes::SoundNodes;
 use crate::standby::Standby;
+use crate::voicemail::mwi::Lamps;
 
 type Receiver = Arc<dyn Fn(NodeId, &[u8]) + Send + Sync>;
 

@@ -6,18 +6,18 @@ use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Audio, Fields, Folder, Message};
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Problems, Rejection};
-use fipple_services::runtime::audio::download;
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::{Data, List, Other};
-use crate::http::route::{Route, account_route};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::audio::download;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::AccountUser;
+use crate::runtime::http::route::Content::{Data, List, Other};
+use crate::runtime::http::route::{Route, account_route};
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         account_route(
             Method::GET,

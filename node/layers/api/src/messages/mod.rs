@@ -1,3 +1,0 @@
-//! Routes for voicemail, audio files, faxes and SMS.
-
-pub(super) mod voicemail;
