@@ -22,7 +22,7 @@ pub(super) fn all() -> Vec<Route> {
         super::cluster::leaving::routes(),
         super::cluster::zones::routes(),
         fipple_services::notices::routes::routes(),
-        super::calls::emergency::routes(),
+        fipple_services::emergency::routes::routes(),
         super::phones::states::routes(),
         super::calls::channels::routes(),
         fipple_services::reports::trace::routes(),

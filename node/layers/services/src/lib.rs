@@ -17,7 +17,7 @@ mod compat;
 pub mod copies;
 #[cfg(feature = "server")]
 mod delivery;
-pub mod emergency_alerts;
+pub mod emergency;
 #[cfg(feature = "server")]
 pub mod faxes;
 #[cfg(feature = "server")]

@@ -4,7 +4,6 @@ pub(super) mod blackhole;
 pub(super) mod channels;
 pub(super) mod conferences;
 pub(super) mod dry_run;
-pub(super) mod emergency;
 pub(super) mod events;
 #[cfg(all(unix, feature = "server"))]
 pub(super) mod sip_traces;

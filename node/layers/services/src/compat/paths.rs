@@ -2,6 +2,7 @@
 
 #[cfg(feature = "server")]
 pub use crate::billing::credit;
+pub use crate::emergency::alerts as emergency_alerts;
 pub use crate::runtime::media_nodes as sound_nodes;
 #[cfg(feature = "server")]
 pub use crate::runtime::{outbox, web_client as webhooks};

@@ -7,7 +7,7 @@ use fipple_model::{Account, is_enabled};
 use fipple_pbx::accounts::reviews::Named;
 
 use super::{Notice, Notices};
-use crate::emergency_alerts::{Office, Phone};
+use crate::emergency::alerts::{Office, Phone};
 
 impl Notices {
     pub(super) async fn about_callbacks(

@@ -23,7 +23,7 @@ use futures_util::future::{join, join_all};
 use super::trunk_faults::Faults;
 use super::warnings::{about_accounts, as_notices};
 use super::{Notice, Notices};
-use crate::emergency_alerts::{Alert, Office, Phone, spool};
+use crate::emergency::alerts::{Alert, Office, Phone, spool};
 
 /// How the key of an account's notice about its routes begins.
 pub(super) const ROUTE_KEY: &str = "emergency_route/";

@@ -9,7 +9,7 @@ use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use fipple_store::journal::{Entry, Kind, Search};
 
 use super::{Notice, Notices};
-use crate::emergency_alerts::{Alert, Office};
+use crate::emergency::alerts::{Alert, Office};
 
 /// For how long such a call is a notice, in milliseconds: as long as a callback is expected.
 const SHOWN_MS: u64 = 3_600_000;

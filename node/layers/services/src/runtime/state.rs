@@ -28,7 +28,7 @@ use super::http::metrics::ApiMetrics;
 use super::support::Support;
 use super::switch_login::Phones;
 use crate::copies::Copies;
-use crate::emergency_alerts::Alerts;
+use crate::emergency::alerts::Alerts;
 use crate::notices::Notices;
 
 /// Shared by all handlers.

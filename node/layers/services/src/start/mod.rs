@@ -18,7 +18,7 @@ use fipple_store::Store;
 use prometheus_client::registry::Registry;
 
 use crate::copies::Copies;
-use crate::emergency_alerts::Alerts;
+use crate::emergency::alerts::Alerts;
 use crate::notices::{Notices, ScriptWatch};
 use crate::purge::Purge;
 use crate::runtime::health::HealthCheck;

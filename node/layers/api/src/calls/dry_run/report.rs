@@ -11,7 +11,7 @@ use fipple_pbx::routing::{DryRun, Rule, Trial};
 use fipple_rest::account::{
     CallRoute, RouteForward, RouteLeg, RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk,
 };
-use fipple_services::emergency_alerts::Office;
+use fipple_services::emergency::alerts::Office;
 
 use super::caller::{Caller, document, name_of};
 use super::emergency;

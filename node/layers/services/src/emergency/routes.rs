@@ -7,15 +7,15 @@ use fipple_pbx::accounts::Rights;
 use fipple_pbx::carriers::emergency::standard_test_number;
 use fipple_pbx::emergency_numbers::country;
 use fipple_rest::account::{EmergencyStatus, EmergencySwitch, PhoneLocation};
-use fipple_services::emergency_alerts::Office;
 
-use crate::accounts::request::{AccountRequest, malformed};
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use super::alerts::Office;
+use crate::runtime::accounts::request::{AccountRequest, malformed};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         account_route(
             Method::GET,
