@@ -128,7 +128,7 @@ impl Node {
         {
             let scheme = if config.api_tls.is_some() { "https" } else { "http" };
             let (address, https_port) = (listening.address(), config.https.port());
-            machine.api = fipple_services::applications::ApiAddress {
+            machine.api = fipple_services::delivery::applications::ApiAddress {
                 url: config.api_url,
                 own: Some((scheme, address)),
                 https_port,

@@ -6,8 +6,6 @@
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
 #![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
 
-#[cfg(feature = "server")]
-pub mod applications;
 pub mod backup;
 #[cfg(feature = "server")]
 pub mod backup_schedule;
@@ -16,7 +14,7 @@ pub mod billing;
 mod compat;
 pub mod copies;
 #[cfg(feature = "server")]
-mod delivery;
+pub mod delivery;
 pub mod emergency;
 #[cfg(feature = "server")]
 pub mod faxes;
@@ -25,8 +23,6 @@ pub mod https;
 #[cfg(all(unix, feature = "server"))]
 pub mod managed;
 pub mod notices;
-#[cfg(feature = "server")]
-pub mod notifications;
 pub mod probes;
 pub mod purge;
 pub mod queues;

@@ -7,7 +7,7 @@ use fipple_callflow::application::Request;
 use fipple_callflow::engine::Fields;
 use fipple_callflow::schema::check::flow_findings;
 use fipple_pbx::accounts::{Problems, Rejection};
-use fipple_services::applications::hand_down;
+use fipple_services::delivery::applications::hand_down;
 use fipple_services::runtime::calls::{state, steering};
 use serde::Deserialize;
 use serde_json::json;

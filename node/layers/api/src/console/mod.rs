@@ -8,7 +8,6 @@ mod code_sheet;
 mod colleagues;
 mod customers;
 mod did_blocks;
-mod email;
 mod example;
 pub(super) mod files;
 mod hours;
@@ -20,7 +19,6 @@ mod phone_setup;
 mod phones;
 mod session;
 mod trunk_test;
-mod webhooks;
 
 use super::http::route::Route;
 
@@ -45,8 +43,8 @@ pub(super) fn routes() -> Vec<Route> {
         fipple_services::queues::eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),
-        email::routes(),
-        webhooks::routes(),
+        fipple_services::delivery::routes::email::routes(),
+        fipple_services::delivery::routes::webhooks::routes(),
         example::routes(),
         did_blocks::routes(),
         code_sheet::routes(),

@@ -2,6 +2,8 @@
 
 #[cfg(feature = "server")]
 pub use crate::billing::credit;
+#[cfg(feature = "server")]
+pub use crate::delivery::{applications, mail as notifications};
 pub use crate::emergency::alerts as emergency_alerts;
 pub use crate::runtime::media_nodes as sound_nodes;
 #[cfg(feature = "server")]

@@ -4,10 +4,13 @@
 //! order; `servers` pauses those that fail. Nothing has to be remembered over a restart but how far
 //! each receiver is.
 
+pub mod applications;
 mod line;
+pub mod mail;
 #[cfg(feature = "planted")]
 mod planted;
 mod receivers;
+pub mod routes;
 mod servers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -14,10 +14,10 @@ use fipple_store::documents::{TYPE_INDEX, database_of};
 use fipple_store::journal::{Entry, Kind, MAIL, Position, Progress, receiver_of};
 use tokio::time::Instant;
 
+use super::applications::Applications;
 use super::line::Line;
+use super::mail::Mailer;
 use super::servers::{Permission, Server, Servers, mail_server};
-use crate::applications::Applications;
-use crate::notifications::Mailer;
 use crate::runtime::outbox::Outbox;
 use crate::runtime::web_client::WebClient;
 

@@ -11,13 +11,14 @@ use fipple_pbx::Pbx;
 use fipple_store::Store;
 
 use super::{Inboxes, Startup};
-use crate::applications::{ApiAddress, Applications};
 use crate::backup::Engine;
 use crate::backup::machines::{Machines, Paths};
 use crate::backup_schedule::Scheduler;
 use crate::billing::credit::Credit;
 use crate::billing::fraud::Fraud;
 use crate::copies::Copies;
+use crate::delivery::applications::{ApiAddress, Applications};
+use crate::delivery::mail::Mailer;
 use crate::delivery::{Couriers, Deliveries};
 use crate::faxes::Faxes;
 use crate::https::Https;
@@ -26,7 +27,6 @@ use crate::https::trunks::TrunkCertificates;
 #[cfg(unix)]
 use crate::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use crate::notices::Notices;
-use crate::notifications::Mailer;
 use crate::probes::Probes;
 use crate::purge::Purge;
 use crate::reachability::{self, Reachability};

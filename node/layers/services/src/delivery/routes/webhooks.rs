@@ -4,16 +4,16 @@ use axum::http::Method;
 use axum::response::Response;
 use fipple_model::Webhook;
 use fipple_pbx::webhook_events::{NOTICE, sample};
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::web_client::WebClient;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use crate::runtime::accounts::documents::kind;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::Failure;
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
+use crate::runtime::web_client::WebClient;
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/webhooks/{id}/test";
     vec![
         account_route(Method::POST, path, AccountAdmin, test, "Send an example to a webhook")

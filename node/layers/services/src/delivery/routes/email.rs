@@ -6,21 +6,21 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::external::Problem;
 use fipple_base::message::{Coded, Codes};
-use fipple_services::notifications::Mailer;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::timeout;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Operator;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use crate::delivery::mail::Mailer;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::Operator;
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
 
 /// Somebody is waiting, and the wrong kind of encryption is never answered.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-pub(super) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         account_route(Method::POST, "/v2/email/test", Operator, test, "Send a test email")
             .takes("EmailTest")
