@@ -21,8 +21,6 @@ mod openapi;
 mod phones;
 mod router;
 mod routes;
-#[cfg(feature = "server")]
-mod speech;
 mod switches;
 #[cfg(test)]
 mod tests;

@@ -81,7 +81,7 @@ fn of_servers() -> Vec<Route> {
         super::applications::twilio::routes(),
         super::accounts::allowed_addresses::routes(),
         fipple_services::faxes::routes::routes(),
-        super::speech::routes(),
+        fipple_services::speech::routes::routes(),
         super::data::document_history::routes(),
         super::data::backup_schedule::routes(),
         super::data::erasures::routes(),

@@ -18,7 +18,7 @@ pub(crate) async fn take_text(
     sent: &mut Fields,
 ) -> Result<(), Failure> {
     #[cfg(feature = "server")]
-    if crate::speech::greetings::render(request, (before, edit), sent).await? {
+    if fipple_services::speech::routes::greetings::render(request, (before, edit), sent).await? {
         return Ok(());
     }
     #[cfg(not(feature = "server"))]

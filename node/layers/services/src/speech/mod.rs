@@ -9,6 +9,7 @@ mod cache;
 mod download;
 mod engines;
 mod live;
+pub mod routes;
 mod service;
 mod storing;
 mod transcribing;

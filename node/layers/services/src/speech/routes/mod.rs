@@ -1,6 +1,6 @@
 //! Previews texts, tests speech services, and says how far an account's texts are.
 
-pub(crate) mod greetings;
+pub mod greetings;
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
@@ -12,15 +12,15 @@ use fipple_callflow::language::language_tag;
 use fipple_callflow::{SPEECH_MAX, Utterance, sample_utterance};
 use fipple_model::{Account, Engine};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
-use fipple_services::speech::{Audio, Progress, TranscriptionTrial};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, Operator};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use super::{Audio, Progress, TranscriptionTrial};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::{AccountAdmin, Operator};
+use crate::runtime::http::route::Content::Data;
+use crate::runtime::http::route::{Route, account_route};
 
 /// English has no prompt that needs an engine.
 const SAMPLE: &str = "Thank you for calling.";
@@ -28,7 +28,7 @@ const SAMPLE: &str = "Thank you for calling.";
 /// What a test can be limited to.
 const SERVICES: [&str; 2] = ["speech", "transcription"];
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let below = |name: &str| format!("/v2/accounts/{{account_id}}/speech/{name}");
     let test_route = |path: &str, access, summary| {
         account_route(Method::POST, path, access, test, summary)

@@ -9,11 +9,11 @@ use fipple_pbx::speech::Renderer;
 use serde_json::{Value, json};
 
 use super::language_of;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::Failure;
 
 /// Adds the audio to what a client sends. Returns false if the node has no engine.
-pub(crate) async fn render(
+pub async fn render(
     request: &AccountRequest,
     (before, edit): (&Fields, Edit),
     sent: &mut Fields,
