@@ -66,9 +66,9 @@ pub(super) fn all() -> Vec<Route> {
 fn of_servers() -> Vec<Route> {
     let declared = [
         #[cfg(unix)]
-        super::switches::managed::routes(),
+        fipple_services::managed::routes::settings::routes(),
         #[cfg(unix)]
-        super::calls::sip_traces::routes(),
+        fipple_services::managed::routes::sip_traces::routes(),
         super::console::routes(),
         fipple_services::billing::routes::ratedecks::routes(),
         fipple_services::billing::routes::charges::routes(),

@@ -5,7 +5,5 @@ pub(super) mod channels;
 pub(super) mod conferences;
 pub(super) mod dry_run;
 pub(super) mod events;
-#[cfg(all(unix, feature = "server"))]
-pub(super) mod sip_traces;
 #[cfg(feature = "server")]
 pub(super) mod websocket;

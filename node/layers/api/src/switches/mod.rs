@@ -2,7 +2,3 @@
 
 pub(super) mod added;
 pub(super) mod dispatcher;
-#[cfg(all(unix, feature = "server"))]
-pub(super) mod managed;
-#[cfg(all(unix, feature = "server"))]
-mod moving;

@@ -19,6 +19,7 @@ pub mod pair;
 pub mod problem;
 mod remote;
 pub mod report;
+pub mod routes;
 pub mod settings;
 
 pub use beside::Beside;

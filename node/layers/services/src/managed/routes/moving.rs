@@ -8,11 +8,11 @@ use fipple_base::message::Message;
 use fipple_control::switch::variables::{MOVE, MOVE_REFUSED};
 use fipple_pbx::catalog::Listed;
 use fipple_protocol::{Inert, inert};
-use fipple_services::reachability::Finding;
 use tokio::time::{sleep, timeout};
 
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
+use crate::reachability::Finding;
+use crate::runtime::http::outcome::Failure;
+use crate::runtime::state::ApiState;
 
 /// The keeper waits for 15 s until nothing rings, and a takeover takes a few more.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(25);

@@ -10,22 +10,22 @@ use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_protocol::inert;
 use fipple_rest::operator::ManagedSwitch;
-use fipple_services::managed::LocalSwitch;
-use fipple_services::managed::document::{self, Place};
-use fipple_services::managed::settings::{Invalid, Settings};
 use futures_util::future::try_join_all;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::sleep;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Operator;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
-use crate::state::ApiState;
+use crate::managed::LocalSwitch;
+use crate::managed::document::{self, Place};
+use crate::managed::settings::{Invalid, Settings};
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::Access::Operator;
+use crate::runtime::http::route::Content::{Data, List};
+use crate::runtime::http::route::{Route, account_route};
+use crate::runtime::state::ApiState;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
     let moves = "/v2/managed_switches/{name}/move";
     vec![

@@ -14,20 +14,20 @@ use axum::http::{Method, StatusCode};
 use axum::response::IntoResponse;
 use fipple_protocol::NodeId;
 use fipple_rest::operator::{SipDialog, SipDialogs, SipGap, SipGapReason, SipMessage, SipTrace};
-use fipple_services::managed::diagnostics::{Answer, Filter, Found, LISTED_DIALOGS, Query};
 use futures_util::future::join_all;
 use legs::Legs;
 
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::{sentence, try_again};
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
+use crate::managed::diagnostics::{Answer, Filter, Found, LISTED_DIALOGS, Query};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::path::Names;
+use crate::runtime::http::refusal::{sentence, try_again};
+use crate::runtime::http::route::Content::{Data, Other};
+use crate::runtime::http::route::{Route, route};
+use crate::runtime::state::ApiState;
 
 const ID: &str = "`id` is the UUID of any leg of a live or ended call, or a single SIP Call-ID.";
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/sip_traces", list, "List recent SIP dialogs and registrations")
             .parameters(&["SipMethod", "SipSearch"])

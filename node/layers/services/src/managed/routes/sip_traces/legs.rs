@@ -8,7 +8,7 @@ use fipple_pbx::history::History;
 use fipple_protocol::inert;
 use fipple_protocol::peer::ChannelInfo;
 
-use crate::state::ApiState;
+use crate::runtime::state::ApiState;
 
 /// How many live legs are looked at. Each costs a command, and a trace has room for no more.
 const LIVE_LEGS_MAX: usize = 64;
