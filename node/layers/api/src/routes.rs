@@ -84,8 +84,8 @@ fn of_servers() -> Vec<Route> {
         fipple_services::speech::routes::routes(),
         super::data::document_history::routes(),
         super::data::backup_schedule::routes(),
-        super::data::erasures::routes(),
-        super::data::retention::routes(),
+        fipple_services::retention::routes::erasures::routes(),
+        fipple_services::retention::routes::periods::routes(),
     ];
     declared.into_iter().flatten().collect()
 }

@@ -24,11 +24,11 @@ pub mod https;
 pub mod managed;
 pub mod notices;
 pub mod probes;
-pub mod purge;
 pub mod queues;
 #[cfg(feature = "server")]
 pub mod reachability;
 pub mod reports;
+pub mod retention;
 pub mod runtime;
 #[cfg(feature = "server")]
 pub mod sms;

@@ -7,11 +7,5 @@ pub(super) mod backup_contents;
 pub(super) mod backup_schedule;
 pub(super) mod document_history;
 pub mod documents;
-#[cfg(feature = "server")]
-pub(super) mod erasure_status;
-#[cfg(feature = "server")]
-pub(super) mod erasures;
 pub mod formats;
 pub(super) mod restore;
-#[cfg(feature = "server")]
-pub(super) mod retention;

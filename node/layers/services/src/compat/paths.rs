@@ -5,6 +5,7 @@ pub use crate::billing::credit;
 #[cfg(feature = "server")]
 pub use crate::delivery::{applications, mail as notifications};
 pub use crate::emergency::alerts as emergency_alerts;
+pub use crate::retention::purge;
 pub use crate::runtime::media_nodes as sound_nodes;
 #[cfg(feature = "server")]
 pub use crate::runtime::{outbox, web_client as webhooks};

@@ -20,7 +20,7 @@ use prometheus_client::registry::Registry;
 use crate::copies::Copies;
 use crate::emergency::alerts::Alerts;
 use crate::notices::{Notices, ScriptWatch};
-use crate::purge::Purge;
+use crate::retention::purge::Purge;
 use crate::runtime::health::HealthCheck;
 use crate::runtime::media_nodes::SoundNodes;
 use crate::standby::Standby;

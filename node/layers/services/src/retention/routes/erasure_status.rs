@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use fipple_cluster::{MemberState, REPAIR_FORMAT};
 use fipple_rest::account::{Erasure, ErasureProgress};
-use fipple_services::purge::progress::{Mark, Obstacle, Progress};
 use fipple_store::retention::{Order, Subject};
 
-use crate::http::outcome::{Failure, Success};
-use crate::state::ApiState;
+use crate::retention::purge::progress::{Mark, Obstacle, Progress};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::state::ApiState;
 
 pub(crate) const OUT_OF_REACH: [&str; 6] = [
     "Backups, exports, disk snapshots, damaged files that a node has set aside, and removed nodes.",

@@ -8,25 +8,25 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_crdt::{Edit, Write};
 use fipple_rest::account::RetentionPeriod;
-use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX, database_of};
 use fipple_store::retention::Category;
 use fipple_store::retention::periods::{FOREVER, RECORDING_DAYS, RETENTION};
 use serde::Deserialize;
 use serde_json::Map;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::body::{Data, RequestData};
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::invalid;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::{Content, Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::reach::check_above;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::body::{Data, RequestData};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::invalid;
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::{Content, Route, account_route, route};
+use crate::runtime::state::ApiState;
 
 /// As for `recording_days`.
 const DAYS_MAX: u16 = 36_500;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let (all, own) = ("/v2/retention", "/v2/accounts/{account_id}/retention");
     let routes = [
         route(Method::GET, all, get_all, "Get the cluster's retention periods"),

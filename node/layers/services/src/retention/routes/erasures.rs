@@ -8,26 +8,26 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::account_country;
 use fipple_pbx::accounts::Rejection;
 use fipple_rest::account::ErasurePreview;
-use fipple_services::runtime::accounts::reach::check_above;
 use fipple_store::documents::{OPERATORS_DATABASE, database_of};
 use fipple_store::journal::Search;
 use fipple_store::retention::{Caller, Order, Subject};
 use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
-use crate::accounts::request::AccountRequest;
-use crate::http::body::{Data, RequestData};
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::invalid;
-use crate::http::refusal::{conflict, try_again};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::{Content, Route, account_route, route};
-use crate::state::ApiState;
+use crate::runtime::accounts::reach::check_above;
+use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::body::{Data, RequestData};
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::paging::invalid;
+use crate::runtime::http::refusal::{conflict, try_again};
+use crate::runtime::http::route::Access::AccountAdmin;
+use crate::runtime::http::route::{Content, Route, account_route, route};
+use crate::runtime::state::ApiState;
 
 /// How many orders an account's own admins may give. Every member keeps all of them forever.
 const ORDERS_MAX: usize = 1_000;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let (all, own) = ("/v2/erasures", "/v2/accounts/{account_id}/erasures");
     let (listing, erasing) = ("List erasures and their progress", "Erase a caller or an account");
     let lists = [
