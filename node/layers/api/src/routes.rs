@@ -29,10 +29,10 @@ pub(super) fn all() -> Vec<Route> {
         super::data::documents::routes(),
         super::data::formats::routes(),
         super::cluster::conflicts::routes(),
-        super::data::backup::routes(),
-        super::data::restore::routes(),
+        fipple_services::backup::routes::documents::routes(),
+        fipple_services::backup::routes::restore::routes(),
         #[cfg(feature = "server")]
-        super::data::backup_contents::routes(),
+        fipple_services::backup::routes::contents::routes(),
         super::accounts::logins::routes(),
         super::accounts::handlers::routes(),
         super::accounts::validation::routes(),
@@ -83,7 +83,7 @@ fn of_servers() -> Vec<Route> {
         fipple_services::faxes::routes::routes(),
         fipple_services::speech::routes::routes(),
         super::data::document_history::routes(),
-        super::data::backup_schedule::routes(),
+        fipple_services::backup::routes::schedule::routes(),
         fipple_services::retention::routes::erasures::routes(),
         fipple_services::retention::routes::periods::routes(),
     ];

@@ -8,8 +8,6 @@
 
 pub mod backup;
 #[cfg(feature = "server")]
-pub mod backup_schedule;
-#[cfg(feature = "server")]
 pub mod billing;
 mod compat;
 pub mod copies;

@@ -15,6 +15,9 @@ mod reading;
 mod repository;
 #[cfg(feature = "server")]
 mod restoring;
+pub mod routes;
+#[cfg(feature = "server")]
+pub mod schedule;
 mod summary;
 #[cfg(feature = "server")]
 pub mod target;

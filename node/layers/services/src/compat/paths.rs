@@ -1,6 +1,8 @@
 //! The public paths of 0.3, whose modules are now in the folders of their features.
 
 #[cfg(feature = "server")]
+pub use crate::backup::schedule as backup_schedule;
+#[cfg(feature = "server")]
 pub use crate::billing::credit;
 #[cfg(feature = "server")]
 pub use crate::delivery::{applications, mail as notifications};

@@ -13,7 +13,7 @@ use fipple_store::Store;
 use super::{Inboxes, Startup};
 use crate::backup::Engine;
 use crate::backup::machines::{Machines, Paths};
-use crate::backup_schedule::Scheduler;
+use crate::backup::schedule::Scheduler;
 use crate::billing::credit::Credit;
 use crate::billing::fraud::Fraud;
 use crate::copies::Copies;

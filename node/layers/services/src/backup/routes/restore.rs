@@ -8,19 +8,19 @@ use fipple_base::Error;
 use fipple_callflow::engine::text;
 use fipple_cluster::Standing;
 use fipple_rest::operator::RestoredDocument;
-use fipple_services::backup::policy::{Verdict, goes_first, review};
 use fipple_store::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument, TYPE_INDEX};
 use serde::Deserialize;
 
-use crate::http::body::{Data, RequestData};
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::query::Parameters;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
+use crate::backup::policy::{Verdict, goes_first, review};
+use crate::runtime::http::body::{Data, RequestData};
+use crate::runtime::http::idempotency::NoKey;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::query::Parameters;
+use crate::runtime::http::route::Content::List;
+use crate::runtime::http::route::{Route, route};
+use crate::runtime::state::ApiState;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let summary = "Restore documents from a backup, or report what that would change";
     vec![
         route(Method::POST, "/v2/restore", restore, summary)

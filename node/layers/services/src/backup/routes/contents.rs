@@ -9,20 +9,20 @@ use axum::http::{Method, StatusCode};
 use fipple_base::Error;
 use fipple_pbx::media::SOUND_MAX_BYTES;
 use fipple_rest::operator::{RestoreDestination, WantedAudio};
-use fipple_services::backup::{Encoder, Source, hash_of};
 use fipple_store::journal::Series;
 use futures_util::{StreamExt, stream};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::restore::Origin;
-use crate::http::body::{Data, RequestData, read_file};
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::query::Parameters;
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
+use crate::backup::{Encoder, Source, hash_of};
+use crate::runtime::http::body::{Data, RequestData, read_file};
+use crate::runtime::http::idempotency::NoKey;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::path::Names;
+use crate::runtime::http::query::Parameters;
+use crate::runtime::http::route::{Content, Route, route};
+use crate::runtime::state::ApiState;
 
 /// How many bytes of lines are sent at a time.
 const FRAME_BYTES: usize = 64 * 1024;
@@ -30,7 +30,7 @@ const FRAME_BYTES: usize = 64 * 1024;
 /// Enough for the largest audio file at 2 Mbit/s.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(150);
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     const SAVED: &str = "/v2/backup/audio/{database}/{hash}";
     const RESTORED: &str = "/v2/restore/audio/{database}/{hash}";
     vec![

@@ -4,19 +4,19 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use fipple_services::backup::{RecoveryKey, Summary};
-use fipple_services::backup_schedule::{Job, Setup};
 use serde_json::json;
 
-use crate::http::body::{Data, RequestData};
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
+use crate::backup::schedule::{Job, Setup};
+use crate::backup::{RecoveryKey, Summary};
+use crate::runtime::http::body::{Data, RequestData};
+use crate::runtime::http::idempotency::NoKey;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::route::{Content, Route, route};
+use crate::runtime::state::ApiState;
 
 const STATUS: &str = "BackupStatus";
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     let routes = [
         route(Method::GET, "/v2/backup/status", status, "Get the backup schedule and its results")
             .returns(Content::Data(STATUS)),

@@ -13,13 +13,13 @@ use futures_util::stream;
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::http::outcome::{Failure, Success};
-use crate::http::query::Parameters;
-use crate::http::route::Content::{Lines, List};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
+use crate::runtime::http::outcome::{Failure, Success};
+use crate::runtime::http::query::Parameters;
+use crate::runtime::http::route::Content::{Lines, List};
+use crate::runtime::http::route::{Route, route};
+use crate::runtime::state::ApiState;
 
-pub(crate) fn routes() -> Vec<Route> {
+pub fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/backup", documents, "Back up all documents")
             .describe(
@@ -54,7 +54,7 @@ async fn documents(
 ) -> Result<Response, Failure> {
     let body = match extended {
         #[cfg(feature = "server")]
-        true => super::backup_contents::lines(&state).await?,
+        true => super::contents::lines(&state).await?,
         _ => document_lines(&state).await?,
     };
     Ok(([(CONTENT_TYPE, "application/x-ndjson")], body).into_response())
