@@ -10,7 +10,6 @@ pub mod backup;
 #[cfg(feature = "server")]
 pub mod billing;
 mod compat;
-pub mod copies;
 #[cfg(feature = "server")]
 pub mod delivery;
 pub mod emergency;
@@ -25,6 +24,7 @@ pub mod probes;
 pub mod queues;
 #[cfg(feature = "server")]
 pub mod reachability;
+pub mod redundancy;
 pub mod reports;
 pub mod retention;
 pub mod runtime;
@@ -36,8 +36,6 @@ mod standby;
 mod start;
 #[cfg(feature = "server")]
 pub mod streams;
-#[cfg(feature = "server")]
-mod switch_copies;
 pub mod voicemail;
 #[cfg(feature = "server")]
 pub mod what_if;

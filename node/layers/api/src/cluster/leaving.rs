@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_cluster::planted::Planted;
-use fipple_services::copies::Leaving;
+use fipple_services::redundancy::copies::Leaving;
 use fipple_store::journal::Counts;
 use tokio::time::sleep;
 

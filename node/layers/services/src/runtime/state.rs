@@ -27,9 +27,9 @@ use super::http::capacity::Places;
 use super::http::metrics::ApiMetrics;
 use super::support::Support;
 use super::switch_login::Phones;
-use crate::copies::Copies;
 use crate::emergency::alerts::Alerts;
 use crate::notices::Notices;
+use crate::redundancy::copies::Copies;
 
 /// Shared by all handlers.
 pub struct ApiState {

@@ -17,9 +17,9 @@ use fipple_protocol::NodeId;
 use fipple_store::Store;
 use prometheus_client::registry::Registry;
 
-use crate::copies::Copies;
 use crate::emergency::alerts::Alerts;
 use crate::notices::{Notices, ScriptWatch};
+use crate::redundancy::copies::Copies;
 use crate::retention::purge::Purge;
 use crate::runtime::health::HealthCheck;
 use crate::runtime::media_nodes::SoundNodes;

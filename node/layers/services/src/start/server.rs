@@ -16,7 +16,6 @@ use crate::backup::machines::{Machines, Paths};
 use crate::backup::schedule::Scheduler;
 use crate::billing::credit::Credit;
 use crate::billing::fraud::Fraud;
-use crate::copies::Copies;
 use crate::delivery::applications::{ApiAddress, Applications};
 use crate::delivery::mail::Mailer;
 use crate::delivery::{Couriers, Deliveries};
@@ -29,6 +28,8 @@ use crate::managed::{self, LocalSwitch, RemoteSwitches, folder::NodeApi};
 use crate::notices::Notices;
 use crate::probes::Probes;
 use crate::reachability::{self, Reachability};
+use crate::redundancy::copies::Copies;
+use crate::redundancy::switch_copies::Auditor;
 use crate::retention::purge::Purge;
 use crate::runtime::outbox::{Outbox, Preparation};
 use crate::runtime::stewards::{Bells, Stewards};
@@ -36,7 +37,6 @@ use crate::runtime::web_client::WebClient;
 use crate::sms::{Inbox, Sms};
 use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
 use crate::streams::{Endpoint, Port};
-use crate::switch_copies::Auditor;
 use crate::what_if::{CopyReporter, Failover};
 
 /// What a server's machine has beside the node.

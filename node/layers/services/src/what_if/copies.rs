@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::sleep;
 
-use crate::copies::Copies;
+use crate::redundancy::copies::Copies;
 
 const FIELD: &str = "single_copies";
 
