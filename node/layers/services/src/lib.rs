@@ -13,6 +13,7 @@ mod compat;
 #[cfg(feature = "server")]
 pub mod delivery;
 pub mod emergency;
+pub mod failover;
 #[cfg(feature = "server")]
 pub mod faxes;
 #[cfg(feature = "server")]
@@ -32,13 +33,10 @@ pub mod runtime;
 pub mod sms;
 #[cfg(feature = "server")]
 pub mod speech;
-mod standby;
 mod start;
 #[cfg(feature = "server")]
 pub mod streams;
 pub mod voicemail;
-#[cfg(feature = "server")]
-pub mod what_if;
 
 #[cfg(test)]
 #[path = "../../../../tests/fixtures/rules/mod.rs"]

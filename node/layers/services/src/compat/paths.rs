@@ -7,6 +7,8 @@ pub use crate::billing::credit;
 #[cfg(feature = "server")]
 pub use crate::delivery::{applications, mail as notifications};
 pub use crate::emergency::alerts as emergency_alerts;
+#[cfg(feature = "server")]
+pub use crate::failover::what_if;
 pub use crate::redundancy::copies;
 pub use crate::retention::purge;
 pub use crate::runtime::media_nodes as sound_nodes;

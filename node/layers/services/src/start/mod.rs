@@ -18,12 +18,12 @@ use fipple_store::Store;
 use prometheus_client::registry::Registry;
 
 use crate::emergency::alerts::Alerts;
+use crate::failover::standby::Standby;
 use crate::notices::{Notices, ScriptWatch};
 use crate::redundancy::copies::Copies;
 use crate::retention::purge::Purge;
 use crate::runtime::health::HealthCheck;
 use crate::runtime::media_nodes::SoundNodes;
-use crate::standby::Standby;
 use crate::voicemail::mwi::Lamps;
 
 type Receiver = Arc<dyn Fn(NodeId, &[u8]) + Send + Sync>;

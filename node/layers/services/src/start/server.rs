@@ -19,6 +19,7 @@ use crate::billing::fraud::Fraud;
 use crate::delivery::applications::{ApiAddress, Applications};
 use crate::delivery::mail::Mailer;
 use crate::delivery::{Couriers, Deliveries};
+use crate::failover::what_if::{CopyReporter, Failover};
 use crate::faxes::Faxes;
 use crate::https::Https;
 use crate::https::switches::SwitchCertificates;
@@ -37,7 +38,6 @@ use crate::runtime::web_client::WebClient;
 use crate::sms::{Inbox, Sms};
 use crate::speech::{SpeechCommand, Synthesizer, Transcriber};
 use crate::streams::{Endpoint, Port};
-use crate::what_if::{CopyReporter, Failover};
 
 /// What a server's machine has beside the node.
 #[derive(Default)]
