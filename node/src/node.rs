@@ -1,6 +1,6 @@
 //! A node, put together.
 
-mod dispatch;
+mod peer_handler;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use fipple_store::documents::{Documents, Kept};
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
-use self::dispatch::Dispatch;
+use self::peer_handler::PeerHandler;
 use crate::Error;
 use crate::config::Config;
 use crate::config::shown::{secrets, shown};
@@ -159,8 +159,8 @@ impl Node {
             is_steward: cfg!(feature = "server"),
             stream_address: inboxes.stream_address,
         };
-        let dispatch = Arc::new(Dispatch { pbx: pbx.clone(), services: inboxes.clone() });
-        let cluster = Cluster::start(host.clone(), cluster_config, identity, dispatch).await?;
+        let handler = Arc::new(PeerHandler { pbx: pbx.clone(), services: inboxes.clone() });
+        let cluster = Cluster::start(host.clone(), cluster_config, identity, handler).await?;
         if let Some(admin_key) = read_admin_key(&host)? {
             cluster.state_operator(&admin_key)?;
         }

@@ -8,13 +8,13 @@ use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Request, Response};
 use fipple_services::Inboxes;
 
-pub(super) struct Dispatch {
+pub(super) struct PeerHandler {
     pub(super) pbx: Pbx,
     pub(super) services: Inboxes,
 }
 
 #[async_trait]
-impl Handler for Dispatch {
+impl Handler for PeerHandler {
     async fn request(&self, from: NodeId, request: Request) -> Response {
         self.pbx.calls.request(from, request).await
     }
