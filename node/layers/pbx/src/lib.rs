@@ -16,7 +16,6 @@ mod contacts;
 mod desk_phones;
 pub mod directory;
 pub mod directory_lookups;
-pub mod dispatcher;
 pub mod emergency_callback;
 pub mod emergency_numbers;
 pub mod events;
@@ -32,6 +31,7 @@ pub mod rates;
 pub mod records;
 pub mod routing;
 pub mod sip_health;
+pub mod sip_proxies;
 pub mod speech;
 mod start;
 pub mod stream_ticket;
@@ -43,4 +43,6 @@ pub mod webhook_events;
 #[path = "../../../../tests/fixtures/rules/mod.rs"]
 mod vectors;
 
+#[doc(hidden)]
+pub use sip_proxies as dispatcher;
 pub use start::Pbx;

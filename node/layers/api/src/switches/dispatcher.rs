@@ -6,8 +6,8 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, Method, StatusCode};
 use fipple_pbx::catalog::choices::{self, drained_switches};
-use fipple_pbx::dispatcher::{self, Format, is_alive};
 use fipple_pbx::sip_health::Report;
+use fipple_pbx::sip_proxies::{self, Format, is_alive};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -54,7 +54,7 @@ async fn list(
         return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_query", message));
     };
     let switches = state.catalog.known().await?;
-    let addresses = dispatcher::destinations(&switches, state.cluster.local());
+    let addresses = sip_proxies::destinations(&switches, state.cluster.local());
     if addresses.is_empty() {
         let message = "This node knows no SIP address of a switch: set `sip` in each [[switch]].";
         return Err(conflict("no_switches", message.to_owned()));
@@ -67,7 +67,7 @@ async fn list(
             && !drained.contains(switch)
             && reports.get(switch).is_none_or(Report::serves_calls)
     };
-    Ok(dispatcher::list(format, &addresses, is_in_service))
+    Ok(sip_proxies::list(format, &addresses, is_in_service))
 }
 
 async fn drain(

@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 use tokio::sync::watch;
 
 use crate::catalog::{Catalog, Listed};
-use crate::dispatcher::is_alive;
+use crate::sip_proxies::is_alive;
 use crate::tie_lines::direct_address;
 
 /// With the caller's own switch, this is `ROUTE_MAX` of `fipple_ties.lua`.
