@@ -46,7 +46,7 @@ SHARES = {
 # Stages that are more than the units of that name.
 ALIASES = {
     "phones": ["phones", "calls", "smoke"],
-    "interop": ["rabbitmq", "records", "numbering", "openapi", "phones/dispatch", "phones/bots"],
+    "interop": ["rabbitmq", "records", "numbering", "openapi", "phones/proxy_list", "phones/bots"],
 }
 
 

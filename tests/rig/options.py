@@ -14,7 +14,7 @@ def pytest_addoption(parser):
     add("--kills", type=int, help="how many kills and freezes; any turns them on for histories")
     add("--phones", type=int, default=50_000, help="how many phones register")
     add("--record", action="store_true", help="write tests/fixtures/freeswitch/habits")
-    add("--proxy", default="kamailio", choices=["kamailio", "opensips"], help="for test_dispatch")
+    add("--proxy", default="kamailio", choices=["kamailio", "opensips"], help="for test_proxy_list")
     add("--runs", type=int, default=3, help="how often a call's cost is measured")
     add("--records", type=int, help="for how many CDRs the sinks are away")
     add("--history", action="append", help="play only this history")
