@@ -98,7 +98,7 @@ pub use fipple_services::runtime::http::server::{
 };
 pub use fipple_services::runtime::support::RECENT_LOG_BYTES;
 pub use fipple_store::documents::fetching::{FETCH_TIMEOUT, FETCH_TURN};
-pub use fipple_store::documents::keeping::PULL_TIMEOUT;
+pub use fipple_store::documents::partial_replica::PULL_TIMEOUT;
 pub use fipple_store::documents::replication::{
     PUSH_BRANCHES, PUSH_DIRECT_MEMBERS, REPLICATION_INTERVAL, RESERVATION_MESSAGE_BYTES,
 };

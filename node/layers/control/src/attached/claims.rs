@@ -334,10 +334,10 @@ mod tests {
     }
 
     /// Nodes 2 and 3 keep the documents of accounts.
-    struct Keepers;
+    struct Replicas;
 
     #[async_trait]
-    impl Deciders for Keepers {
+    impl Deciders for Replicas {
         fn of(&self, _: &Origin) -> Option<BTreeSet<NodeId>> {
             Some([id(2), id(3)].into())
         }
@@ -355,7 +355,7 @@ mod tests {
             table.channels.get_mut("call").unwrap().claim.as_mut().unwrap().origin = origin;
             let members = members(states);
             let selection =
-                OwnerSelection { deciders: Some(&Keepers), ..selection(&members, false) };
+                OwnerSelection { deciders: Some(&Replicas), ..selection(&members, false) };
             let appointment = table.decide("call", &selection, &BTreeSet::new());
             appointment.map(|appointment| appointment.owner)
         };

@@ -76,7 +76,7 @@ fn heirs(cluster: &Cluster, scope: &Scope, database: &str) -> Vec<NodeId> {
             && scope.is_shared([own, *member], database)
             && (extent == Extent::Whole || extent == scope.extent(own, database))
     };
-    let keepers = scope.registry().members().map(|(member, _)| member).filter(keeps_as_much);
-    let (full, edges): (Vec<_>, Vec<_>) = keepers.partition(|member| cluster.is_full(*member));
+    let replicas = scope.registry().members().map(|(member, _)| member).filter(keeps_as_much);
+    let (full, edges): (Vec<_>, Vec<_>) = replicas.partition(|member| cluster.is_full(*member));
     if full.is_empty() { edges } else { full }
 }

@@ -50,7 +50,7 @@ impl Documents {
     pub fn delayed_histories(&self, cluster: &Cluster) -> Vec<(LongHistory, NodeId)> {
         let scope = self.scope(cluster);
         let delayed = self.inner.store.long_histories().into_iter().filter_map(|history| {
-            let (heard, member) = self.inner.slowest_keeper(&scope, &history.database)?;
+            let (heard, member) = self.inner.slowest_replica(&scope, &history.database)?;
             (heard < history.sequence).then_some((history, member))
         });
         delayed.collect()
@@ -141,8 +141,8 @@ impl Documents {
 }
 
 impl Inner {
-    /// The latest change of a database that every other keeper has acknowledged. One that has not
-    /// reported yet holds it back; without other keepers there is nothing to wait for.
+    /// The latest change of a database that every other replica has acknowledged. One that has not
+    /// reported yet holds it back; without other replicas there is nothing to wait for.
     pub(super) fn heard_by_all(&self, scope: &Scope, database: &str) -> u64 {
         if self.host.bugs().has(Planted::ForgetsEarly) {
             return u64::MAX;
@@ -151,11 +151,11 @@ impl Inner {
             // It does not talk to all of them. The members that keep the whole database inform it.
             return 0;
         }
-        self.slowest_keeper(scope, database).map_or(u64::MAX, |(heard, _)| heard)
+        self.slowest_replica(scope, database).map_or(u64::MAX, |(heard, _)| heard)
     }
 
-    /// The lowest change of a database that another keeper has acknowledged, and that keeper.
-    fn slowest_keeper(&self, scope: &Scope, database: &str) -> Option<(u64, NodeId)> {
+    /// The lowest change of a database that another replica has acknowledged, and that replica.
+    fn slowest_replica(&self, scope: &Scope, database: &str) -> Option<(u64, NodeId)> {
         let shares =
             |member: NodeId| scope.keeps(member, database) || scope.has_kept(member, database);
         let others = scope.registry().members().map(|(member, _)| member);

@@ -17,12 +17,12 @@ pub mod fetching;
 mod format;
 mod former_zones;
 mod handover;
-pub mod keeping;
 mod keys;
 pub(crate) mod lately;
 mod maintenance;
 mod metrics;
 mod outgoing;
+pub mod partial_replica;
 mod per_account;
 mod putting;
 mod reading;
@@ -54,9 +54,11 @@ use fipple_cluster::{Cluster, EARLIEST_UNIX_MS, Identity, Shared};
 use fipple_crdt::{ChangeId, Edit, Origin, SignedChange, Store, Write, Written};
 use fipple_protocol::NodeId;
 pub use format::FormatState;
-pub use keeping::Pulled;
 pub use metrics::Metrics;
 pub use outgoing::{Action, Change};
+#[doc(hidden)]
+pub use partial_replica as keeping;
+pub use partial_replica::Pulled;
 pub use per_account::PerAccount;
 use replication::Incoming;
 pub use replication::examples;
@@ -119,7 +121,7 @@ struct Inner {
     /// Which databases this node is to keep.
     kept: Mutex<Kept>,
     /// Copies of others that are being fetched.
-    pulls: Mutex<BTreeMap<String, keeping::Pull>>,
+    pulls: Mutex<BTreeMap<String, partial_replica::Pull>>,
     /// What the documents say about who keeps what.
     said: Mutex<Arc<Said>>,
     /// The latest change of each database that each member has acknowledged. Only the store thread

@@ -157,15 +157,15 @@ impl Documents {
         if matches!(scope.registry().standing(cluster.local()), Standing::Excluded(_)) {
             return Error::Leaving;
         }
-        let keepers = members.all.values().filter(|member| scope.keeps_all(member.id, database));
-        let mut keepers: Vec<&str> = keepers.map(|member| member.name.as_str()).collect();
-        keepers.sort_unstable();
-        let keepers =
-            if keepers.is_empty() { "no known node".to_owned() } else { keepers.join(", ") };
+        let replicas = members.all.values().filter(|member| scope.keeps_all(member.id, database));
+        let mut replicas: Vec<&str> = replicas.map(|member| member.name.as_str()).collect();
+        replicas.sort_unstable();
+        let replicas =
+            if replicas.is_empty() { "no known node".to_owned() } else { replicas.join(", ") };
         let database = database.to_owned();
         match scope.extent(cluster.local(), &database) {
-            Extent::Part(_) => Error::NotAllKept { database, keepers },
-            Extent::Nothing | Extent::Whole => Error::NotKept { database, keepers },
+            Extent::Part(_) => Error::NotAllKept { database, keepers: replicas },
+            Extent::Nothing | Extent::Whole => Error::NotKept { database, keepers: replicas },
         }
     }
 
@@ -192,7 +192,7 @@ impl Documents {
         if self.pulls().get(database).is_some_and(|pull| !pull.is_whole.is_closed()) {
             return Err(Error::Usage(format!("this node is already copying {database}")));
         }
-        let keepers: Vec<NodeId> = {
+        let replicas: Vec<NodeId> = {
             let members = cluster.members().borrow().clone();
             let keeps = |node: &NodeId| members.is_alive(*node) && scope.keeps_all(*node, database);
             members
@@ -203,7 +203,7 @@ impl Documents {
                 .filter(keeps)
                 .collect()
         };
-        for from in keepers {
+        for from in replicas {
             if self.pull_from(&cluster, from, database).await? {
                 let documents = self.count(database).await?;
                 return Ok(Pulled { from, documents });
@@ -395,14 +395,14 @@ impl Inner {
             let scopes = [before, after];
             *member != own && scopes.iter().all(|scope| scope.keeps_all(*member, database))
         };
-        let keepers = after.registry().members().map(|(member, _)| member).filter(kept_throughout);
-        let keepers: Vec<NodeId> = keepers.collect();
+        let replicas = after.registry().members().map(|(member, _)| member).filter(kept_throughout);
+        let replicas: Vec<NodeId> = replicas.collect();
         // A member that has never acknowledged anything has not been asked since the last start.
         let heard = self.acknowledged().get(database).cloned().unwrap_or_default();
-        let heard = keepers.iter().filter_map(|member| heard.get(member)).max().copied();
+        let heard = replicas.iter().filter_map(|member| heard.get(member)).max().copied();
         let is_elsewhere = match heard {
             Some(heard) => self.store.changes(database, heard, 1)?.is_empty(),
-            None => !keepers.is_empty() && !self.may_have_unsent(database)?,
+            None => !replicas.is_empty() && !self.may_have_unsent(database)?,
         };
         if is_elsewhere { self.store.discard(database) } else { Ok(()) }
     }
