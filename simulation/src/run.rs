@@ -177,7 +177,7 @@ fn play(
         if let Err(what) = texts.act(&mut world, people.is_set_up()) {
             checks.violated(texts::RULE, world.now(), what);
         }
-        if let Some(Err((rule, what))) = people.features.as_mut().map(|it| it.act(&mut world)) {
+        if let Some(Err((rule, what))) = people.episodes.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
         if let Some(Err(what)) = people.ties.as_mut().map(|it| it.act(&mut world)) {
@@ -224,7 +224,7 @@ fn play(
     if checks.violation().is_none() {
         note_broken(rules.at_end(world.now())?, &world, &mut checks);
     }
-    let feature_calls = people.features.take().map_or(0, office::Features::finish);
+    let feature_calls = people.episodes.take().map_or(0, office::Episodes::finish);
     if let Some(what) = played.faults.replacements.unfinished() {
         checks.violated(replacements::RULE, world.now(), what);
     }

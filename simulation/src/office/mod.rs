@@ -1,7 +1,7 @@
 //! An office: an account with phones, numbers and callflows, and the people who call from there.
 
 mod customers;
-mod features;
+mod episodes;
 mod people;
 pub(crate) mod texts;
 pub(crate) mod ties;
@@ -16,7 +16,7 @@ use std::time::Duration;
 use crate::engine::CLIENT_ADDRESS;
 
 pub(crate) use customers::{ABROAD, CIRCLE, GATEWAY};
-pub(crate) use features::Features;
+pub(crate) use episodes::Episodes;
 pub(crate) use people::{People, PhoneCall, RefusedCall};
 
 /// The database of the account, whose own document has the rest of this name.
@@ -189,9 +189,9 @@ fn phone(user: &str) -> Phone {
     Phone { call_id: format!("phone-{user}"), ..phone }
 }
 
-/// What the phones of customers' calls and of the features do when they are called.
+/// What the phones of customers' calls and of the episodes do when they are called.
 pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
-    [customers::habits(), features::habits(), ties::habits()].concat()
+    [customers::habits(), episodes::habits(), ties::habits()].concat()
 }
 
 /// What the phones do that are called.

@@ -10,7 +10,7 @@ use fipple_emulator::{InboundCall, RequestId, Switch, Time};
 use serde_json::{Value, json};
 
 use super::customers::{self, Customers};
-use super::features::{self, Features};
+use super::episodes::{self, Episodes};
 use super::ties::{self, Ties};
 use super::{
     CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE,
@@ -73,7 +73,7 @@ pub(crate) struct People {
     /// The phones that register at each switch.
     phones: Vec<Vec<&'static str>>,
     /// None if the scenario has no parking, pickup, queues and conferences.
-    pub(crate) features: Option<Features>,
+    pub(crate) episodes: Option<Episodes>,
     /// None if the scenario has no calls between switches.
     pub(crate) ties: Option<Ties>,
 }
@@ -101,10 +101,10 @@ impl People {
         let mut documents = documents();
         let mut phones =
             vec![[&CALLED[..], &CALLERS, &customers::PHONES].concat(); scenario.switches];
-        let features = Features::of(scenario, seed);
-        if features.is_some() {
-            documents.extend(features::documents(scenario.switches));
-            phones.iter_mut().zip(0..).for_each(|(here, at)| here.extend(features::phones_at(at)));
+        let episodes = Episodes::of(scenario, seed);
+        if episodes.is_some() {
+            documents.extend(episodes::documents(scenario.switches));
+            phones.iter_mut().zip(0..).for_each(|(here, at)| here.extend(episodes::phones_at(at)));
         }
         let ties = Ties::of(scenario, seed);
         if ties.is_some() {
@@ -127,7 +127,7 @@ impl People {
             refused: Vec::new(),
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
             phones,
-            features,
+            episodes,
             ties,
         }
     }
@@ -154,7 +154,7 @@ impl People {
             let ready = (0..world.switch_count()).filter(|switch| self.are_there(world, *switch));
             let ready: Vec<usize> = ready.collect();
             self.customers.act(world, &ready);
-            self.features.iter_mut().for_each(|features| features.begin(world, &ready));
+            self.episodes.iter_mut().for_each(|episodes| episodes.begin(world, &ready));
             self.ties.iter_mut().for_each(|ties| ties.begin(world, &ready));
         }
         self.hear(world)
@@ -239,7 +239,7 @@ impl People {
             while let Some(reply) = world.next_reply(switch) {
                 let Some(asked) = self.asked.remove(&(switch, reply.request)) else {
                     self.customers.hear(switch, &reply, world.now());
-                    self.features.iter_mut().for_each(|features| features.hear(switch, &reply));
+                    self.episodes.iter_mut().for_each(|episodes| episodes.hear(switch, &reply));
                     continue;
                 };
                 match (reply.call, asked.number) {

@@ -12,7 +12,7 @@ use fipple_emulator::hearing::Heard;
 use serde_json::Value;
 
 use super::customers::carrier_call;
-use super::features::extension_of;
+use super::episodes::extension_of;
 use super::{device, device_of};
 use crate::cases;
 use crate::engine::{Place, World};

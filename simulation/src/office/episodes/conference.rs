@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 
 use super::party::{Role, State};
 use super::plot::{Plot, caller_id};
-use super::{Feature, extension};
+use super::{Theme, extension};
 
-pub(super) const FEATURE: Feature =
-    Feature { rule: "conferences admit by PIN", phones: &[MODERATOR], team: None, documents, plot };
+pub(super) const THEME: Theme =
+    Theme { rule: "conferences admit by PIN", phones: &[MODERATOR], team: None, documents, plot };
 
 const MODERATOR: &str = "631";
 const CONFERENCE: &str = "630";

@@ -6,10 +6,10 @@ use serde_json::{Value, json};
 
 use super::party::State;
 use super::plot::{Plot, caller_id};
-use super::{Feature, extension, extension_of, feature_code};
+use super::{Theme, extension, extension_of, feature_code};
 use crate::office::device_of;
 
-pub(super) const FEATURE: Feature = Feature {
+pub(super) const THEME: Theme = Theme {
     rule: "pickups reach the picker",
     phones: &[TARGET, BYSTANDER, PICKERS[0], PICKERS[1]],
     team: None,

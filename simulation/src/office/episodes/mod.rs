@@ -1,6 +1,6 @@
 //! Parking, pickup, queues, conferences and emergency callbacks in the office, and their rules.
 //!
-//! Each feature draws a [`Plot`]: what several people do, and where each of them must be
+//! Each theme draws a [`Plot`]: what several people do, and where each of them must be
 //! afterwards. An [`Episode`] plays it on one switch, and judges it.
 
 mod callback;
@@ -29,8 +29,8 @@ use crate::scenario::Scenario;
 use episode::{Episode, Outcome};
 use plot::Plot;
 
-/// A feature has phones of its own, so that its episodes can overlap with those of the others.
-struct Feature {
+/// A theme has phones of its own, so that its episodes can overlap with those of the others.
+struct Theme {
     rule: &'static str,
     phones: &'static [&'static str],
     /// Its index in [`queue::TEAMS`], if only one switch at a time can play it.
@@ -40,20 +40,20 @@ struct Feature {
     plot: fn(&mut Plot, &mut Stream),
 }
 
-impl Feature {
+impl Theme {
     fn is_at(&self, switch: usize) -> bool {
         self.team.is_none_or(|team| team == switch % queue::TEAMS.len())
     }
 }
 
-const FEATURES: [Feature; 7] = [
-    parking::FEATURE,
-    pickup::FEATURE,
-    queue::feature::<0>(),
-    queue::feature::<1>(),
-    queue::feature::<2>(),
-    conference::FEATURE,
-    callback::FEATURE,
+const THEMES: [Theme; 7] = [
+    parking::THEME,
+    pickup::THEME,
+    queue::theme::<0>(),
+    queue::theme::<1>(),
+    queue::theme::<2>(),
+    conference::THEME,
+    callback::THEME,
 ];
 
 /// How often people react, and the rules are checked.
@@ -72,16 +72,16 @@ const RING_S: u64 = 600;
 const CATCH_UP_MS: u64 = 30_000;
 
 pub(super) fn phones_at(switch: usize) -> impl Iterator<Item = &'static str> {
-    FEATURES.iter().filter(move |it| it.is_at(switch)).flat_map(|it| it.phones).copied()
+    THEMES.iter().filter(move |it| it.is_at(switch)).flat_map(|it| it.phones).copied()
 }
 
 fn phones() -> impl Iterator<Item = &'static str> {
-    FEATURES.iter().flat_map(|feature| feature.phones).copied()
+    THEMES.iter().flat_map(|theme| theme.phones).copied()
 }
 
-/// What the features add to the office's account, each with its ID.
+/// What the themes add to the office's account, each with its ID.
 pub(super) fn documents(switches: usize) -> BTreeMap<String, Value> {
-    let played = FEATURES.iter().filter(|it| (0..switches).any(|switch| it.is_at(switch)));
+    let played = THEMES.iter().filter(|it| (0..switches).any(|switch| it.is_at(switch)));
     played.flat_map(|it| it.phones.iter().copied().map(device).chain((it.documents)())).collect()
 }
 
@@ -110,7 +110,7 @@ fn feature_code(code: &str, module: &str, data: &Value) -> (String, Value) {
     (id, json!({ "pvt_type": "callflow", "patterns": patterns, "flow": flow }))
 }
 
-/// One feature at one switch.
+/// One theme at one switch.
 #[derive(Default)]
 struct Stage {
     episode: Option<Episode>,
@@ -149,13 +149,13 @@ impl Stage {
 }
 
 /// The episodes of one run.
-pub(crate) struct Features {
+pub(crate) struct Episodes {
     draw: Stream,
     mean_interval_us: u64,
     next_episode: Time,
     last_episode: Time,
     next_tick: Time,
-    /// By switch and index in [`FEATURES`].
+    /// By switch and index in [`THEMES`].
     stages: BTreeMap<(usize, usize), Stage>,
     /// When a fault may keep a node from knowing of an emergency call, in milliseconds.
     disturbed_ms: Vec<Range<u64>>,
@@ -163,11 +163,11 @@ pub(crate) struct Features {
     calls: u64,
 }
 
-impl Features {
+impl Episodes {
     /// None if the scenario has none.
     pub(super) fn of(scenario: &Scenario, seed: u64) -> Option<Self> {
         let mean_interval_us = 100_000_000_u64.checked_div(scenario.workload.features_per_100_s)?;
-        FEATURES.iter().for_each(|feature| cases::declare(feature.rule));
+        THEMES.iter().for_each(|theme| cases::declare(theme.rule));
         Some(Self {
             draw: Stream::new(seed, "features"),
             mean_interval_us,
@@ -194,22 +194,22 @@ impl Features {
         let ready = ready.iter().filter(|at| {
             world.switch(**at).is_some_and(|it| phones_at(**at).all(|phone| it.has_copy_of(phone)))
         });
-        let all = ready.flat_map(|switch| (0..FEATURES.len()).map(|it| (*switch, it)));
+        let all = ready.flat_map(|switch| (0..THEMES.len()).map(|it| (*switch, it)));
         let free: Vec<_> = all.filter(|it| self.is_free(*it)).collect();
-        let Some(&(number, feature)) = self.draw.choose(&free) else { return };
+        let Some(&(number, theme)) = self.draw.choose(&free) else { return };
         let Some(switch) = world.switch(number) else { return };
         let mut plot = Plot::default();
-        (FEATURES[feature].plot)(&mut plot, &mut self.draw);
-        let stage = self.stages.entry((number, feature)).or_default();
+        (THEMES[theme].plot)(&mut plot, &mut self.draw);
+        let stage = self.stages.entry((number, theme)).or_default();
         (stage.episode, stage.began) = (Some(Episode::new(plot, switch)), world.now());
         let pause = Duration::from_micros(self.draw.in_range(0..=2 * self.mean_interval_us));
         self.next_episode = world.now() + pause;
     }
 
-    fn is_free(&self, (switch, feature): (usize, usize)) -> bool {
-        let is_shared = FEATURES[feature].team.is_some();
-        let mut rivals = self.stages.iter().filter(|((_, it), _)| *it == feature);
-        FEATURES[feature].is_at(switch)
+    fn is_free(&self, (switch, theme): (usize, usize)) -> bool {
+        let is_shared = THEMES[theme].team.is_some();
+        let mut rivals = self.stages.iter().filter(|((_, it), _)| *it == theme);
+        THEMES[theme].is_at(switch)
             && rivals.all(|((at, _), stage)| stage.is_free() || *at != switch && !is_shared)
     }
 
@@ -226,11 +226,11 @@ impl Features {
             return Ok(());
         }
         self.next_tick = world.now() + TICK;
-        for (&(number, feature), stage) in &mut self.stages {
+        for (&(number, theme), stage) in &mut self.stages {
             let outcome = world.act(number, |switch, now| stage.advance(switch, now));
             let Some(outcome) = outcome.flatten() else { continue };
             self.calls += stage.episode.take().map_or(0, |episode| episode.calls);
-            let rule = FEATURES[feature].rule;
+            let rule = THEMES[theme].rule;
             let (from_ms, to_ms) = (stage.began.0 / 1_000, world.now().0 / 1_000);
             let was_disturbed =
                 self.disturbed_ms.iter().any(|it| it.start <= to_ms && from_ms < it.end);
@@ -252,9 +252,9 @@ impl Features {
 
     /// Ends the run, and returns how many calls were made.
     pub(crate) fn finish(mut self) -> u64 {
-        for ((_, feature), stage) in self.stages {
+        for ((_, theme), stage) in self.stages {
             if let Some(episode) = stage.episode {
-                cases::excused(FEATURES[feature].rule, "run ended");
+                cases::excused(THEMES[theme].rule, "run ended");
                 self.calls += episode.calls;
             }
         }

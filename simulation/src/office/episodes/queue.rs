@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::party::State;
 use super::plot::{Plot, caller_id};
-use super::{Feature, RING_S, extension};
+use super::{RING_S, Theme, extension};
 
 /// A queue with its own agents. They log in and out at all switches at once, so concurrent episodes
 /// cannot share them.
@@ -27,8 +27,8 @@ pub(super) const TEAMS: [Team; 3] = [
     Team { fifo: "office-billing", agents: &["671", "672"], numbers: ["670", "678", "679"] },
 ];
 
-pub(super) const fn feature<const TEAM: usize>() -> Feature {
-    Feature {
+pub(super) const fn theme<const TEAM: usize>() -> Theme {
+    Theme {
         rule: "queues serve in order",
         phones: TEAMS[TEAM].agents,
         team: Some(TEAM),

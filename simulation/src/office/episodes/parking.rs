@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 
 use super::party::{Role, State};
 use super::plot::{Cue, Plot, caller_id};
-use super::{Feature, extension_of, feature_code};
+use super::{Theme, extension_of, feature_code};
 
-pub(super) const FEATURE: Feature = Feature {
+pub(super) const THEME: Theme = Theme {
     rule: "parked calls are retrieved",
     phones: &[RECEPTION, COLLEAGUES[0], COLLEAGUES[1]],
     team: None,

@@ -7,11 +7,11 @@ use serde_json::{Value, json};
 
 use super::party::State;
 use super::plot::{Plot, caller_id};
-use super::{Feature, extension_of};
+use super::{Theme, extension_of};
 use crate::office::customers::did;
 use crate::office::{EMERGENCY, device};
 
-pub(super) const FEATURE: Feature = Feature {
+pub(super) const THEME: Theme = Theme {
     rule: "emergency callbacks ring the caller",
     phones: &[CALLER, FRONT_DESK],
     team: None,
@@ -39,7 +39,7 @@ fn plot(plot: &mut Plot, draw: &mut Stream) {
     let customer = plot.calls_full_switch("an ordinary caller", &caller_id(draw), CALLER);
     plot.expect(customer, State::Gone);
     let psap = plot.calls_full_switch("the PSAP", &caller_id(draw), FRONT_DESK);
-    let phone = plot.rings("the phone that the PSAP calls back", FEATURE.phones);
+    let phone = plot.rings("the phone that the PSAP calls back", THEME.phones);
     plot.answers(phone, psap);
     plot.talk(draw, [psap, phone]);
     plot.rerouted = Some((phone, CALLER));
