@@ -2,16 +2,13 @@
 
 use std::sync::atomic::Ordering;
 
+use crate::compat::EARLIER_INDEXES;
 use crate::records::{key, split};
 use crate::transaction::{claim_key, values};
 use crate::{Entry, Error, Index, Scope, Store};
 
 /// The record with the names of the indexes and orders that all documents are in.
 const INDEXES: &str = "indexed";
-
-/// The same record of earlier releases, which write it only if it lacks one of their indexes. It is
-/// removed, so that it reappears after a downgrade and tells which indexes were kept up to date.
-const EARLIER_INDEXES: &str = "indexes";
 
 impl Store {
     /// Whether [`Store::complete_indexes`] has succeeded.

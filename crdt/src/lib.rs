@@ -3,7 +3,7 @@
 //! A [`Store`] keeps databases of documents. A document is a JSON object that any node may edit at
 //! any time; stores that have heard of the same edits hold the same documents, whatever the order
 //! in which they came, and however often. automerge merges the edits, as `merging` describes; of
-//! documents that were written before automerge, `document` does.
+//! documents that were written before automerge, `compat` does.
 //!
 //! Every edit travels as a [`SignedChange`], signed by the node where it was written. Stores bring
 //! each other up to date by [`SyncMessage`]s: see [`Store::receive`].
@@ -16,6 +16,7 @@ pub mod limits;
 mod cache;
 mod change;
 mod codec;
+mod compat;
 mod contained;
 mod deleting;
 mod disk;

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Map, Value};
 
 use crate::change::{Body, Change, SignedChange, document_id, is_name, shorten};
+use crate::compat::register_edits::{operations, rewrite};
 use crate::deleting::deletes;
-use crate::edit::{check, operations, rewrite};
+use crate::edit::check;
 use crate::limits::{MAX_CHANGE_BYTES, MAX_COUNTER, MAX_OPERATIONS, REWRITE_BYTES};
 use crate::merging::{self, Wish};
 use crate::operation::Operations;
