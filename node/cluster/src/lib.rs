@@ -11,6 +11,7 @@ mod advertised;
 mod allowance;
 mod authority;
 mod clocks;
+mod compat;
 mod confirmed;
 mod connection;
 pub mod counters;
@@ -90,16 +91,18 @@ use time::Time;
 use trust::Trust;
 
 pub use clocks::is_off;
+pub use compat::{
+    APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, OFFICES_FORMAT,
+    PERMANENT_AGENTS_FORMAT, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
+    TRANSCRIPTION_FORMAT,
+};
 pub use confirmed::{Doubt, is_dated, is_late};
 pub use error::{Error, FileError};
 pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_token};
 pub use identity::Identity;
 pub use identity::node_id;
 pub use members::{
-    APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, Link, Load, Member,
-    MemberState, Members, OFFICES_FORMAT, PERMANENT_AGENTS_FORMAT, REPAIR_DELAY, REPAIR_FORMAT,
-    SIP_SETTINGS_FORMAT, SPEECH_FORMAT, SwitchFact, SwitchLink, SwitchTrouble,
-    TRANSCRIPTION_FORMAT,
+    Link, Load, Member, MemberState, Members, REPAIR_DELAY, SwitchFact, SwitchLink, SwitchTrouble,
 };
 pub use metrics::Metrics;
 pub use naming::IfTaken;
@@ -618,7 +621,7 @@ fn own_facts(
         site_address: site_address.map(|address| address.to_string()),
         call_format: Some(CALLFLOW_FORMAT),
         document_format: Some(TRANSCRIPTION_FORMAT),
-        log_format: Some(members::REPAIR_FORMAT),
+        log_format: Some(REPAIR_FORMAT),
         is_sender: Some(config.is_sender),
         gives_tickets: Some(true),
         is_steward: Some(config.is_steward),

@@ -13,36 +13,6 @@ use minicbor::{Decode, Decoder, Encode};
 use super::facts::{FACT_TEXT_MAX_BYTES, is_plain};
 use super::registry::Role;
 
-/// The newest format of documents that this release reads and writes.
-pub const DOCUMENT_FORMAT: u32 = 2;
-
-/// The [`Member::document_format`] of a node that can also store audio as files.
-pub const AUDIO_FILES_FORMAT: u32 = 3;
-
-/// That of a node that also knows a queue's `permanent_agents`.
-pub const PERMANENT_AGENTS_FORMAT: u32 = 4;
-
-/// That of a node that also knows the SIP settings that 0.3.0 gave trunks, phones and switches.
-pub const SIP_SETTINGS_FORMAT: u32 = 5;
-
-/// That of a node that also renders speech, and knows the `say` step and URLs in `play`.
-pub const SPEECH_FORMAT: u32 = 6;
-
-/// That of a node that also reads TwiML, places calls for applications, and limits API keys.
-pub const APPLICATIONS_FORMAT: u32 = 7;
-
-/// That of a node that also knows call rules, shared mailboxes, queue callbacks and supervision.
-pub const OFFICES_FORMAT: u32 = 8;
-
-/// That of a node that also knows a separate transcription service, and the allowances of accounts.
-pub const TRANSCRIPTION_FORMAT: u32 = 9;
-
-/// The format of the log's files, and the first in which members exchange all kinds of entries.
-pub const LOG_FORMAT: u32 = 1;
-
-/// The log format that this release announces: its members also repair each other's copies.
-pub const REPAIR_FORMAT: u32 = 2;
-
 /// How long a member may be down before the others replace its copies. A restart or an upgrade
 /// takes less, and must not copy its whole disk.
 pub const REPAIR_DELAY: Duration = Duration::from_secs(5 * 60);

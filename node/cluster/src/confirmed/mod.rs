@@ -7,11 +7,11 @@ mod judge;
 use tokio::time::Instant;
 
 use self::judge::{Judge, Readings, Saved};
+use crate::compat::last_active_ms;
 use crate::net::{Host, Locked};
 use crate::peers::Peers;
 use crate::planted::Planted;
 use crate::saved_file::SavedFile;
-use crate::time::last_start_ms;
 use crate::{Cluster, Role, encode};
 
 pub use judge::Doubt;
@@ -76,14 +76,6 @@ impl Confirmation {
     pub(super) fn earliest_ms(&self) -> u64 {
         self.judge.earliest_ms(self.uptime_ms())
     }
-}
-
-/// When a release without the file was last at work; 0 for a new node.
-fn last_active_ms(host: &Host) -> u64 {
-    let names = host.disk.list("").unwrap_or_default();
-    let logs = names.iter().filter(|name| name.rsplit('.').next() == Some("jsonl"));
-    let written = logs.filter_map(|name| Some(host.disk.info(name).ok()??.modified_ms));
-    written.fold(last_start_ms(host).unwrap_or_default(), u64::max)
 }
 
 impl Peers {
