@@ -10,8 +10,8 @@ pub use fipple_rest::operator::Restored;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use super::compat::FORMAT_DOCUMENT;
 use super::edge_keys::EDGE_KEYS_DOCUMENT;
-use super::format::FORMAT_DOCUMENT;
 use super::keys::read_key;
 use super::outgoing::restorer;
 use super::schema::OPERATORS_DATABASE;

@@ -9,12 +9,12 @@
 mod acknowledgements;
 mod backup;
 mod bulk;
+mod compat;
 mod completeness;
 mod conflicts;
 mod edge_keys;
 mod erasing;
 pub mod fetching;
-mod format;
 mod former_zones;
 mod handover;
 mod keys;
@@ -47,13 +47,13 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 pub use backup::{BACKUP_FORMAT, Backup, BackupKeys, Restored, SavedDocument};
+pub use compat::FormatState;
 use completeness::{Cause, Completeness};
 use fipple_base::Error;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, EARLIEST_UNIX_MS, Identity, Shared};
 use fipple_crdt::{ChangeId, Edit, Origin, SignedChange, Store, Write, Written};
 use fipple_protocol::NodeId;
-pub use format::FormatState;
 pub use metrics::Metrics;
 pub use outgoing::{Action, Change};
 #[doc(hidden)]

@@ -10,7 +10,7 @@ use fipple_protocol::NodeId;
 use serde_json::{Map, Value, json};
 
 use super::CLUSTER_DATABASE;
-use super::format::{AUDIO_FIELD, FORMAT_DOCUMENT, FORMAT_FIELD};
+use super::compat::{AUDIO_FIELD, FORMAT_DOCUMENT, FORMAT_FIELD};
 use super::schema::{OPERATORS_DATABASE, PAYMENT_DOCUMENT};
 
 /// The name prefix of the documents in the cluster's database that list the zones that need a

@@ -1,6 +1,19 @@
-//! The format in which documents are written. Nodes of older releases cannot read automerge
-//! documents, so a cluster that such a release created switches to them only when its operator
-//! confirms the upgrade. The same goes for audio as files.
+//! What `store` has only for older releases: the format in which documents are written.
+//!
+//! Older nodes cannot read automerge documents, so a cluster that they created switches to them
+//! only when its operator confirms the upgrade. The same goes for audio as files.
+//!
+//! | piece | needed by | can go |
+//! |---|---|---|
+//! | `format`, `upgrade_format` | clusters created before 0.1.0 | with register documents |
+//! | `has_audio_files` | clusters created before 0.2.0 | with `sounds.redb` |
+//! | `members_behind` | every mixed cluster | never |
+//!
+//! In place, until no member or data can be that old:
+//!
+//! - Before 0.1.0: keys under `for_edges` (`edge_keys.rs`); journals that have only CDRs
+//!   (`has_log`), and their files without indexes.
+//! - 0.1.0: members that neither report nor repair their journal (`REPAIR_FORMAT`).
 
 use fipple_base::Error;
 use fipple_cluster::{AUDIO_FILES_FORMAT, DOCUMENT_FORMAT};
