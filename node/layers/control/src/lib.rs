@@ -8,6 +8,7 @@
 
 pub mod attached;
 pub mod calls;
+mod compat;
 pub mod switch;
 
 #[cfg(test)]

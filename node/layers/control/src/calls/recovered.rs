@@ -14,6 +14,7 @@ use fipple_protocol::peer::{CallSnapshot, Request, Response};
 use fipple_protocol::{Inert, NodeId, inert};
 
 use super::owned::{OwnedCalls, STEP_REQUEST_TIMEOUT_MS};
+use crate::compat::progress_without_script;
 use crate::switch::scripts::{Reply, Script};
 
 /// How many calls that died with their switch are remembered, at about 200 bytes each: a node's
@@ -88,7 +89,8 @@ impl OwnedCalls {
             let (done, place) = (known.done, known.place);
             let text = place.as_ref().map_or_else(|| "-".into(), inert_place);
             let command = Script::FENCE.verb("progress").arg(&named).arg(done).arg(text).line();
-            let fallback = progress_without_script(&call, channel.epoch, done, place.as_ref());
+            let text = place.as_ref().map(inert_place).unwrap_or_default();
+            let fallback = progress_without_script(&call, channel.epoch, done, text);
             if self.correct(attached, &channel.switch, command, Some(fallback)).await {
                 channel.done = done;
                 snapshot.running = None;
@@ -135,19 +137,4 @@ impl OwnedCalls {
 /// Commas separate the parts of its outcome.
 fn inert_place(place: &Place) -> Inert {
     Inert::join(place.to_string().split(','), ",")
-}
-
-/// What `progress` of `fipple_fence.lua` does, for the scripts of the first release. It cannot take
-/// the call's lock, but the switch compares the epoch just before it sets the variables.
-fn progress_without_script(call: &str, epoch: u64, done: u32, place: Option<&Place>) -> Inert {
-    let place = place.map(inert_place).unwrap_or_default();
-    inert!(
-        "expand uuid:{} uuid_setvar_multi ${{cond(${{variable_fipple_epoch}} == {} ? \
-         {} : stale)}} fipple_run=;fipple_place={};fipple_done={}",
-        call,
-        epoch,
-        call,
-        place,
-        done
-    )
 }
