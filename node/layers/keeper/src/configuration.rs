@@ -6,16 +6,14 @@
 use std::fmt::Display;
 
 use fipple_base::Error;
-use fipple_control::switch::files::{
-    FLOWS_XML, FRAGMENTS, SCRIPTS, SITE, VISITORS_XML, VISITS, is_accounts_xml,
-};
+use fipple_control::switch::files::{FLOWS_XML, FRAGMENTS, SCRIPTS, SITE, VISITORS_XML, VISITS};
 use fipple_control::switch::trunk_tls::{self, Check};
 use fipple_pbx::emergency_numbers;
-use fipple_protocol::inert::without_directives;
 use fipple_services::managed::folder::{Folder, Machine};
 use fipple_services::managed::operator_files::FOLDERS;
 use fipple_services::managed::report::{Listener, Profile};
 
+use super::compat::repair_accounts;
 use super::installation::PROMPTS;
 use super::plan::Plan;
 use super::recovery::farewell::{HELD_RECORDS, RECORDS};
@@ -36,19 +34,6 @@ pub(super) fn write(folder: &Folder, machine: &Machine, plan: &Plan) -> Result<(
         .iter()
         .try_for_each(|(name, text)| folder.put(&format!("conf/{name}"), text))?;
     repair_accounts(folder)
-}
-
-/// Repairs the files of accounts that nodes before 0.3.1 have left. One of them can keep FreeSWITCH
-/// from starting, and no node can replace it then.
-fn repair_accounts(folder: &Folder) -> Result<(), Error> {
-    for name in folder.names("storage").filter(|name| is_accounts_xml(name)) {
-        let path = format!("storage/{name}");
-        let text = folder.bytes(&path)?.and_then(|bytes| String::from_utf8(bytes).ok());
-        if let Some(repaired) = text.as_deref().and_then(without_directives) {
-            folder.put(&path, &repaired)?;
-        }
-    }
-    Ok(())
 }
 
 /// Writes them as source, which any Lua can load.

@@ -19,6 +19,7 @@ pub mod anchor;
 mod capture;
 mod changes;
 mod child;
+mod compat;
 mod configuration;
 mod databases;
 mod directory;
