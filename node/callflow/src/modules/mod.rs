@@ -9,6 +9,7 @@ mod caller_id;
 mod caller_list;
 mod callflow;
 mod collect_dtmf;
+mod compat;
 mod conference;
 mod device;
 mod dial;
@@ -49,8 +50,7 @@ mod user;
 mod view_tests;
 mod voicemail;
 
-use fipple_model::Step;
-
+pub use self::compat::is_for_applications;
 use crate::engine::{Fields, Move, Node, Turn};
 use crate::schema::StepType;
 use crate::speech::Utterance;
@@ -182,18 +182,6 @@ pub(crate) static MODULES: &[&dyn Module] = &[
 /// The module with this name.
 pub(crate) fn module(name: &str) -> Option<&'static dyn Module> {
     MODULES.iter().find(|module| module.name() == name).copied()
-}
-
-/// Whether a member that knows only Kazoo's pivots would mishandle a step.
-pub fn is_for_applications(step: Step<'_>) -> bool {
-    let data = step.data().0;
-    match step.module() {
-        "dial" | "record_caller" => true,
-        "pivot" => pivot::is_recent(data),
-        "conference" => conference::is_named(data),
-        "collect_dtmf" => collect_dtmf::is_recent(step),
-        _ => false,
-    }
 }
 
 /// What an engine has to say for a step, in an account with the `usual` language.
