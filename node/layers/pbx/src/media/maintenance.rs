@@ -10,16 +10,7 @@ use fipple_rest::operator::AudioMigration;
 use tokio::time::sleep;
 
 use super::Sounds;
-use super::disk::{SoundDisk, Step};
-
-/// How often the node checks for the upgrade, or for free space.
-const CHECK_INTERVAL: Duration = Duration::from_secs(3);
-
-/// The pause between steps of the migration, which leaves the disk to documents and CDRs.
-const STEP_PAUSE: Duration = Duration::from_millis(10);
-
-/// The pause after a step has failed. The next one may have to verify the whole database.
-const RETRY_PAUSE: Duration = Duration::from_secs(30);
+use super::disk::SoundDisk;
 
 /// How often files are tidied. A sender gives up on a piece much sooner.
 const TIDY_INTERVAL: Duration = Duration::from_secs(60);
@@ -53,41 +44,6 @@ impl Sounds {
     /// Runs until the task is aborted.
     pub(super) async fn maintain(self) {
         tokio::join!(biased; self.tidy(), self.migrate());
-    }
-
-    async fn migrate(&self) {
-        while !self.on_disk(|disk| Ok(disk.is_upgraded())).await.unwrap_or(false) {
-            sleep(CHECK_INTERVAL).await;
-        }
-        // Transfers into the database get time to end.
-        let (mut pause, mut remaining_bytes, mut largest_bytes) = (CHECK_INTERVAL, None, 0);
-        while SoundDisk::has_legacy(&*self.inner.host.disk) {
-            sleep(pause).await;
-            if remaining_bytes.is_none()
-                && let Ok((all, largest)) = self.on_disk(SoundDisk::legacy_bytes).await
-            {
-                (remaining_bytes, largest_bytes) = (Some(all), largest);
-            }
-            let (mut needs_free_bytes, mut error) = (None, None);
-            match self.on_disk(SoundDisk::migrate).await {
-                Ok(Step::Done) => tracing::info!("all audio has moved from sounds.redb to files"),
-                Ok(Step::Moved { bytes }) => {
-                    remaining_bytes = remaining_bytes.map(|all: u64| all.saturating_sub(bytes));
-                    pause = STEP_PAUSE;
-                }
-                Ok(Step::NeedsRoom { reserve }) => {
-                    // Room for the next file alone would only last until a larger one.
-                    (needs_free_bytes, pause) = (Some(reserve + largest_bytes), CHECK_INTERVAL);
-                }
-                Err(failure) => {
-                    tracing::warn!(error = %failure, "cannot move audio to files, retrying");
-                    (error, pause) = (Some(failure.to_string()), RETRY_PAUSE);
-                }
-            }
-            let migration = AudioMigration { remaining_bytes, needs_free_bytes, error };
-            self.inner.store_state.locked().migration = Some(migration);
-        }
-        self.inner.store_state.locked().migration = None;
     }
 
     async fn tidy(&self) {

@@ -1,13 +1,10 @@
 //! The audio and faxes on this node's disk.
 //!
 //! They are plain `files`. A cluster that an earlier release created uses that release's database
-//! (`legacy`) until its operator upgrades it. Then `migration` empties the database, and reads look
-//! in both places until it is gone.
+//! (`compat`) until its operator upgrades it. Reads look in both places until it is gone.
 
+mod compat;
 mod files;
-mod legacy;
-mod migration;
-mod reclaiming;
 #[cfg(test)]
 mod tests;
 
@@ -17,9 +14,8 @@ use std::sync::Arc;
 use fipple_base::Error;
 use fipple_cluster::net::Disk;
 
+use self::compat::sounds_redb::{self, Legacy};
 use self::files::Files;
-use self::legacy::Legacy;
-pub(super) use self::migration::Step;
 use super::SoundId;
 
 /// The bytes of a piece: what one message to another node takes.
@@ -63,7 +59,7 @@ impl SoundDisk {
 
     /// Like [`SoundDisk::is_legacy`], for callers that cannot wait for the audio thread.
     pub(super) fn has_legacy(disk: &dyn Disk) -> bool {
-        matches!(disk.info(legacy::FILE), Ok(Some(_)))
+        matches!(disk.info(sounds_redb::FILE), Ok(Some(_)))
     }
 
     pub(super) fn is_upgraded(&self) -> bool {

@@ -2,6 +2,7 @@ use std::slice::from_ref;
 
 use fipple_base::testing::TestDirectory;
 
+use super::compat::migration::Step;
 use super::*;
 use crate::media::tests::sound;
 
@@ -103,7 +104,10 @@ fn a_damaged_recording_counts_as_missing_from_its_first_read_until_it_is_replace
         let directory = TestDirectory::new(&format!("audio-changed-{is_upgraded}"));
         let bytes = wav(1, 100);
         let kept = keep(&open(&directory, is_upgraded), &bytes);
-        damage(&directory, &if is_upgraded { file_of(&kept) } else { legacy::FILE.to_owned() });
+        damage(
+            &directory,
+            &if is_upgraded { file_of(&kept) } else { sounds_redb::FILE.to_owned() },
+        );
         // It recognizes an upgraded directory by itself.
         let store = open(&directory, false);
         assert_eq!(store.lacking(from_ref(&kept)).unwrap(), []);
@@ -124,9 +128,9 @@ fn only_a_damaged_database_is_set_aside() {
     assert!(open(&directory, false).page("", 1).is_err(), "it is in use");
     assert_eq!(aside(), None);
     drop(store);
-    let whole = disk.read(legacy::FILE).unwrap().unwrap();
+    let whole = disk.read(sounds_redb::FILE).unwrap().unwrap();
     for damaged in [&vec![7; 9_000], &whole[..whole.len() / 2].to_vec()] {
-        disk.replace(legacy::FILE, damaged).unwrap();
+        disk.replace(sounds_redb::FILE, damaged).unwrap();
         assert_eq!(open(&directory, false).page("", 1).unwrap(), []);
         assert_eq!(aside().as_ref(), Some(damaged));
     }
@@ -162,7 +166,7 @@ fn the_migration_keeps_what_is_left_of_a_damaged_recording() {
     let directory = TestDirectory::new("audio-salvaged");
     let [damaged, intact] =
         [b"RIFF 1", b"II*\0 2"].map(|bytes| keep(&open(&directory, false), bytes));
-    damage(&directory, legacy::FILE);
+    damage(&directory, sounds_redb::FILE);
     let store = open(&directory, true);
     while store.migrate().unwrap() != Step::Done {}
     assert_eq!(store.damaged().unwrap(), [(damaged, 7_000)]);

@@ -16,11 +16,11 @@ use redb::{
 };
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN, digest};
 
-use super::PIECE_BYTES;
 use super::reclaiming::PageTracker;
+use crate::media::disk::PIECE_BYTES;
 use crate::media::{SOUND_MAX_BYTES, SoundId};
 
-pub(super) const FILE: &str = "sounds.redb";
+pub(in crate::media::disk) const FILE: &str = "sounds.redb";
 
 /// Where a damaged file is kept for inspection. Other nodes have copies of its contents.
 const DAMAGED_FILE: &str = "sounds.redb.damaged";
@@ -43,7 +43,7 @@ const PIECES: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("pieces")
 const SOUNDS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("sounds");
 
 /// The database is opened when it is needed, and created only by [`Legacy::put`].
-pub(super) struct Legacy {
+pub(in crate::media::disk) struct Legacy {
     disk: Arc<dyn Disk>,
     open: RefCell<Option<(Database, Access)>>,
     /// Whether to verify the whole file when it is next opened.
@@ -58,10 +58,10 @@ enum Access {
 }
 
 /// A complete recording.
-pub(super) struct Row {
-    pub(super) sound: SoundId,
-    pub(super) length: u64,
-    pub(super) came_at_ms: u64,
+pub(in crate::media::disk) struct Row {
+    pub(in crate::media::disk) sound: SoundId,
+    pub(in crate::media::disk) length: u64,
+    pub(in crate::media::disk) came_at_ms: u64,
 }
 
 impl Row {
@@ -126,12 +126,12 @@ fn is_damage(error: &redb::Error) -> bool {
 }
 
 impl Legacy {
-    pub(super) fn new(disk: Arc<dyn Disk>) -> Self {
+    pub(in crate::media::disk) fn new(disk: Arc<dyn Disk>) -> Self {
         let pages = PageTracker::default();
         Self { disk, open: RefCell::default(), is_suspect: Cell::default(), pages }
     }
 
-    pub(super) fn exists(&self) -> bool {
+    pub(in crate::media::disk) fn exists(&self) -> bool {
         self.open.borrow().is_some() || !matches!(self.disk.info(FILE), Ok(None))
     }
 
@@ -207,7 +207,7 @@ impl Legacy {
         done.map_err(failed)
     }
 
-    pub(super) fn put(
+    pub(in crate::media::disk) fn put(
         &self,
         sound: &SoundId,
         number: u32,
@@ -235,7 +235,7 @@ impl Legacy {
         })
     }
 
-    pub(super) fn row(&self, sound: &SoundId) -> Result<Option<Row>, Error> {
+    pub(in crate::media::disk) fn row(&self, sound: &SoundId) -> Result<Option<Row>, Error> {
         self.with(Access::Read, |database| {
             let sounds = database.begin_read()?.open_table(SOUNDS)?;
             let value = sounds.get(sound.key().as_bytes())?;
@@ -243,7 +243,7 @@ impl Legacy {
         })
     }
 
-    pub(super) fn piece(
+    pub(in crate::media::disk) fn piece(
         &self,
         sound: &SoundId,
         number: u32,
@@ -265,7 +265,7 @@ impl Legacy {
     }
 
     /// All of a recording, unverified.
-    pub(super) fn read(&self, sound: &SoundId) -> Result<Vec<u8>, Error> {
+    pub(in crate::media::disk) fn read(&self, sound: &SoundId) -> Result<Vec<u8>, Error> {
         self.with(Access::Read, |database| {
             let (pieces, mut bytes) = (database.begin_read()?.open_table(PIECES)?, Vec::new());
             for number in 0..PIECES_MAX {
@@ -276,7 +276,11 @@ impl Legacy {
         })
     }
 
-    pub(super) fn page(&self, after: &str, limit: usize) -> Result<Vec<Row>, Error> {
+    pub(in crate::media::disk) fn page(
+        &self,
+        after: &str,
+        limit: usize,
+    ) -> Result<Vec<Row>, Error> {
         self.with(Access::Read, |database| {
             let (sounds, mut page) = (database.begin_read()?.open_table(SOUNDS)?, Vec::new());
             let later = (Bound::Excluded(after.as_bytes()), Bound::Unbounded);
@@ -292,7 +296,7 @@ impl Legacy {
         })
     }
 
-    pub(super) fn remove(&self, sounds: &[SoundId]) -> Result<(), Error> {
+    pub(in crate::media::disk) fn remove(&self, sounds: &[SoundId]) -> Result<(), Error> {
         self.with(Access::Write, |database| {
             let transaction = database.begin_write()?;
             for sound in sounds {
@@ -309,7 +313,7 @@ impl Legacy {
     }
 
     /// [`Legacy::remove`], which also returns their space to the file system, if that can take it.
-    pub(super) fn reclaim(&self, sounds: &[SoundId]) -> Result<(), Error> {
+    pub(in crate::media::disk) fn reclaim(&self, sounds: &[SoundId]) -> Result<(), Error> {
         self.pages.take();
         self.with(Access::Write, |database| {
             let pieces = database.begin_read()?.open_table(PIECES)?;
@@ -332,7 +336,7 @@ impl Legacy {
         Ok(())
     }
 
-    pub(super) fn delete(&self) -> Result<(), Error> {
+    pub(in crate::media::disk) fn delete(&self) -> Result<(), Error> {
         self.close();
         self.disk.remove(FILE).map_err(Error::file("remove", &FILE))
     }
