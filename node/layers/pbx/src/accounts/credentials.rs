@@ -21,6 +21,7 @@ use serde_json::{Map, Value, json};
 use tokio::time::Instant;
 use unicode_normalization::UnicodeNormalization;
 
+use super::compat::bar_older_nodes;
 use super::types::{ACCOUNT, API_KEY, USER, WHITELABEL};
 use super::{Accounts, Problems, Rejection, recurrence, webhook_login};
 
@@ -243,15 +244,6 @@ impl Accounts {
         bar_older_nodes(document);
         Ok(())
     }
-}
-
-/// After a downgrade, 0.2.0 would give a limited API key all rights. It reads [`PRINTS`] before
-/// [`KEY_PRINTS`], and refuses logins and tokens if that list is empty.
-pub(super) fn bar_older_nodes(key: &mut Map<String, Value>) {
-    match Principal(key).scopes() {
-        Some(_) => key.insert(PRINTS.into(), json!([])),
-        None => key.remove(PRINTS),
-    };
 }
 
 fn needed(path: &str, why: &str) -> Error {

@@ -4,16 +4,14 @@
 use fipple_base::hex::mac;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
-use fipple_callflow::{is_for_applications, is_url};
+use fipple_callflow::is_for_applications;
 use fipple_cluster::{
     APPLICATIONS_FORMAT, PERMANENT_AGENTS_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
 };
-use fipple_model::{
-    CallForward, Conference, Device, Document, Fields, Mailbox, Principal, Queue, Trunk,
-};
+use fipple_model::{CallForward, Conference, Device, Document, Fields, Principal, Queue, Trunk};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use super::checker::speech::{needs_speech, unsupported_step};
+use super::compat::{needs_speech, new_transcription_service, sip_settings, unsupported_step};
 use super::types::{API_KEY, CALLFLOW, SPEECH};
 use super::{Accounts, Place, Problems, Rejection};
 
@@ -26,31 +24,6 @@ fn forward_of(party: &Fields) -> Option<&str> {
     Device::new("", party).settings().forwarding().map(CallForward::number)
 }
 
-/// The fields of a document that need [`SIP_SETTINGS_FORMAT`].
-fn recent_settings(kind: &str, fields: &Fields) -> Vec<&'static str> {
-    let (trunk, device) = (Trunk::new("", fields), Device::new("", fields));
-    let all: &[_] = match kind {
-        "resource" => &[
-            ("did_source", trunk.did_source().is_some()),
-            ("default_destination", trunk.default_destination().is_some()),
-            ("filter_headers", trunk.filters_headers()),
-            ("gateways", trunk.gateways().any(|it| it.has_login_in_contact())),
-        ],
-        "device" => &[
-            ("media.own_hold_music", device.has_own_hold_music()),
-            ("media.prefer_opus", device.prefers_opus()),
-        ],
-        _ => &[],
-    };
-    all.iter().filter_map(|(field, is_set)| is_set.then_some(*field)).collect()
-}
-
-/// Older nodes only transcribe over a WebSocket.
-fn new_transcription_service(before: &Fields, after: &Fields) -> bool {
-    let [old, new] = [before, after].map(|it| Mailbox::new("", it).transcription_url());
-    new != old && new.is_some_and(is_url)
-}
-
 impl Accounts {
     /// A default in the schema would change existing trunks too.
     pub(super) fn filter_new_trunk(&self, place: Place<'_>, fields: &mut Fields) {
@@ -59,14 +32,6 @@ impl Accounts {
         {
             fields.entry("filter_headers").or_insert(true.into());
         }
-    }
-
-    /// Refuses a new setting while a member lacks its format.
-    pub(super) fn check_format(&self, format: u32, path: &str) -> Result<(), Rejection> {
-        let behind = self.documents().members_behind(format);
-        let Some(node) = behind.first() else { return Ok(()) };
-        let why = message!("start or upgrade node {0} first: it would ignore this setting", node);
-        Err(Rejection::Invalid(Problems::coded(path, "invalid", why)))
     }
 
     pub(super) async fn check_effects(
@@ -108,7 +73,7 @@ impl Accounts {
             }
             self.check_format(APPLICATIONS_FORMAT, "scopes")?;
         }
-        let [had, has] = [before, after].map(|fields| recent_settings(place.kind.name, fields));
+        let [had, has] = [before, after].map(|fields| sip_settings(place.kind.name, fields));
         if let Some(field) = has.into_iter().find(|it| !had.contains(it)) {
             self.check_format(SIP_SETTINGS_FORMAT, field)?;
         }

@@ -14,6 +14,7 @@ mod caller_ids;
 pub mod changes;
 pub mod checker;
 pub mod collections;
+mod compat;
 #[cfg(feature = "server")]
 pub mod contacts;
 pub mod credentials;

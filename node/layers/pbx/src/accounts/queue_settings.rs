@@ -2,31 +2,14 @@
 
 use fipple_base::message;
 use fipple_cluster::OFFICES_FORMAT;
-use fipple_model::fields::at;
-use fipple_model::{Fields, Queue, Step};
+use fipple_model::{Fields, Queue};
 
-use super::checker::speech::unsupported_step;
+use super::compat::{has_priority, queue_settings, unsupported_step};
 use super::types::CALLFLOW;
 use super::{Accounts, Problems, Rejection};
 
 /// What a CRM URL can contain.
 pub const CRM_PLACEHOLDERS: [&str; 4] = ["{number}", "{name}", "{queue}", "{call_id}"];
-
-/// The settings that need [`OFFICES_FORMAT`], and whether a queue has them.
-fn recent_settings(queue: Queue<'_>) -> [(&'static str, bool); 6] {
-    [
-        ("announcements.message", queue.message_id().is_some()),
-        ("breakout.dtmf", queue.callback_digit().is_some()),
-        ("crm_url", queue.crm_url().is_some()),
-        ("pause_reasons", !queue.pause_reasons().is_blank()),
-        ("second_tier.agents", !queue.second_tier().is_blank()),
-        ("vip_numbers", !queue.vip_numbers().is_blank()),
-    ]
-}
-
-fn has_priority(step: Step<'_>) -> bool {
-    step.module() == "acdc_member" && at::<u64>(step.data().0, "priority") > Some(0)
-}
 
 fn is_number(text: &str) -> bool {
     text.contains(|it: char| it.is_ascii_digit())
@@ -47,7 +30,7 @@ impl Accounts {
             return Ok(());
         }
         let (old, new) = (Queue(before), Queue(after));
-        for ((path, had), (_, has)) in recent_settings(old).into_iter().zip(recent_settings(new)) {
+        for ((path, had), (_, has)) in queue_settings(old).into_iter().zip(queue_settings(new)) {
             if has && !had {
                 self.check_format(OFFICES_FORMAT, path)?;
             }

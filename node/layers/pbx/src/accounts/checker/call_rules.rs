@@ -5,27 +5,26 @@ use fipple_callflow::engine::{Account, Facts, Wanted};
 use fipple_callflow::policy::Reason;
 use fipple_callflow::schema::Finding;
 use fipple_callflow::{EXCEPTIONS_MAX, Numbering};
-use fipple_cluster::OFFICES_FORMAT;
 use fipple_model::{CallForward, CallRule, Device, Fields};
 use fipple_store::documents::database_of;
 
 use super::calls::looping;
 use crate::accounts::types::{ACCOUNT, USER};
-use crate::accounts::{Accounts, Place, Rejection, is_id};
+use crate::accounts::{Accounts, Place, is_id};
 use crate::ancestors::Chains;
 use crate::emergency_numbers::country;
 
-const EXCEPTIONS: &str = "call_forward.exceptions";
+pub(in crate::accounts) const EXCEPTIONS: &str = "call_forward.exceptions";
 
 /// How many forwards are followed in search of a loop. Each takes a read.
 const FORWARDS_MAX: usize = 10;
 
 /// None unless the rule is on.
-fn rule_of(fields: &Fields, rule: CallRule) -> Option<CallForward<'_>> {
+pub(in crate::accounts) fn rule_of(fields: &Fields, rule: CallRule) -> Option<CallForward<'_>> {
     Device::new("", fields).settings().call_rule(rule)
 }
 
-fn has_rules(place: Place<'_>) -> bool {
+pub(in crate::accounts) fn has_rules(place: Place<'_>) -> bool {
     [ACCOUNT, USER, "device"].contains(&place.kind.name)
 }
 
@@ -50,29 +49,6 @@ fn exception_finding(numbering: &Numbering, forward: CallForward<'_>) -> Option<
 }
 
 impl Accounts {
-    /// Refuses to turn on what a member of an older release would ignore.
-    pub(in crate::accounts) fn check_rule_format(
-        &self,
-        place: Place<'_>,
-        before: &Fields,
-        after: &Fields,
-    ) -> Result<(), Rejection> {
-        let is_recent = |fields: &Fields, rule| match rule {
-            // A star code can turn this one on at any time.
-            CallRule::Always => Device::new("", fields)
-                .settings()
-                .forwarding()
-                .is_some_and(CallForward::has_exceptions),
-            _ => rule_of(fields, rule).is_some(),
-        };
-        let is_new = |rule: &CallRule| is_recent(after, *rule) && !is_recent(before, *rule);
-        match CallRule::ALL.into_iter().find(is_new).filter(|_| has_rules(place)) {
-            Some(CallRule::Always) => self.check_format(OFFICES_FORMAT, EXCEPTIONS),
-            Some(rule) => self.check_format(OFFICES_FORMAT, rule.path()),
-            None => Ok(()),
-        }
-    }
-
     /// Needs the whole account.
     pub(super) async fn rule_findings(
         &self,

@@ -5,7 +5,7 @@
 //! accepted it, and the request's [`Scrutiny`] decides what becomes of it.
 
 mod account;
-mod call_rules;
+pub(super) mod call_rules;
 mod calls;
 mod importing;
 mod rehearsal;

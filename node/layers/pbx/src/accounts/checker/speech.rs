@@ -4,19 +4,15 @@ use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_callflow::language::{DEFAULT_LANGUAGE, Language, language_tag};
 use fipple_callflow::schema::Finding;
-use fipple_callflow::{FixedTexts, is_url, sample_utterance};
-use fipple_cluster::TRANSCRIPTION_FORMAT;
-use fipple_model::{
-    Account, Callflow, Engine, Fields, Limits, SpeechService, Step, Voices, is_openai,
-};
+use fipple_callflow::{FixedTexts, sample_utterance};
+use fipple_model::{Account, Callflow, Engine, Fields, SpeechService, Step, Voices, is_openai};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 
-use crate::accounts::types::{CALLFLOW, SPEECH};
-use crate::accounts::{Accounts, Rejection};
+use crate::accounts::types::CALLFLOW;
 use crate::speech::Speech;
 
 /// The path and the step of each of a callflow's steps.
-fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
+pub(in crate::accounts) fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
     let first = Callflow(callflow).first_step().map(|step| ("flow".to_owned(), step));
     let (mut open, mut all) = (Vec::from_iter(first), Vec::new());
     while let Some((path, step)) = open.pop() {
@@ -24,54 +20,6 @@ fn steps(callflow: &Fields) -> Vec<(String, Step<'_>)> {
         all.push((path, step));
     }
     all
-}
-
-/// Whether a node without speech would skip a step.
-pub(in crate::accounts) fn needs_speech(step: Step<'_>) -> bool {
-    step.module() == "say" || step.module() == "play" && is_url(step.data().id())
-}
-
-/// The path of a new step that older nodes do not know.
-pub(in crate::accounts) fn unsupported_step(
-    [before, after]: [&Fields; 2],
-    is_recent: fn(Step<'_>) -> bool,
-) -> Option<String> {
-    let recent = |callflow| {
-        let mut all = steps(callflow);
-        all.retain(|(_, step)| is_recent(*step));
-        all
-    };
-    let had = recent(before);
-    let is_new = |step: &Step<'_>| had.iter().all(|(_, old)| old.data().0 != step.data().0);
-    recent(after).into_iter().find(|(_, step)| is_new(step)).map(|(path, _)| path)
-}
-
-/// The settings of a document that need [`TRANSCRIPTION_FORMAT`]. An older member would send
-/// voicemail to the speech service, and exceed the allowances.
-fn recent_settings(id: &str, fields: &Fields) -> Vec<&'static str> {
-    let paths: &[&str] = match id {
-        SPEECH => &["transcription_service", "transcription_minutes_per_hour"],
-        Limits::ID => &["speech_characters_per_hour", "transcription_minutes_per_hour"],
-        _ => &[],
-    };
-    let is_set = |path: &&str| match *path {
-        "transcription_service" => SpeechService(fields).transcription_url().is_some(),
-        path => fields.get(path).is_some_and(|value| !value.is_null()),
-    };
-    paths.iter().copied().filter(is_set).collect()
-}
-
-impl Accounts {
-    /// Refuses a new speech setting in the document with this ID while a member would mishandle it.
-    pub(in crate::accounts) fn check_transcription_format(
-        &self,
-        id: &str,
-        [before, after]: [&Fields; 2],
-    ) -> Result<(), Rejection> {
-        let had = recent_settings(id, before);
-        let new = recent_settings(id, after).into_iter().find(|path| !had.contains(path));
-        new.map_or(Ok(()), |path| self.check_format(TRANSCRIPTION_FORMAT, path))
-    }
 }
 
 /// The models whose end OpenAI has announced. Stored settings stay valid, so these only advise.
@@ -236,22 +184,5 @@ mod tests {
         assert!(advised(old("http://127.0.0.1:8880/v1")).is_empty());
         assert!(advised(json!({ "url": OPENAI, "model": "a-successor" })).is_empty());
         assert!(advised(json!({ "transcription_service": { "url": OPENAI } })).is_empty());
-    }
-
-    #[test]
-    fn only_a_new_step_waits_for_older_members() {
-        let flow = |last: Value| {
-            let first = json!({ "module": "play", "data": { "id": "https://a.example/1.mp3" } });
-            let mut flow = json!({ "flow": first });
-            flow["flow"]["children"] = json!({ "_": last });
-            flow.as_object().cloned().unwrap()
-        };
-        let (old, new) = (flow(json!({ "module": "tts" })), flow(json!({ "module": "say" })));
-        assert_eq!(unsupported_step([&Fields::new(), &old], needs_speech).as_deref(), Some("flow"));
-        assert_eq!(
-            unsupported_step([&old, &new], needs_speech).as_deref(),
-            Some("flow.children._")
-        );
-        assert_eq!(unsupported_step([&new, &old], needs_speech), None);
     }
 }
