@@ -6,6 +6,7 @@
 
 mod assembly;
 mod call;
+mod compat;
 mod lookup;
 mod outcome;
 mod segments;
