@@ -12,6 +12,7 @@ pub mod captions;
 pub mod carriers;
 pub mod catalog;
 pub mod changes;
+mod compat;
 mod contacts;
 mod desk_phones;
 pub mod directory;

@@ -182,7 +182,7 @@ pub(super) fn leg_variables(login: Option<(&str, &str)>, ticket: &str) -> Vec<St
 /// Keeps the switch open to the others as they come and go, until it is canceled.
 pub(super) async fn keep_open(routes: &Routes, switch: &str, api: &SwitchApi) {
     let current = || {
-        let asks = routes.members().is_none_or(|all| tickets::all_give_tickets(&all));
+        let asks = routes.members().is_none_or(|all| crate::compat::all_give_tickets(&all));
         (routes.catalog.now(), asks)
     };
     let (mut known, mut stored) = (current(), None);

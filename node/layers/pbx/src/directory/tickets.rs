@@ -5,7 +5,6 @@
 //! their switches, and a stolen edge's tickets end when the passwords are changed.
 
 use fipple_base::hex::to_hex;
-use fipple_cluster::Members;
 use ring::hmac;
 
 /// The parameter of a phone in the switch's directory: its registered name, a colon and its ticket.
@@ -30,18 +29,8 @@ pub(super) fn ticket(name: &str, password: &str) -> String {
     to_hex(&hmac::sign(&key, format!("fipple ticket {name}").as_bytes()).as_ref()[..16])
 }
 
-/// Whether switches can ask for tickets. A member of an earlier release gives none to the switches
-/// that it answers, and their calls would be refused.
-pub(super) fn all_give_tickets(members: &Members) -> bool {
-    let mut heard_of = members.all.values().filter(|member| !member.version.is_empty());
-    heard_of.all(|member| member.gives_tickets)
-}
-
 #[cfg(test)]
 mod tests {
-    use fipple_cluster::Member;
-    use fipple_protocol::NodeId;
-
     use super::*;
 
     #[test]
@@ -50,19 +39,5 @@ mod tests {
         assert_eq!(first.len(), 32);
         assert_ne!(first, ticket("hall*acme", "secret"));
         assert_ne!(first, ticket("desk*acme", "changed"));
-    }
-
-    #[test]
-    fn switches_ask_for_tickets_unless_a_member_is_known_to_give_none() {
-        let asks = |all: &[(&str, bool)]| {
-            let members = all.iter().zip(0..).map(|(&(version, gives_tickets), number)| {
-                let id = NodeId::from_bytes([number; 16]);
-                (id, Member { version: version.to_owned(), gives_tickets, ..Member::example(id) })
-            });
-            all_give_tickets(&Members { all: members.collect() })
-        };
-        assert!(asks(&[("2", true), ("2", true)]));
-        assert!(asks(&[("2", true), ("", false)]));
-        assert!(!asks(&[("2", true), ("1", false)]));
     }
 }

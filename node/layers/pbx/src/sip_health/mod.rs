@@ -5,7 +5,6 @@
 //! where every node can read it. Nothing here runs per call.
 
 mod address;
-mod backups;
 mod monitor;
 mod phones;
 mod profiles;

@@ -13,7 +13,8 @@ use fipple_protocol::peer::Refusal;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::{Report, address, backups, phones, profiles};
+use super::{Report, address, phones, profiles};
+use crate::compat::site_pings;
 use crate::tie_lines::Ties;
 
 /// The pause after the switch has failed to reply.
@@ -72,7 +73,7 @@ impl SwitchService for Monitor {
                 retry(switch, || phones::watch(&api, &*self.host.clock, &report, take_changes)),
                 retry(switch, || address::watch(&api, &report)),
                 profiles::revive(switch, &api, report.subscribe()),
-                backups::watch(&self.host, &self.ties.catalog, switch, |silent| {
+                site_pings::watch(&self.host, &self.ties.catalog, switch, |silent| {
                     report.send_if_modified(|it| {
                         std::mem::replace(&mut it.silent_backups, silent) != it.silent_backups
                     });

@@ -21,7 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 const PINGED_MAX: usize = 8;
 
 /// Reports the managed switches that this machine cannot reach, until it is canceled.
-pub(super) async fn watch(
+pub(crate) async fn watch(
     host: &Host,
     catalog: &Catalog,
     switch: &str,
