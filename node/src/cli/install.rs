@@ -1,13 +1,12 @@
 //! `fipple switch install`: prepares the FreeSWITCH on this machine, and undoes it.
 
 pub(super) mod address;
-mod disk;
+pub(super) mod disk;
 mod files;
 mod marks;
 mod phones;
 mod samples;
 mod stock;
-mod storage;
 #[cfg(feature = "server")]
 mod trunk_tls;
 #[cfg(feature = "server")]
@@ -22,9 +21,10 @@ use fipple_cluster::net::Host;
 use fipple_control::switch::files::{SCRIPTS, site_number};
 use fipple_control::switch::{Folders, SwitchConfig};
 use phones::Choices;
-use stock::choosable_flow;
 
 use super::arguments::Install;
+use super::compat::account_files;
+use super::compat::dialplan::choosable_flow;
 use super::output::print;
 use crate::Error;
 use crate::config::{Config, Settings, SwitchSettings};
@@ -111,7 +111,7 @@ pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), E
             };
             let address = address::install(&host, &folders.conf, public).await?;
             let installed = phones::install(&folders, &choices, &*host.random)?;
-            [installed, address, storage::repair(&folders.conf)?].concat()
+            [installed, address, account_files::repair(&folders.conf)?].concat()
         }
     };
     #[cfg(feature = "server")]

@@ -18,6 +18,7 @@ mod call_arguments;
 mod carriers;
 mod check;
 mod clock;
+mod compat;
 mod config_file;
 mod copies;
 mod daemon;

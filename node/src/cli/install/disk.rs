@@ -13,8 +13,8 @@ const SAVED: &str = "before-fipple";
 
 /// What was done, one line for each file.
 #[derive(Default)]
-pub(super) struct Disk {
-    pub(super) report: Vec<String>,
+pub(in crate::cli) struct Disk {
+    pub(in crate::cli) report: Vec<String>,
 }
 
 /// Where the copy of a file is.
@@ -127,7 +127,7 @@ impl Disk {
 
     /// Changes a file that is there, and keeps a copy of how it was before the first change.
     /// Whether there was anything to change.
-    pub(super) fn change(
+    pub(in crate::cli) fn change(
         &mut self,
         path: &Path,
         change: impl FnOnce(&str) -> Option<String>,

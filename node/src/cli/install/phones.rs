@@ -11,8 +11,9 @@ use super::disk::{Disk, read};
 use super::files::{DIALPLAN, FLOWS, NODES, PROXIES, Present, VARS, for_phones};
 use super::marks::{undo, without_comments};
 use super::samples;
-use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, choosable_flow, without_tuned};
+use super::stock::{CHANGES, MODULES, OPTIONAL_MODULES, without_tuned};
 use crate::Error;
+use crate::cli::compat::dialplan::choosable_flow;
 
 /// The node on the switch's machine, as it is in the template.
 const LOCAL_NODE: &str = "http://127.0.0.1:8000";

@@ -24,7 +24,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use tokio::time::timeout;
 
-use super::wording::{of_older_node, with_advice};
+use super::compat::of_older_node;
+use super::wording::with_advice;
 use crate::Error;
 
 /// How long the command line waits for a connection to the node of its data directory, mostly on

@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use fipple_control::switch::files::is_accounts_xml;
 use fipple_protocol::inert::without_directives;
 
-use super::disk::Disk;
 use crate::Error;
+use crate::cli::install::disk::Disk;
 
 /// Returns a line for each file that it has changed.
-pub(super) fn repair(conf: &Path) -> Result<Vec<String>, Error> {
+pub(in crate::cli) fn repair(conf: &Path) -> Result<Vec<String>, Error> {
     let mut disk = Disk::default();
     let entries = folder_beside(conf).and_then(|folder| folder.read_dir().ok());
     for entry in entries.into_iter().flatten().flatten() {
