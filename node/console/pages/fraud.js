@@ -8,7 +8,7 @@ import { useAnswer, useData } from "../store.js";
 import { html } from "../ui.js";
 import { stated, t } from "../words.js";
 
-/** The limits, with what counts without them. Keep in line with services/notices/fraud.rs. */
+/** The limits, with what counts without them. Keep in line with services/billing/fraud.rs. */
 const limits = () => [
   ["calls", 50, t`Concurrent outside calls`],
   ["calls_abroad", 8, t`Concurrent international calls`],

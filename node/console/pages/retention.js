@@ -21,7 +21,7 @@ const kinds = () => ({
   faxes: t`Faxes`,
 });
 
-/** What an account's own admins may set. Keep in line with the API's data/retention.rs. */
+/** What an account's own admins may set. Keep in line with retention/routes/periods.rs. */
 const OWN_KINDS = ["texts", "recordings", "voicemail", "faxes"];
 
 export function Retention() {

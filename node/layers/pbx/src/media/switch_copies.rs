@@ -4,7 +4,7 @@
 //! A copy has what a node has made of the switch's file, not the file. So restoring it repeats no
 //! webhook, email or charge, and it has no variable of the call that nodes discard. Whoever
 //! collects an item adds its copy. The switch's steward releases and restores copies
-//! (`services/switch_copies`), and the script limits their space.
+//! (`services/redundancy`), and the script limits their space.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
