@@ -18,7 +18,7 @@ use fipple_pbx::catalog::{PairClaim, Sip};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
 use fipple_services::runtime::support::{RecentLog, Support};
-use fipple_services::{Inboxes, Services};
+use fipple_services::{Features, Inboxes};
 use fipple_store::Store;
 use fipple_store::disk_health::StorageWatch;
 use fipple_store::documents::{Documents, Kept};
@@ -48,7 +48,7 @@ pub(crate) struct Surroundings {
     /// Whether it runs inside `fipple restore`, and must not act on what it stores.
     pub(crate) is_restoring: bool,
     #[cfg(feature = "server")]
-    pub(crate) machine: fipple_services::server::Machine,
+    pub(crate) machine: fipple_services::Machine,
     /// Which of the configured switches has a keeper on this machine.
     pub(crate) managed_switch: Option<String>,
     pub(crate) pair: Option<PairClaim>,
@@ -117,7 +117,6 @@ impl Node {
         let store = Store::open(&host, &identity, config.keep, config.record_days, words::of_call)?;
         let pbx = Pbx::new(&host, id, store, calls, own_switches);
         let listening = Listening::bind(host.clone(), config.api, config.api_tls.clone()).await?;
-        let inboxes = &mut Inboxes::new(&host, &pbx);
         #[cfg(feature = "server")]
         let mut machine = surroundings.machine;
         #[cfg(feature = "server")]
@@ -135,8 +134,19 @@ impl Node {
             };
         }
         #[cfg(feature = "server")]
-        let server =
-            machine.prepare(&host, &pbx, inboxes, config.streams, config.record_days).await?;
+        let server = machine.prepare(&host, config.streams, config.record_days).await?;
+        #[cfg(feature = "server")]
+        let stream_address = server.stream_address();
+        #[cfg(not(feature = "server"))]
+        let stream_address = None;
+        let features = Features::new(fipple_services::Settings {
+            only_zone,
+            paired,
+            #[cfg(feature = "server")]
+            server,
+        });
+        let mut inboxes = Inboxes::new(&host, &pbx);
+        features.listen(&mut inboxes);
         // A full disk must keep no node from taking calls.
         if let Err(error) =
             PublishedApi::of(listening.address(), config.api_tls.as_ref()).write(&host)
@@ -157,7 +167,7 @@ impl Node {
             api_address: Some(listening.address().to_string()),
             is_sender: cfg!(feature = "server"),
             is_steward: cfg!(feature = "server"),
-            stream_address: inboxes.stream_address,
+            stream_address,
         };
         let handler = Arc::new(PeerHandler { pbx: pbx.clone(), services: inboxes.clone() });
         let cluster = Cluster::start(host.clone(), cluster_config, identity, handler).await?;
@@ -178,13 +188,7 @@ impl Node {
         fipple_control::start(&pbx.calls, &tasks, &mut metrics);
         pbx.store.start(storage, &tasks, &mut metrics);
         let lookups = pbx.start(&tasks, &mut metrics);
-        let settings = fipple_services::Settings {
-            only_zone,
-            paired,
-            #[cfg(feature = "server")]
-            server,
-        };
-        let services = Services::start(&pbx, &lookups, inboxes, settings, &tasks, &mut metrics);
+        let services = features.start(&inboxes, &lookups, &tasks, &mut metrics)?;
         let settings = ApiSettings {
             listening,
             admin_key,

@@ -71,7 +71,7 @@ pub(super) async fn run(data_dir: &Path, arguments: arguments::Node) -> Result<(
     let surroundings = Surroundings {
         log,
         #[cfg(feature = "server")]
-        machine: fipple_services::server::Machine {
+        machine: fipple_services::Machine {
             api: Default::default(),
             speech_command: fipple_services::speech::SpeechCommand::espeak(),
             files: fipple_services::backup::machines::Paths {
@@ -148,10 +148,7 @@ fn with_keeper(
     if let Some(local) = &beside.switch {
         surroundings.managed_switch = Some(local.name.clone());
         surroundings.pair = local.pair_claim();
-        surroundings.machine.managed = Some(fipple_services::server::Managed {
-            local: local.clone(),
-            find_api: |host| fipple_api::PublishedApi::read(host).ok()?.map(Into::into),
-        });
+        surroundings.machine.managed = Some(local.clone());
     }
     surroundings
 }

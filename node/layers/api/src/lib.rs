@@ -124,11 +124,7 @@ impl Api {
             events: pbx.events,
             sounds: pbx.sounds,
             rates: pbx.rates,
-            #[cfg(feature = "server")]
-            server: services.server,
-            notices: services.notices,
-            alerts: services.alerts,
-            copies: services.copies,
+            services,
             outages: pbx.outages,
             places: Places::default(),
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),

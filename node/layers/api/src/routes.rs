@@ -15,24 +15,16 @@ pub(super) fn all() -> Vec<Route> {
         super::phones::xml_curl::routes(),
         super::phones::provision::routes(),
         super::calls::events::routes(),
-        fipple_services::reports::cdrs::routes(),
         super::cluster::overview::routes(),
         super::cluster::clock::routes(),
         super::cluster::membership::routes(),
         super::cluster::leaving::routes(),
         super::cluster::zones::routes(),
-        fipple_services::notices::routes::routes(),
-        fipple_services::emergency::routes::routes(),
         super::phones::states::routes(),
         super::calls::channels::routes(),
-        fipple_services::reports::trace::routes(),
         super::data::documents::routes(),
         super::data::formats::routes(),
         super::cluster::conflicts::routes(),
-        fipple_services::backup::routes::documents::routes(),
-        fipple_services::backup::routes::restore::routes(),
-        #[cfg(feature = "server")]
-        fipple_services::backup::routes::contents::routes(),
         super::accounts::logins::routes(),
         super::accounts::handlers::routes(),
         super::accounts::validation::routes(),
@@ -42,7 +34,6 @@ pub(super) fn all() -> Vec<Route> {
         super::accounts::star_codes::routes(),
         super::accounts::history::routes(),
         super::accounts::usage::routes(),
-        fipple_services::voicemail::routes::routes(),
         super::calls::conferences::routes(),
         fipple_services::runtime::audio::routes(),
         super::accounts::export::routes(),
@@ -50,6 +41,7 @@ pub(super) fn all() -> Vec<Route> {
         super::switches::added::routes(),
         #[cfg(feature = "server")]
         of_servers(),
+        fipple_services::routes(),
         super::crossbar::routes(),
     ];
     let mut all: Vec<_> = declared.into_iter().flatten().collect();
@@ -65,27 +57,11 @@ pub(super) fn all() -> Vec<Route> {
 #[cfg(feature = "server")]
 fn of_servers() -> Vec<Route> {
     let declared = [
-        #[cfg(unix)]
-        fipple_services::managed::routes::settings::routes(),
-        #[cfg(unix)]
-        fipple_services::managed::routes::sip_traces::routes(),
         super::console::routes(),
-        fipple_services::billing::routes::ratedecks::routes(),
-        fipple_services::billing::routes::charges::routes(),
-        fipple_services::billing::routes::statements::routes(),
-        fipple_services::billing::routes::ledgers::routes(),
-        fipple_services::billing::routes::fraud::routes(),
-        fipple_services::probes::routes::routes(),
-        fipple_services::sms::routes::routes(),
         super::applications::routes::routes(),
         super::applications::twilio::routes(),
         super::accounts::allowed_addresses::routes(),
-        fipple_services::faxes::routes::routes(),
-        fipple_services::speech::routes::routes(),
         super::data::document_history::routes(),
-        fipple_services::backup::routes::schedule::routes(),
-        fipple_services::retention::routes::erasures::routes(),
-        fipple_services::retention::routes::periods::routes(),
     ];
     declared.into_iter().flatten().collect()
 }

@@ -1,4 +1,4 @@
-//! What runs beside calls: credit, messaging, deliveries, monitoring and backups.
+//! The features that run beside calls, one in each folder, and the `runtime` that they build on.
 //!
 //! Code belongs here if it builds on the `pbx`, which must work without it. Router builds leave
 //! most of it to other nodes.
@@ -43,6 +43,8 @@ pub mod voicemail;
 mod vectors;
 
 pub use compat::paths::*;
+pub use runtime::feature::Inboxes;
+pub use runtime::services::Services;
 #[cfg(feature = "server")]
-pub use start::server;
-pub use start::{Inboxes, Services, Settings};
+pub use start::server::Machine;
+pub use start::{Features, Settings, routes};

@@ -16,6 +16,8 @@ use fipple_pbx::accounts::export_format::{
 use fipple_pbx::accounts::{Accounts, Caller, Imported, Place, Rights};
 use fipple_pbx::media::{SOUND_MAX_BYTES, SoundId, Sounds};
 use fipple_rest::account::{ImportedAudio, ImportedDocument};
+#[cfg(feature = "server")]
+use fipple_services::billing::credit::Credit;
 use fipple_store::documents::database_of;
 use futures_util::stream;
 use serde::Deserialize;
@@ -85,8 +87,12 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "server")]
-    let balance =
-        request.state.server.credit.balance(account).await?.exported(request.state.log.now_ms());
+    let balance = request
+        .state
+        .service::<Credit>()?
+        .balance(account)
+        .await?
+        .exported(request.state.log.now_ms());
     #[cfg(not(feature = "server"))]
     let balance = None;
     let [with_secrets, with_audio] =

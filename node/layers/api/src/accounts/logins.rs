@@ -4,6 +4,8 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Party, User};
 use fipple_pbx::accounts::{Caller, Login, Session, UserLogin};
+#[cfg(feature = "server")]
+use fipple_services::speech::Synthesizer;
 use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -78,7 +80,7 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
         (Account::new(&session.account, &account), User::new(&session.subject, &user));
     let language = Party { device: None, user: Some(user), account }.language();
     #[cfg(feature = "server")]
-    let transcribes = state.server.speech.transcribes(&session.account).await?;
+    let transcribes = state.service::<Synthesizer>()?.transcribes(&session.account).await?;
     #[cfg(not(feature = "server"))]
     let transcribes = None;
     let transcription =

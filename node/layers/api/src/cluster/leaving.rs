@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_cluster::planted::Planted;
-use fipple_services::redundancy::copies::Leaving;
+use fipple_services::redundancy::copies::{Copies, Leaving};
 use fipple_store::journal::Counts;
 use tokio::time::sleep;
 
@@ -33,7 +33,7 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn copies(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::ok(&state.copies.redundancy())
+    Success::ok(&state.service::<Copies>()?.redundancy())
 }
 
 async fn accept_loss(
@@ -76,7 +76,7 @@ impl Drop for Resume {
 
 /// Leaves, and returns what was left behind by force; none if that is not known.
 pub(crate) async fn leave(state: &Arc<ApiState>, force: bool) -> Result<Option<Counts>, Failure> {
-    let leaving = state.copies.begin_leaving().ok_or_else(|| {
+    let leaving = state.service::<Copies>()?.begin_leaving().ok_or_else(|| {
         conflict("handing_over", "This node is already handing over its data.".to_owned())
     })?;
     // This may take hours, so the node keeps working. The second pass covers what came meanwhile.
@@ -97,7 +97,7 @@ pub(crate) async fn leave(state: &Arc<ApiState>, force: bool) -> Result<Option<C
     let are_documents_safe = hand_over_documents(state, force).await?;
     if left.is_none_or(|left| left.cdrs + left.log_entries > 0) {
         let node = state.cluster.local();
-        let loss = state.log.loss_of(node, state.copies.name_of(node));
+        let loss = state.log.loss_of(node, state.name_of(node));
         state.log.record_loss(node, loss).await;
     }
     let cluster = state.cluster.clone();
@@ -167,7 +167,7 @@ fn obstacles(state: &ApiState) -> String {
         } else {
             "did not take it (check its log, and that its record_days is not lower)"
         };
-        format!("{} {why}", state.copies.name_of(member.node))
+        format!("{} {why}", state.name_of(member.node))
     });
     others.collect::<Vec<_>>().join(", ")
 }

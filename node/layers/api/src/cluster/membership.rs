@@ -11,6 +11,7 @@ use fipple_cluster::{
 };
 use fipple_protocol::NodeId;
 use fipple_rest::operator::{Authority, ChangedMember, Token, ZoneAccounts};
+use fipple_services::redundancy::copies::Copies;
 use fipple_store::journal::Counts;
 use serde::Deserialize;
 
@@ -138,7 +139,7 @@ async fn act(
     }
     let is_enrolled = state.cluster.registry().borrow().member(node).is_some();
     let mut may_be_lost = match is_final && is_enrolled {
-        true => state.copies.only_on(node),
+        true => state.service::<Copies>()?.only_on(node),
         false => Some(Counts::default()),
     };
     let new_state = match action {
@@ -232,7 +233,7 @@ async fn exclude(
                        members` shows which nodes are.";
         return Err(conflict("not_a_full_member", message));
     }
-    let loss = state.log.loss_without(node, state.copies.name_of(node));
+    let loss = state.log.loss_without(node, state.name_of(node));
     // Connections are made on that thread, and none may slip through.
     let cluster = state.cluster.clone();
     let exclude = async move { cluster.exclude(node, reason, &admin_key) };

@@ -12,6 +12,8 @@ use fipple_protocol::NodeId;
 use fipple_rest::operator::{
     Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, SwitchPair, UnheardMember,
 };
+#[cfg(feature = "server")]
+use fipple_services::failover::what_if::Failover;
 use serde::Serialize;
 
 use crate::http::body::{Data, SwitchApiCommand};
@@ -194,7 +196,7 @@ fn switch_entry(control: &Control<'_>) -> Switch {
 /// `GET /v2/cluster/failover`
 #[cfg(feature = "server")]
 async fn failover(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::coded(state.server.failover.machines().await?)
+    Success::coded(state.service::<Failover>()?.machines().await?)
 }
 
 /// `POST /v2/cluster/switches/{name}/api`

@@ -1,5 +1,5 @@
-//! The web console: its `files`, the port for HTTPS (`listener`), and the routes that it needs
-//! beside the others. Programs can use them too. The pages themselves are in `node/console`.
+//! The web console: its `files`, and the routes that it needs beside the others. Programs can use
+//! them too. The pages themselves are in `node/console`.
 
 mod blocked_callers;
 mod browsers;
@@ -27,24 +27,17 @@ pub(super) fn routes() -> Vec<Route> {
         session::routes(),
         logins::routes(),
         operators::routes(),
-        fipple_services::https::routes::routes(),
         people::routes(),
         colleagues::routes(),
         blocked_callers::routes(),
         customers::routes(),
         phone_setup::routes(),
         browsers::routes(),
-        fipple_services::reports::calls::routes(),
         number_formats::routes(),
         phones::routes(),
         hours::routes(),
-        fipple_services::queues::wallboard::routes(),
-        fipple_services::reports::queues::routes(),
-        fipple_services::queues::eavesdrop::routes(),
         carriers::routes(),
         trunk_test::routes(),
-        fipple_services::delivery::routes::email::routes(),
-        fipple_services::delivery::routes::webhooks::routes(),
         example::routes(),
         did_blocks::routes(),
         code_sheet::routes(),

@@ -149,12 +149,12 @@ impl Registrations {
         };
         let mut states: Vec<_> = devices.iter().map(state_of).collect();
         let database = database_of(account);
-        let account = state.notices.document(&database, account).await;
+        let account = state.document(&database, account).await;
         for (phone, device) in states.iter_mut().zip(devices.values()) {
             let lost = state.documents.lost_values(&database, &phone.device_id).await;
             let has_conflict = lost.iter().flatten().any(|(index, _)| *index == "sip_username");
             let user = match Device::new("", device).user_id() {
-                Some(user) => Some(state.notices.document(&database, user).await),
+                Some(user) => Some(state.document(&database, user).await),
                 None => None,
             };
             overrule(phone, Party::of(device, user.as_ref(), &account), has_conflict);

@@ -16,6 +16,8 @@ use fipple_pbx::catalog::stored::{ADDED, ADDED_PREFIX, Added};
 use fipple_pbx::catalog::{Origin, Sip, choices};
 use fipple_pbx::tie_lines::ECHO;
 use fipple_rest::operator::{AddedSwitch, RemovedSwitch};
+#[cfg(all(unix, feature = "server"))]
+use fipple_services::managed::LocalSwitch;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -165,7 +167,7 @@ async fn remove(
     _: NoKey,
 ) -> Result<Success, Failure> {
     #[cfg(all(unix, feature = "server"))]
-    if let Some(local) = state.server.local_switch.as_ref().filter(|local| local.name == name) {
+    if let Some(local) = state.services.find::<LocalSwitch>().filter(|local| local.name == name) {
         if state.catalog.now().get(&name).and_then(|it| it.standby()) != Some(state.cluster.local())
         {
             check_idle(&state, &name).await?;

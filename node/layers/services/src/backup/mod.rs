@@ -5,6 +5,7 @@
 //! `reading` does the reverse. The lines go into a file, or into an encrypted `repository` on a
 //! `target`. `restoring` puts items into a cluster, and `policy` says what it must not roll back.
 
+mod feature;
 #[cfg(feature = "server")]
 mod gathering;
 mod item;
@@ -15,7 +16,7 @@ mod reading;
 mod repository;
 #[cfg(feature = "server")]
 mod restoring;
-pub mod routes;
+mod routes;
 #[cfg(feature = "server")]
 pub mod schedule;
 mod summary;
@@ -28,6 +29,7 @@ mod writing;
 
 use std::time::Duration;
 
+pub(crate) use feature::BackupFeature;
 use fipple_base::Error;
 pub use item::{Audio, Head, Item, Machine, Source, hash_of};
 pub use reading::{Input, Reader};

@@ -73,7 +73,7 @@ fn too_many(legs: &[Leg], limits: FraudLimits<'_>) -> Option<(Message, Stop)> {
     }
 }
 
-pub struct Fraud {
+pub(crate) struct Fraud {
     pub(crate) documents: Documents,
     pub(crate) log: Log,
     pub(crate) records: Records,
@@ -287,7 +287,7 @@ impl Fraud {
     ///
     /// # Errors
     /// If the document cannot be written.
-    pub async fn clear(&self, account: &str) -> Result<(), Error> {
+    pub(crate) async fn clear(&self, account: &str) -> Result<(), Error> {
         let cleared = json!({ TYPE_INDEX: ALARM, "cleared_at_ms": self.log.now_ms() });
         // Unconditional: an admin asks for it.
         self.documents.put(&database_of(account), FRAUD_ALARM, cleared).await

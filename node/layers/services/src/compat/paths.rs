@@ -14,3 +14,11 @@ pub use crate::retention::purge;
 pub use crate::runtime::media_nodes as sound_nodes;
 #[cfg(feature = "server")]
 pub use crate::runtime::{outbox, web_client as webhooks};
+
+#[cfg(feature = "server")]
+pub mod server {
+    pub use crate::Services as Server;
+    #[cfg(unix)]
+    pub use crate::managed::LocalSwitch as Managed;
+    pub use crate::start::server::{Machine, Prepared};
+}

@@ -5,12 +5,13 @@
 //! each receiver is.
 
 pub mod applications;
+mod feature;
 mod line;
 pub mod mail;
 #[cfg(feature = "planted")]
 mod planted;
 mod receivers;
-pub mod routes;
+mod routes;
 mod servers;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -19,6 +20,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
+pub(crate) use feature::DeliveryFeature;
 use fipple_base::external::Problem;
 use fipple_base::message::{CODES, Message};
 use fipple_cluster::planted::Planted;

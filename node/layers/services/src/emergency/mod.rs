@@ -2,4 +2,10 @@
 //! account's `readiness`.
 
 pub mod alerts;
-pub mod routes;
+mod callbacks;
+mod feature;
+mod readiness;
+mod routes;
+mod unalerted;
+
+pub(crate) use feature::EmergencyFeature;

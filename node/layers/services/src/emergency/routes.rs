@@ -8,14 +8,15 @@ use fipple_pbx::carriers::emergency::standard_test_number;
 use fipple_pbx::emergency_numbers::country;
 use fipple_rest::account::{EmergencyStatus, EmergencySwitch, PhoneLocation};
 
-use super::alerts::Office;
+use super::alerts::{Alerts, Office};
+use super::readiness::Readiness;
 use crate::runtime::accounts::request::{AccountRequest, malformed};
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::{AccountAdmin, AccountUser};
 use crate::runtime::http::route::Content::{Data, List};
 use crate::runtime::http::route::{Route, account_route};
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(
             Method::GET,
@@ -41,10 +42,10 @@ pub fn routes() -> Vec<Route> {
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
     let office = Office::read(&state.documents, account).await?;
-    let phones = state.alerts.phones(account).await?;
-    let surveyed = state.notices.survey(Some(account)).await;
-    let Coded { value: problems, codes } =
-        state.notices.emergency_problems(&office, &phones, &surveyed).await?;
+    let phones = state.service::<Alerts>()?.phones(account).await?;
+    let readiness = state.service::<Readiness>()?;
+    let surveyed = readiness.survey(Some(account)).await;
+    let Coded { value: problems, codes } = readiness.problems(&office, &phones, &surveyed).await?;
     let emails = office.emails(&phones).await?;
     let standard = match standard_test_number(&country(&office.fields)) {
         Some(number) if !state.accounts.has_callflow(account, number).await? => Some(number),
@@ -82,6 +83,7 @@ async fn calls(request: AccountRequest) -> Result<Response, Failure> {
         }
     };
     let age_ms = u64::from(days) * 86_400_000;
-    let calls = if may_see { state.alerts.list(account, age_ms).await? } else { Vec::new() };
+    let calls =
+        if may_see { state.service::<Alerts>()?.list(account, age_ms).await? } else { Vec::new() };
     Ok(Success::ok(&calls)?.into_response())
 }

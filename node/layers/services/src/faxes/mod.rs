@@ -6,13 +6,15 @@
 //! `receive_fax` and `records/faxes.rs` receive them.
 
 mod converting;
+mod feature;
 mod header;
-pub mod routes;
+mod routes;
 mod sending;
 
 use std::sync::Arc;
 
 pub use converting::{COMMAND, serve};
+pub(crate) use feature::FaxesFeature;
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
 use fipple_base::message::Message;

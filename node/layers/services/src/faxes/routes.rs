@@ -11,7 +11,7 @@ use fipple_store::documents::{TYPE_INDEX, database_of};
 use fipple_store::journal::Key;
 use serde_json::{Value, json};
 
-use super::{FAX, Order, Rejected};
+use super::{FAX, Faxes, Order, Rejected};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::lists::Paging;
 use crate::runtime::http::outcome::{Failure, Success};
@@ -31,7 +31,7 @@ const RETRIES_MAX: u64 = 5;
 /// What has arrived, what has been sent or has failed, and what is still to be sent.
 const FOLDERS: [&str; 3] = ["inbox", "outbox", "outgoing"];
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/faxes/{rest}");
     let of_folder = |folder: &'static str| {
         let (one, get) = (path(&format!("{folder}/{{id}}")), Method::GET);
@@ -112,7 +112,7 @@ async fn read(request: AccountRequest) -> Result<Response, Failure> {
 async fn download(request: AccountRequest) -> Result<Response, Failure> {
     let fax = fax(&request, request.param("id")?).await?;
     let missing = "No running node has this fax yet: try again.";
-    let pdf = request.state.server.faxes.pdf(request.account(), &fax).await?;
+    let pdf = request.state.service::<Faxes>()?.pdf(request.account(), &fax).await?;
     let pdf = pdf.ok_or_else(|| try_again("fax_unavailable", missing.to_owned()))?;
     let headers = [
         (CONTENT_TYPE, "application/pdf"),
@@ -164,13 +164,15 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
     };
     let (pdf, id) = (request.upload(PDF_MAX_BYTES).await?, state.accounts.new_id()?);
     let id =
-        state.server.faxes.accept((account, &id), order, pdf).await.map_err(|it| match it {
-            Rejected::Invalid(name, why) => {
-                Rejection::Invalid(Problems::coded(name, "invalid", why)).into()
-            }
-            Rejected::Full(why) => conflict("quota_exceeded", sentence(&why)),
-            Rejected::Node(error) => Failure::from(error),
-        })?;
+        state.service::<Faxes>()?.accept((account, &id), order, pdf).await.map_err(
+            |it| match it {
+                Rejected::Invalid(name, why) => {
+                    Rejection::Invalid(Problems::coded(name, "invalid", why)).into()
+                }
+                Rejected::Full(why) => conflict("quota_exceeded", sentence(&why)),
+                Rejected::Node(error) => Failure::from(error),
+            },
+        )?;
     Ok(Success::ok(&shown(&id, &fax(&request, &id).await?))?
         .status(StatusCode::CREATED)
         .into_response())

@@ -42,7 +42,7 @@ impl ResolvesServerCert for Certificates {
 
 /// Where browsers reach the cluster, if it has a certificate.
 pub fn url(state: &ApiState) -> Option<String> {
-    let name = state.server.https.name()?;
+    let name = state.services.find::<Https>()?.name()?;
     Some(match state.https_address.port() {
         443 => format!("https://{name}"),
         port => format!("https://{name}:{port}"),
@@ -51,6 +51,7 @@ pub fn url(state: &ApiState) -> Option<String> {
 
 /// Opens and closes the port, until the node leaves.
 pub async fn run(state: Arc<ApiState>, mut router: Router) {
+    let Some(https) = state.services.find::<Https>() else { return };
     if state.metrics_key.is_none() {
         router = router.layer(from_fn(hide_metrics));
     }
@@ -58,33 +59,33 @@ pub async fn run(state: Arc<ApiState>, mut router: Router) {
     tokio::select! {
         biased;
         _ = leaving.wait_for(|leaving| *leaving) => {}
-        () = keep_serving(&state, router) => {}
+        () = keep_serving(&state, https, router) => {}
     }
 }
 
-async fn keep_serving(state: &ApiState, router: Router) {
+async fn keep_serving(state: &ApiState, https: &Https, router: Router) {
     loop {
-        state.server.https.turned(true).await;
-        match listen(state).await {
+        https.turned(true).await;
+        match listen(state, https).await {
             Ok(listening) => {
-                state.server.https.set_listen_problem(None);
+                https.set_listen_problem(None);
                 let server = listening.serve(&state.host, router.clone(), state.metrics.clone());
-                state.server.https.turned(false).await;
+                https.turned(false).await;
                 server.stop().await;
             }
             Err(error) => {
-                state.server.https.set_listen_problem(Some(error.to_string()));
-                if timeout(RETRY_PAUSE, state.server.https.turned(false)).await.is_ok() {
-                    state.server.https.set_listen_problem(None);
+                https.set_listen_problem(Some(error.to_string()));
+                if timeout(RETRY_PAUSE, https.turned(false)).await.is_ok() {
+                    https.set_listen_problem(None);
                 }
             }
         }
     }
 }
 
-async fn listen(state: &ApiState) -> Result<Listening, Error> {
+async fn listen(state: &ApiState, https: &Https) -> Result<Listening, Error> {
     let protocols = vec![b"http/1.1".to_vec(), ACME.to_vec()];
-    let tls = acceptor(Arc::new(Certificates(state.server.https.clone())), protocols)?;
+    let tls = acceptor(Arc::new(Certificates(https.clone())), protocols)?;
     let what = format!("serve HTTPS on {}", state.https_address);
     Listening::open(&state.host, state.https_address, Some(tls), &what).await
 }

@@ -7,9 +7,10 @@
 mod acme;
 mod certificate;
 mod client;
+mod feature;
 mod health;
 pub mod listener;
-pub mod routes;
+mod routes;
 mod schedule;
 mod stored;
 pub(crate) mod switches;
@@ -19,6 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use certificate::Certificate;
+pub(crate) use feature::HttpsFeature;
 use fipple_base::Error;
 use fipple_base::message::{Coded, Codes, Message};
 use fipple_cluster::net::Host;

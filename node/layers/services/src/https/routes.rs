@@ -4,7 +4,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
-use super::listener;
+use super::{Https, listener};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::Operator;
@@ -13,7 +13,7 @@ use crate::runtime::http::route::{Route, account_route};
 
 const PATH: &str = "/v2/https";
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::GET, PATH, Operator, get, "Get the state of HTTPS")
             .returns(Data("Https")),
@@ -29,7 +29,7 @@ pub fn routes() -> Vec<Route> {
 /// `GET /v2/https`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     request.state.documents.check_complete().await?;
-    let mut shown = request.state.server.https.shown();
+    let mut shown = request.state.service::<Https>()?.shown();
     shown.value["url"] = json!(listener::url(&request.state));
     shown.value["listen"] = json!(request.state.https_address);
     Ok(Success::coded(shown)?.into_response())
@@ -37,12 +37,12 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `PUT /v2/https`
 async fn turn_on(request: AccountRequest) -> Result<Response, Failure> {
-    request.state.server.https.turn_on(request.data()?).await?;
+    request.state.service::<Https>()?.turn_on(request.data()?).await?;
     get(request).await
 }
 
 /// `DELETE /v2/https`
 async fn turn_off(request: AccountRequest) -> Result<Response, Failure> {
-    request.state.server.https.turn_off().await?;
+    request.state.service::<Https>()?.turn_off().await?;
     get(request).await
 }

@@ -15,6 +15,7 @@ use serde_json::json;
 
 use super::pair::Role;
 use super::settings::Settings;
+use crate::runtime::http::published::PublishedApi;
 
 /// A node needs up to 20 s to hand over its calls, and FreeSWITCH to hang up.
 const STOP_GRACE: Duration = Duration::from_secs(30);
@@ -90,6 +91,12 @@ pub struct NodeApi {
     pub address: SocketAddr,
     /// Its certificate, if it uses TLS.
     pub certificate_pem: Option<String>,
+}
+
+impl From<PublishedApi> for NodeApi {
+    fn from(PublishedApi { address, certificate_pem }: PublishedApi) -> Self {
+        Self { address, certificate_pem }
+    }
 }
 
 /// The processes of which only one runs for a folder.

@@ -33,7 +33,7 @@ type Asked = (NodeId, Message);
 
 /// Cloning is cheap: clones share their state.
 #[derive(Clone, Default)]
-pub struct RemoteSwitches {
+pub(crate) struct RemoteSwitches {
     questions: Arc<Mutex<Questions<(Status, bool)>>>,
     queries: Arc<Mutex<Questions<Answer>>>,
     /// None unless this node has a switch to answer for.
@@ -43,7 +43,7 @@ pub struct RemoteSwitches {
 impl RemoteSwitches {
     /// The status of a member's switch, and whether it is still applying these settings. None if
     /// the member does not answer, as none does to an edge.
-    pub async fn status(
+    pub(crate) async fn status(
         &self,
         cluster: &Cluster,
         home: NodeId,
@@ -58,7 +58,7 @@ impl RemoteSwitches {
     }
 
     /// Has a member ask its keeper. None does that for an edge.
-    pub async fn diagnose(&self, cluster: &Cluster, node: NodeId, query: Query) -> Answer {
+    pub(crate) async fn diagnose(&self, cluster: &Cluster, node: NodeId, query: Query) -> Answer {
         let question = |number| {
             cluster.is_full(cluster.local())
                 && send(cluster, node, &Message::Query { number, query })

@@ -62,7 +62,7 @@ impl Gateways {
 }
 
 impl Notices {
-    pub(super) fn attached_switches(&self) -> BTreeSet<String> {
+    pub(crate) fn attached_switches(&self) -> BTreeSet<String> {
         let members = self.cluster.members().borrow().clone();
         let catalog = self.catalog.now();
         let all = catalog.controls(&members, self.cluster.local()).into_iter();

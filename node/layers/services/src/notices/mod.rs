@@ -9,7 +9,6 @@
 mod audio_store;
 mod board;
 mod branches;
-mod callbacks;
 mod callers;
 mod causes;
 mod clock;
@@ -18,11 +17,10 @@ mod crashes;
 mod deliveries;
 mod documents;
 mod dropped_calls;
-mod emergency;
+pub(crate) mod emergency_routes;
+mod feature;
 mod gateways;
 mod machine;
-#[cfg(feature = "server")]
-mod mailboxes;
 mod members;
 mod namesakes;
 mod outages;
@@ -30,7 +28,7 @@ mod outbound;
 mod phones;
 mod references;
 mod returning;
-pub mod routes;
+mod routes;
 mod scripts;
 mod silence;
 mod sip;
@@ -43,7 +41,6 @@ mod trunk_faults;
 #[cfg(feature = "server")]
 mod trunk_tls;
 mod trunks;
-mod unalerted;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
@@ -51,6 +48,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use board::{Board, RENEWAL_MS, Update};
+pub(crate) use feature::{NoticesFeature, SelfTestFeature};
 use fipple_base::Error;
 use fipple_base::message::Coded;
 use fipple_cluster::net::Host;
@@ -74,9 +72,9 @@ use fipple_store::journal::{Entry, Kind, Log, Search};
 use futures_util::future::join;
 pub use machine::CERTIFICATE_WARNING_BEFORE_END;
 pub use returning::how_to_replace;
-pub(crate) use scripts::ScriptWatch;
 use tokio::time::sleep;
 
+use crate::runtime::feature::Startup;
 use crate::runtime::health::{self, HealthCheck};
 pub(crate) use crate::runtime::notice::Notice;
 
@@ -130,6 +128,27 @@ impl Watch {
 }
 
 impl Notices {
+    pub(crate) fn new(node: &Startup<'_>) -> Self {
+        let pbx = node.pbx;
+        Self {
+            host: node.tasks.host.clone(),
+            cluster: node.tasks.cluster.clone(),
+            calls: pbx.calls.clone(),
+            documents: pbx.store.documents.clone(),
+            catalog: pbx.catalog.clone(),
+            router: pbx.router.clone(),
+            accounts: pbx.accounts.clone(),
+            records: pbx.records.clone(),
+            log: pbx.store.log.clone(),
+            events: pbx.events.clone(),
+            announcer: pbx.announcer.clone(),
+            carriers: pbx.carriers.clone(),
+            directory: pbx.directory.clone(),
+            sounds: pbx.sounds.clone(),
+            health: node.lookups.health.clone(),
+        }
+    }
+
     /// The open notices of one account or of all, the most urgent first. Also returns the nodes
     /// that did not answer.
     ///
@@ -141,7 +160,9 @@ impl Notices {
     ) -> Result<(Coded<Vec<operator::Notice>>, Vec<NodeId>), Error> {
         let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
         // The operator has one notice for the switch, instead of one for each tenant.
-        stored.retain(|(it, _)| account.is_some() || !it.key.starts_with(emergency::ROUTE_KEY));
+        stored.retain(|(it, _)| {
+            account.is_some() || !it.key.starts_with(emergency_routes::ROUTE_KEY)
+        });
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
         if account.is_none() {
             self.add_own_storage(&mut notices);
@@ -265,16 +286,11 @@ impl Notices {
 
     async fn look_thoroughly(&self, checks: &[Arc<dyn HealthCheck>]) -> Result<Vec<Notice>, Error> {
         let mut findings = self.about_accounts().await?;
-        findings.extend(self.about_emergency_calls().await?);
-        findings.extend(self.about_unalerted_calls().await?);
-        findings.extend(self.about_suspensions().await?);
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);
         findings.extend(self.about_outbound_calls());
         findings.extend(self.about_references());
-        #[cfg(feature = "server")]
-        findings.extend(self.about_mailboxes().await);
         findings.extend(self.about_sound().await?);
         findings.extend(self.about_callers().await);
         findings.extend(self.about_trunks().await);

@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::outages::Kind;
 use serde::{Deserialize, Serialize};
 
+use super::Notices;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Gaps, Success};
 use crate::runtime::http::route::Access::{AccountAdmin, Operator};
@@ -15,7 +16,7 @@ use crate::runtime::http::route::Content::{Data, List, ListWithGaps};
 use crate::runtime::http::route::{Route, account_route, route};
 use crate::runtime::state::ApiState;
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         route(
             Method::GET,
@@ -53,7 +54,7 @@ async fn of_account(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Failure> {
-    let (notices, unanswered) = state.notices.list(account).await?;
+    let (notices, unanswered) = state.service::<Notices>()?.list(account).await?;
     let gaps = Gaps { unanswered: state.with_names(&unanswered), truncated: false };
     Ok(Success::coded(notices)?.gaps(gaps))
 }
@@ -73,5 +74,5 @@ async fn sink(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/cluster/warnings`
 async fn warnings(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    Success::coded(state.notices.warnings().await?)
+    Success::coded(state.service::<Notices>()?.warnings().await?)
 }

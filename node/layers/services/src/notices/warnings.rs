@@ -20,7 +20,7 @@ const READING_MAX: Duration = Duration::from_secs(1);
 
 /// Something that the operator has to mend.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Warning {
+pub(crate) struct Warning {
     subject: &'static str,
     message: Message,
     /// Whether a notice shows it without a capital, as it must if it begins with a name.
@@ -261,7 +261,7 @@ impl Notices {
 }
 
 /// One notice for each subject.
-pub(super) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
+pub(crate) fn as_notices(warnings: &[Warning]) -> Vec<Notice> {
     let mut found = Vec::new();
     for (subject, title, effect) in NOTICES {
         let own =
@@ -421,7 +421,7 @@ fn about_branches(
 }
 
 /// What is wrong in the accounts.
-pub(super) fn about_accounts(review: &Review) -> Vec<Warning> {
+pub(crate) fn about_accounts(review: &Review) -> Vec<Warning> {
     let Review { emergency_extensions, without_number, without_external, unlimited, .. } = review;
     let unknown = &review.without_emergency_numbers;
     let found = [

@@ -7,6 +7,8 @@
 
 mod calling;
 mod definition;
+#[cfg(feature = "server")]
+mod feature;
 mod health;
 mod history;
 mod metrics;
@@ -14,12 +16,14 @@ pub(crate) mod outcomes;
 mod paths;
 mod result;
 #[cfg(feature = "server")]
-pub mod routes;
+mod routes;
 mod sums;
 
 use std::sync::Arc;
 
 pub use definition::{ID_PREFIX, Invalid, Probe, Stored, probe_all_switches};
+#[cfg(feature = "server")]
+pub(crate) use feature::ProbesFeature;
 use fipple_pbx::directory::Routes;
 use fipple_pbx::routing::Router;
 use fipple_store::documents::{CLUSTER_DATABASE, Documents};

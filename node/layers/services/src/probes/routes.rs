@@ -11,7 +11,7 @@ use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::{self as rest, ProbeListing};
 use serde_json::{Map, Value, json};
 
-use super::{ID_PREFIX, Invalid, Path, Period, Probe, Stored, database_of, mean_uptime};
+use super::{ID_PREFIX, Invalid, Path, Period, Probe, Probes, Stored, database_of, mean_uptime};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::calls::history::search_of;
 use crate::runtime::http::lists::Paging;
@@ -27,7 +27,7 @@ const PROBES_MAX: usize = 20;
 /// What a client may send back as it has got it.
 const READ_ONLY: [&str; 3] = ["id", "account_id", "paths"];
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/probes";
     let cost = format!("{path}/cost");
     let cost =
@@ -97,13 +97,13 @@ fn refused((field, why): Invalid) -> Failure {
 
 async fn stored(request: &AccountRequest) -> Result<Stored, Failure> {
     let (account, id) = place(request);
-    let found = request.state.server.probes.get(account, id).await?;
+    let found = request.state.service::<Probes>()?.get(account, id).await?;
     Ok(found.ok_or_else(|| Rejection::Unknown(format!("probe {id:?}")))?)
 }
 
 /// The paths of all probes in the request's place.
 async fn paths(request: &AccountRequest) -> Result<Vec<Path>, Failure> {
-    let probes = &request.state.server.probes;
+    let probes = request.state.service::<Probes>()?;
     Ok(probes.paths(&probes.list(Some(place(request).0)).await?).await?)
 }
 
@@ -114,7 +114,7 @@ async fn shown(
 ) -> Result<Coded<rest::Probe>, Failure> {
     let mut own = Vec::new();
     for path in all.iter().filter(|path| path.of == *stored) {
-        own.push(request.state.server.probes.history.summary(path).await?);
+        own.push(request.state.service::<Probes>()?.history.summary(path).await?);
     }
     Ok(Coded::<Vec<_>>::from_iter(own).map(|own| stored.clone().shown(own)))
 }
@@ -124,7 +124,7 @@ async fn answer(request: &AccountRequest, stored: &Stored) -> Result<Success, Fa
 }
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
-    let probes = &request.state.server.probes;
+    let probes = request.state.service::<Probes>()?;
     let all = probes.list(Some(place(&request).0).filter(|account| !account.is_empty())).await?;
     let (paths, mut listed) = (probes.paths(&all).await?, Vec::new());
     for stored in &all {
@@ -166,7 +166,11 @@ async fn checked(request: &AccountRequest, mut probe: Probe) -> Result<Probe, Fa
         let own = own.map(|entry| entry.fields()).unwrap_or_default();
         probe.to = normalized(&probe.to, &account_country(&own));
     }
-    state.server.probes.check(account, &probe).await?.map_or(Ok(probe), |why| Err(refused(why)))
+    state
+        .service::<Probes>()?
+        .check(account, &probe)
+        .await?
+        .map_or(Ok(probe), |why| Err(refused(why)))
 }
 
 async fn write(request: &AccountRequest, stored: &Stored, edit: Edit) -> Result<(), Failure> {
@@ -177,7 +181,7 @@ async fn write(request: &AccountRequest, stored: &Stored, edit: Edit) -> Result<
 
 /// Refuses a second probe between the same switches, which would never call, and too many.
 async fn check_room(request: &AccountRequest, new: &Stored) -> Result<(), Failure> {
-    let mut others = request.state.server.probes.list(Some(&new.account)).await?;
+    let mut others = request.state.service::<Probes>()?.list(Some(&new.account)).await?;
     others.retain(|other| other.id != new.id);
     let ends = |it: &Stored| BTreeSet::from([it.probe.from.clone(), it.probe.to.clone()]);
     if !new.account.is_empty() && others.len() >= PROBES_MAX {
@@ -223,7 +227,7 @@ async fn page(request: AccountRequest, period: Period) -> Result<Response, Failu
         return Err(invalid("path", "must be one of the probe's paths, such as fs1~fs2"));
     };
     let search = search_of(&request)?;
-    let history = &request.state.server.probes.history;
+    let history = &request.state.service::<Probes>()?.history;
     if period == Period::Call {
         let (calls, next, unanswered) = history.calls(path, search).await?;
         return coded_page(&request, calls.into_iter().collect(), next, &unanswered);
@@ -239,6 +243,6 @@ async fn get_cost(request: AccountRequest) -> Result<Response, Failure> {
     let mut probe = Probe { to, through: text("through"), ..Probe::default() };
     probe.every_minutes = number(&request, "every_minutes")?.unwrap_or(probe.every_minutes);
     let probe = checked(&request, probe).await?;
-    let cost = request.state.server.probes.cost(request.account(), &probe).await?;
+    let cost = request.state.service::<Probes>()?.cost(request.account(), &probe).await?;
     Ok(Success::ok(&cost)?.into_response())
 }

@@ -147,7 +147,7 @@ pub(crate) async fn ask_able(request: &AccountRequest, command: Inert) -> Answer
 }
 
 /// The legs of those who wait in these queues, and of their conversations.
-pub async fn legs_in(
+pub(crate) async fn legs_in(
     request: &AccountRequest,
     queues: &[String],
 ) -> Result<BTreeSet<String>, Failure> {

@@ -30,7 +30,7 @@ const OWN_CALL: &str = "Supervisors cannot join their own calls.";
 const NO_PHONE: &str = "None of the supervisor's phones is connected.";
 const EMERGENCY: &str = "This may be an emergency call or its callback. Nobody can join it.";
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/{id}/eavesdrop";
     let summary = "Listen, whisper or barge in on a queue call";
     vec![

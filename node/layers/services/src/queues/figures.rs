@@ -16,7 +16,7 @@ const LATE_MS: u64 = 12 * 3_600_000;
 
 /// The sums of some waits. Each offered call is answered, abandoned, overflowed or a callback.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub struct Figures {
+pub(crate) struct Figures {
     offered: u64,
     answered: u64,
     pub(crate) abandoned: u64,
@@ -68,7 +68,7 @@ impl Figures {
 
 /// How much of the log is read.
 #[derive(Clone, Copy)]
-pub struct Effort {
+pub(crate) struct Effort {
     /// Of 1,000 records each.
     pub(crate) pages_max: usize,
     pub(crate) has_talk_times: bool,
@@ -76,7 +76,7 @@ pub struct Effort {
 
 /// The period's waits of those who were in these queues, the latest first. They may have waited in
 /// others too. With `next`, there are more.
-pub async fn waits(
+pub(crate) async fn waits(
     request: &AccountRequest,
     period: &Period,
     queues: Vec<Term>,

@@ -3,10 +3,15 @@
 
 pub mod agent_states;
 #[cfg(feature = "server")]
-pub mod calls;
+pub(crate) mod calls;
 #[cfg(feature = "server")]
-pub mod eavesdrop;
+mod eavesdrop;
 #[cfg(feature = "server")]
-pub mod figures;
+mod feature;
 #[cfg(feature = "server")]
-pub mod wallboard;
+pub(crate) mod figures;
+#[cfg(feature = "server")]
+mod wallboard;
+
+#[cfg(feature = "server")]
+pub(crate) use feature::QueuesFeature;

@@ -26,7 +26,7 @@ use crate::runtime::http::route::{BOTH_ROLES, Route, account_route};
 /// A wallboard asks every few seconds.
 const EFFORT: Effort = Effort { pages_max: 5, has_talk_times: false };
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/{id}/board";
     vec![
         account_route(Method::GET, path, AccountUser, board, "Get the wallboard of a queue")

@@ -6,6 +6,7 @@
 
 #![cfg_attr(not(unix), allow(dead_code, reason = "only Unix has managed switches"))]
 
+mod feature;
 mod finding;
 #[cfg(unix)]
 mod own;
@@ -15,6 +16,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+pub(crate) use feature::ReachabilityFeature;
 pub use finding::Finding;
 use finding::{Port, Traffic};
 use fipple_base::peer_requests::{ANSWER_TIMEOUT, Questions, ask};

@@ -2,5 +2,10 @@
 //! one member has.
 
 pub mod copies;
+mod feature;
 #[cfg(feature = "server")]
 pub(crate) mod switch_copies;
+
+pub(crate) use feature::CopiesFeature;
+#[cfg(feature = "server")]
+pub(crate) use feature::SwitchCopiesFeature;

@@ -38,7 +38,7 @@ const PAGE_CALLS: u32 = 100;
 /// How many pages the chart of a day reads. Home asks for it every minute.
 const TODAY_PAGES_MAX: usize = 10;
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let get = Method::GET;
     vec![
         account_route(get.clone(), ALL, AccountUser, past, "List the calls that have ended")

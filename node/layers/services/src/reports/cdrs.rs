@@ -40,7 +40,7 @@ const CDRS: &[&str] = &[
     "RecordMissed",
 ];
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/records", list, "List the call records of all accounts")
             .parameters(&[

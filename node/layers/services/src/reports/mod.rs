@@ -3,11 +3,14 @@
 
 #[cfg(feature = "server")]
 pub mod calls;
-pub mod cdrs;
+mod cdrs;
+mod feature;
 #[cfg(feature = "server")]
 mod legs;
 #[cfg(feature = "server")]
-pub mod queues;
+mod queues;
 #[cfg(feature = "server")]
-pub mod spreadsheet;
-pub mod trace;
+pub(crate) mod spreadsheet;
+mod trace;
+
+pub(crate) use feature::ReportsFeature;

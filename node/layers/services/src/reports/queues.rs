@@ -44,7 +44,7 @@ const COLUMNS: [Column; 12] = [
     Number("callbacks_completed", "Callbacks completed"),
 ];
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/queues/report";
     vec![
         account_route(Method::GET, path, AccountAdmin, report, "Get a report on queue calls")

@@ -79,14 +79,14 @@ impl Spreadsheet {
 
 /// A field of the rows, and its heading.
 #[derive(Clone, Copy)]
-pub enum Column {
+pub(crate) enum Column {
     Text(&'static str, &'static str),
     /// Also a date or a time. It must not come from users, because it is not escaped.
     Number(&'static str, &'static str),
 }
 
 /// A whole file of other rows.
-pub async fn respond(
+pub(crate) async fn respond(
     request: &AccountRequest,
     name: &str,
     columns: &[Column],

@@ -22,7 +22,7 @@ use crate::runtime::http::route::Content::{Data, ListWithGaps};
 use crate::runtime::http::route::{BOTH_ROLES, Route, account_route, route};
 use crate::runtime::state::ApiState;
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         route(
             Method::GET,

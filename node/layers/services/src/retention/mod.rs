@@ -1,5 +1,8 @@
 //! Retention periods and erasure: `routes` store the orders, and each node's `purge` applies them.
 
+mod feature;
 pub mod purge;
 #[cfg(feature = "server")]
-pub mod routes;
+mod routes;
+
+pub(crate) use feature::RetentionFeature;

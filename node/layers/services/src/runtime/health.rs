@@ -2,8 +2,11 @@
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_cluster::Cluster;
 use fipple_model::{Document, Fields};
+use fipple_protocol::NodeId;
 use fipple_store::documents::{Documents, database_of};
+use fipple_store::journal::Log;
 
 pub(crate) use super::notice::Notice;
 
@@ -45,4 +48,12 @@ pub(crate) async fn name_of(
     let owner = fields(documents, &database, account).await;
     let (own, owner) = (Document(&own).name(), Document(&owner).name());
     (!own.is_empty() && !owner.is_empty()).then(|| format!("{own} ({owner})"))
+}
+
+/// A node's name, also after it has been removed; its ID if nobody knows one.
+pub(crate) fn name_of_node(cluster: &Cluster, log: &Log, node: NodeId) -> String {
+    let heard = cluster.members().borrow().all.get(&node).map(|it| it.name.clone());
+    let enrolled = || cluster.registry().borrow().member(node).map(|it| it.name.clone());
+    let former = || log.losses().remove(&node).map(|loss| loss.name);
+    heard.or_else(enrolled).or_else(former).unwrap_or_else(|| node.to_string())
 }

@@ -6,10 +6,13 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::{Inert, inert};
 use tokio::time::{Instant, sleep, timeout_at};
+
+use super::feature::{self, Inboxes, Startup};
 
 /// Where `fipple_stream.lua` looks.
 const PLACE: &str = "fipple_audio/nodes";
@@ -42,13 +45,6 @@ pub fn carriers_of(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
 #[derive(Clone, Default)]
 pub(crate) struct SoundNodes(Arc<OnceLock<Cluster>>);
 
-impl SoundNodes {
-    /// Call it before the node attaches to any switch.
-    pub(crate) fn run(&self, cluster: &Cluster) {
-        self.0.get_or_init(|| cluster.clone());
-    }
-}
-
 #[async_trait]
 impl SwitchService for SoundNodes {
     async fn serve(&self, switch: &str, api: SwitchApi) {
@@ -76,6 +72,17 @@ impl SwitchService for SoundNodes {
                 return std::future::pending().await;
             }
         }
+    }
+}
+
+impl feature::Feature for SoundNodes {
+    fn listen(&self, inboxes: &mut Inboxes) {
+        inboxes.pbx.calls.add_service(Arc::new(self.clone()));
+    }
+
+    fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {
+        self.0.get_or_init(|| node.tasks.cluster.clone());
+        Ok(())
     }
 }
 

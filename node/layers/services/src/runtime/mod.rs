@@ -7,12 +7,14 @@ pub mod accounts;
 pub mod audio;
 pub mod broadcast;
 pub mod calls;
+pub(crate) mod feature;
 pub(crate) mod health;
 pub mod http;
 pub mod media_nodes;
 pub(crate) mod notice;
 #[cfg(feature = "server")]
 pub mod outbox;
+pub(crate) mod services;
 pub mod state;
 pub(crate) mod stewards;
 pub mod support;

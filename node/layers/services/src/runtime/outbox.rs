@@ -23,6 +23,8 @@ use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
+use super::feature::{Feature, Startup};
+
 /// How often a node looks again at documents that are not ready, or that are another node's turn.
 const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -67,6 +69,16 @@ pub struct Outbox {
 }
 
 impl Outbox {
+    pub(crate) fn new(node: &Startup<'_>) -> Self {
+        Self {
+            host: node.tasks.host.clone(),
+            documents: node.pbx.store.documents.clone(),
+            cluster: node.tasks.cluster.clone(),
+            log: node.pbx.store.log.clone(),
+            outages: node.pbx.outages.clone(),
+        }
+    }
+
     /// A secret in plain text, if there is one.
     pub(crate) async fn secret(
         &self,
@@ -232,5 +244,17 @@ impl Outbox {
             is_same_request(current).then(|| json!({ NOTIFY_INDEX: left }))
         };
         self.documents.amend(database, document, &end).await
+    }
+}
+
+/// Starts after the features that provide a [`Preparation`].
+pub(crate) struct OutboxFeature;
+
+impl Feature for OutboxFeature {
+    fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {
+        let preparations: Vec<Arc<dyn Preparation>> = node.services.all().cloned().collect();
+        let parts = (Outbox::new(node), preparations);
+        node.tasks.start("outbox", parts, |(outbox, first)| outbox.run(first));
+        Ok(())
     }
 }

@@ -1,13 +1,16 @@
 //! What the handlers work with.
 
+use std::any::Any;
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use axum::body::Bytes;
+use fipple_base::Error;
 use fipple_base::outages::Outages;
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, Role};
 use fipple_control::calls::Calls;
+use fipple_model::Fields;
 use fipple_pbx::accounts::Accounts;
 use fipple_pbx::catalog::Catalog;
 use fipple_pbx::events::Events;
@@ -22,14 +25,13 @@ use prometheus_client::registry::Registry;
 use serde_json::Value;
 use tokio::sync::watch;
 
+use super::health::{fields, name_of_node};
 use super::http::admin_key::{AdminKey, KeyDigest};
 use super::http::capacity::Places;
 use super::http::metrics::ApiMetrics;
+use super::services::Services;
 use super::support::Support;
 use super::switch_login::Phones;
-use crate::emergency::alerts::Alerts;
-use crate::notices::Notices;
-use crate::redundancy::copies::Copies;
 
 /// Shared by all handlers.
 pub struct ApiState {
@@ -55,13 +57,9 @@ pub struct ApiState {
     pub log: Log,
     pub sounds: Sounds,
     pub events: Events,
-    pub notices: Notices,
-    pub alerts: Alerts,
-    pub copies: Copies,
+    pub services: Services,
     pub health: Health,
     pub outages: Outages,
-    #[cfg(feature = "server")]
-    pub server: crate::server::Server,
     pub https_address: std::net::SocketAddr,
     pub places: Places,
     /// What `GET /v2` returns.
@@ -72,6 +70,21 @@ pub struct ApiState {
 }
 
 impl ApiState {
+    /// A feature's service.
+    pub fn service<T: Any>(&self) -> Result<&T, Error> {
+        self.services.get()
+    }
+
+    /// A node's name, also after it has been removed.
+    pub fn name_of(&self, node: NodeId) -> String {
+        name_of_node(&self.cluster, &self.log, node)
+    }
+
+    /// A document's fields; empty if this node does not have it.
+    pub async fn document(&self, database: &str, document: &str) -> Fields {
+        fields(&self.documents, database, document).await
+    }
+
     /// Whether the node has started to leave the cluster.
     pub fn is_leaving(&self) -> bool {
         *self.leaving.borrow()
@@ -94,7 +107,7 @@ impl ApiState {
 
     /// Adds the names of nodes that did not answer.
     pub fn with_names(&self, nodes: &[NodeId]) -> Vec<UnansweredNode> {
-        let name = |id: &NodeId| Some(self.copies.name_of(*id));
+        let name = |id: &NodeId| Some(self.name_of(*id));
         nodes.iter().map(|id| UnansweredNode { id: id.to_string(), name: name(id) }).collect()
     }
 }

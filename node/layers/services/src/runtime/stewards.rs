@@ -6,9 +6,11 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::Error;
 use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
 use fipple_control::calls::Calls;
 use fipple_control::switch::service::SwitchService;
@@ -22,6 +24,8 @@ use futures_util::stream::FuturesUnordered;
 use ring::digest::{SHA256, digest};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
+
+use super::feature::{Feature, Inboxes, Startup};
 
 /// How often an attached steward looks without an event. One can be lost with a connection.
 const LOOK_INTERVAL: Duration = Duration::from_secs(10);
@@ -66,7 +70,7 @@ fn has_switch(member: &Member, switch: &str) -> bool {
 
 impl Stewards {
     /// The members at this moment.
-    pub(crate) fn members(&self) -> std::sync::Arc<Members> {
+    pub(crate) fn members(&self) -> Arc<Members> {
         self.cluster.members().borrow().clone()
     }
 
@@ -224,5 +228,22 @@ impl Stewards {
                 () = sleep(LOOK_INTERVAL) => {}
             }
         }
+    }
+}
+
+impl Feature for Bells {
+    fn listen(&self, inboxes: &mut Inboxes) {
+        inboxes.pbx.calls.add_service(Arc::new(self.clone()));
+    }
+
+    fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {
+        node.provide(Stewards {
+            cluster: node.tasks.cluster.clone(),
+            calls: node.pbx.calls.clone(),
+            documents: node.pbx.store.documents.clone(),
+            catalog: node.pbx.catalog.clone(),
+            bells: *self,
+        });
+        Ok(())
     }
 }

@@ -12,6 +12,7 @@ mod carriers;
 mod collecting;
 mod delivered;
 mod dispatching;
+mod feature;
 mod health;
 mod inbound;
 mod link;
@@ -22,13 +23,14 @@ mod pace;
 mod pdu;
 mod phones;
 mod pricing;
-pub mod routes;
+mod routes;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 pub use accepting::{Draft, Refused};
 pub(crate) use dispatching::Inbox;
+pub(crate) use feature::SmsFeature;
 use fipple_base::Error;
 use fipple_model::Fields;
 use fipple_pbx::accounts::Accounts;

@@ -1,15 +1,19 @@
 //! What an SMS costs. A price list for SMS has the price of one part where others have that of a
 //! minute.
 
+use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_model::Limits;
 use fipple_pbx::rates::Found;
+use fipple_protocol::NodeId;
 use fipple_rates::Money;
+use fipple_store::journal::{Kind, Search, Term};
 use serde_json::Map;
 
 use super::message::State;
 use super::{Message, Refused, Sms};
 use crate::billing::credit::{self, Payment, SMS_SERVICE, Source};
+use crate::billing::{AddCharge, StatementLines};
 
 impl Sms {
     /// Gives a message its price, and takes it from each prepaid account from the sender up to the
@@ -57,34 +61,6 @@ impl Sms {
         Ok(())
     }
 
-    /// Hands over the currency and price of each message for which the account of a search owes
-    /// something. Returns the nodes that did not answer.
-    ///
-    /// # Errors
-    /// If the log cannot be read.
-    pub async fn each_postpaid(
-        &self,
-        mut search: fipple_store::journal::Search,
-        mut add: impl FnMut(&str, Money),
-    ) -> Result<Vec<fipple_protocol::NodeId>, Error> {
-        use fipple_store::journal::{Kind, Term};
-
-        let (account, mut unanswered) = (search.account.take().unwrap_or_default(), Vec::new());
-        (search.kind, search.asker) = (Some(Kind::Sms.name().to_owned()), Some(account.clone()));
-        search.terms = vec![vec![Term::whole(format!("m{account}"))]];
-        loop {
-            let page = self.outbox.log.page(search.clone()).await?;
-            for message in page.entries().filter_map(Message::read).filter(|it| !it.is_free()) {
-                if let Some((price, currency)) = message.debtors.get(&account) {
-                    add(currency, *price);
-                }
-            }
-            unanswered.extend(page.unanswered);
-            let Some(next) = page.next else { return Ok(unanswered) };
-            search.before = next;
-        }
-    }
-
     /// Gives the price back if a message has failed before any part of it went out.
     pub(super) async fn refund(&self, message: &Message) -> Result<(), Error> {
         if !message.is_free() {
@@ -102,5 +78,33 @@ impl Sms {
             }
         }
         Ok(())
+    }
+}
+
+#[async_trait]
+impl StatementLines for Sms {
+    fn item(&self) -> &'static str {
+        "sms"
+    }
+
+    async fn each_postpaid(
+        &self,
+        mut search: Search,
+        add: AddCharge<'_>,
+    ) -> Result<Vec<NodeId>, Error> {
+        let (account, mut unanswered) = (search.account.take().unwrap_or_default(), Vec::new());
+        (search.kind, search.asker) = (Some(Kind::Sms.name().to_owned()), Some(account.clone()));
+        search.terms = vec![vec![Term::whole(format!("m{account}"))]];
+        loop {
+            let page = self.outbox.log.page(search.clone()).await?;
+            for message in page.entries().filter_map(Message::read).filter(|it| !it.is_free()) {
+                if let Some((price, currency)) = message.debtors.get(&account) {
+                    add(currency, *price);
+                }
+            }
+            unanswered.extend(page.unanswered);
+            let Some(next) = page.next else { return Ok(unanswered) };
+            search.before = next;
+        }
     }
 }

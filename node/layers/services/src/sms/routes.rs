@@ -6,7 +6,7 @@ use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_store::journal::{Kind, Search};
 use serde::Deserialize;
 
-use super::{Draft, Message, Refused};
+use super::{Draft, Message, Refused, Sms};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::calls::history::search_of;
 use crate::runtime::http::lists::Paging;
@@ -17,7 +17,7 @@ use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::Content::{Data, List};
 use crate::runtime::http::route::{Route, account_route};
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/sms";
     vec![
         account_route(
@@ -75,7 +75,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.param("id")?;
-    let message = request.state.server.sms.get(request.account(), id).await?;
+    let message = request.state.service::<Sms>()?.get(request.account(), id).await?;
     let message = message.ok_or_else(|| Rejection::Unknown(format!("text message {id:?}")))?;
     Ok(Success::ok(&message.shown())?.into_response())
 }
@@ -91,6 +91,6 @@ async fn send(request: AccountRequest) -> Result<Response, Failure> {
     let Given { from, to, body } = request.data()?;
     let (id, account) = (request.state.accounts.new_id()?, request.account().to_owned());
     let draft = Draft { id, account, from, to, body, ..Draft::default() };
-    let message = request.state.server.sms.accept(&draft).await?;
+    let message = request.state.service::<Sms>()?.accept(&draft).await?;
     Ok(Success::ok(&message.shown())?.status(StatusCode::CREATED).into_response())
 }

@@ -8,6 +8,7 @@ mod allowance;
 mod cache;
 mod download;
 mod engines;
+mod feature;
 mod live;
 pub mod routes;
 mod service;
@@ -18,6 +19,7 @@ mod trying;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+pub(crate) use feature::SpeechFeature;
 use fipple_base::fair_share::Shares;
 use fipple_base::message::Message;
 use fipple_pbx::media::Sounds;

@@ -10,10 +10,12 @@ pub mod actions;
 mod admission;
 mod conversation;
 mod endpoint;
+mod feature;
 mod program;
 pub mod relay;
 mod stream;
 mod voicemail;
 
-pub(crate) use endpoint::{Endpoint, Port};
+pub(crate) use endpoint::Port;
+pub(crate) use feature::StreamsFeature;
 pub(crate) use voicemail::{TRANSCRIPT_MAX, transcribe_by_stream};

@@ -1,4 +1,9 @@
 //! Voicemail beside the callflow: `mwi`, the `routes` for messages, and the `health` of mailboxes.
 
-pub(crate) mod mwi;
-pub mod routes;
+mod feature;
+#[cfg(feature = "server")]
+mod health;
+mod mwi;
+mod routes;
+
+pub(crate) use feature::VoicemailFeature;

@@ -17,7 +17,7 @@ use crate::runtime::http::route::Access::AccountUser;
 use crate::runtime::http::route::Content::{Data, List, Other};
 use crate::runtime::http::route::{Route, account_route};
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(
             Method::GET,

@@ -6,6 +6,7 @@ use fipple_model::{Device, Party, no_fields};
 use fipple_pbx::carriers::emergency::{Route, Site, standard_test_number};
 use fipple_pbx::catalog::preference::zone_of;
 use fipple_pbx::emergency_numbers::{EVERYWHERE, country, may_be_emergency, ranges};
+use fipple_services::notices::Notices;
 use fipple_store::documents::database_of;
 
 use super::caller::Caller;
@@ -29,7 +30,7 @@ pub(super) async fn site(
     let others = preferred.iter().map(|it| it.name.as_str()).filter(|it| Some(*it) != own);
     let switches: Vec<_> = own.into_iter().chain(others).take(SWITCHES_ASKED).collect();
     for switch in switches {
-        if let Some(site) = state.notices.site(switch).await {
+        if let Some(site) = state.services.find::<Notices>()?.site(switch).await {
             return Some((switch.to_owned(), site));
         }
     }

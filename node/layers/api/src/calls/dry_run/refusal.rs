@@ -4,6 +4,8 @@ use fipple_base::message::Coded;
 use fipple_callflow::policy::Denial;
 use fipple_pbx::routing::{DryRun, End, Rule, Trial};
 use fipple_rest::account::RouteRefusal;
+#[cfg(feature = "server")]
+use fipple_services::billing::credit::Credit;
 
 use crate::state::ApiState;
 
@@ -78,7 +80,8 @@ async fn lacks_credit(state: &ApiState, account: &str, run: &DryRun) -> bool {
 
 #[cfg(feature = "server")]
 async fn balance(state: &ApiState, account: &str) -> Option<u64> {
-    Some(state.server.credit.balance(account).await.ok()?.balance.0)
+    let credit = state.services.find::<Credit>()?;
+    Some(credit.balance(account).await.ok()?.balance.0)
 }
 
 #[cfg(not(feature = "server"))]

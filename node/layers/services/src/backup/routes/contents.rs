@@ -15,7 +15,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::restore::Origin;
-use crate::backup::{Encoder, Source, hash_of};
+use crate::backup::{Encoder, Engine, Source, hash_of};
 use crate::runtime::http::body::{Data, RequestData, read_file};
 use crate::runtime::http::idempotency::NoKey;
 use crate::runtime::http::outcome::{Failure, Success};
@@ -30,7 +30,7 @@ const FRAME_BYTES: usize = 64 * 1024;
 /// Enough for the largest audio file at 2 Mbit/s.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(150);
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     const SAVED: &str = "/v2/backup/audio/{database}/{hash}";
     const RESTORED: &str = "/v2/restore/audio/{database}/{hash}";
     vec![
@@ -56,7 +56,7 @@ pub fn routes() -> Vec<Route> {
 
 /// All lines of a backup but the audio.
 pub(crate) async fn lines(state: &ApiState) -> Result<Body, Error> {
-    let source = state.server.backup.gather().await?;
+    let source = state.service::<Engine>()?.gather().await?;
     let (encoder, first) = Encoder::begin(source.head());
     let rest = stream::try_unfold(Some((source, encoder)), |rest| async move {
         let Some((mut source, mut encoder)) = rest else { return Ok(None) };
@@ -78,7 +78,7 @@ async fn audio(
     State(state): State<Arc<ApiState>>,
     Names((database, hash)): Names<(String, String)>,
 ) -> Result<Vec<u8>, Failure> {
-    state.server.backup.audio(&database, &hash).await?.ok_or_else(|| {
+    state.service::<Engine>()?.audio(&database, &hash).await?.ok_or_else(|| {
         Failure::new(StatusCode::NOT_FOUND, "unknown_audio", "No running node has this file.")
     })
 }
@@ -122,7 +122,7 @@ async fn restore_log(
         RestoreLog::Entries(lines) => (Series::Log, lines),
     };
     let lines = lines.iter().map(|line| line.get().replace('\n', "")).collect();
-    Success::ok(&state.server.backup.restore_log(series, lines).await?)
+    Success::ok(&state.service::<Engine>()?.restore_log(series, lines).await?)
 }
 
 /// `GET /v2/restore/audio/{database}/{hash}`
@@ -130,7 +130,9 @@ async fn wants_audio(
     State(state): State<Arc<ApiState>>,
     Names((database, hash)): Names<(String, String)>,
 ) -> Result<Success, Failure> {
-    Success::ok(&WantedAudio { wanted: state.server.backup.wants_audio(&database, &hash).await? })
+    Success::ok(&WantedAudio {
+        wanted: state.service::<Engine>()?.wants_audio(&database, &hash).await?,
+    })
 }
 
 /// `POST /v2/restore/audio/{database}/{hash}`
@@ -145,7 +147,7 @@ async fn restore_audio(
         let message = "The file does not have this SHA-256.";
         return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_argument", message));
     }
-    let wanted = state.server.backup.is_named(&database, &hash).await?;
+    let wanted = state.service::<Engine>()?.is_named(&database, &hash).await?;
     if wanted {
         state.sounds.keep(&database, &content).await?;
     }

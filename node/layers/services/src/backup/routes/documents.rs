@@ -19,7 +19,7 @@ use crate::runtime::http::route::Content::{Lines, List};
 use crate::runtime::http::route::{Route, route};
 use crate::runtime::state::ApiState;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/backup", documents, "Back up all documents")
             .describe(

@@ -1,8 +1,8 @@
 //! Routes that back up and restore: `documents` alone, all `contents`, and the `schedule`.
 
 #[cfg(feature = "server")]
-pub mod contents;
-pub mod documents;
-pub mod restore;
+pub(crate) mod contents;
+pub(crate) mod documents;
+pub(crate) mod restore;
 #[cfg(feature = "server")]
-pub mod schedule;
+pub(crate) mod schedule;

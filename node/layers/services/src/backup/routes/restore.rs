@@ -20,7 +20,7 @@ use crate::runtime::http::route::Content::List;
 use crate::runtime::http::route::{Route, route};
 use crate::runtime::state::ApiState;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let summary = "Restore documents from a backup, or report what that would change";
     vec![
         route(Method::POST, "/v2/restore", restore, summary)

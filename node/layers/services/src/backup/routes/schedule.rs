@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use serde_json::json;
 
-use crate::backup::schedule::{Job, Setup};
+use crate::backup::schedule::{Job, Scheduler, Setup};
 use crate::backup::{RecoveryKey, Summary};
 use crate::runtime::http::body::{Data, RequestData};
 use crate::runtime::http::idempotency::NoKey;
@@ -16,7 +16,7 @@ use crate::runtime::state::ApiState;
 
 const STATUS: &str = "BackupStatus";
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let routes = [
         route(Method::GET, "/v2/backup/status", status, "Get the backup schedule and its results")
             .returns(Content::Data(STATUS)),
@@ -53,7 +53,7 @@ impl RequestData for Summary {
 type Node = State<Arc<ApiState>>;
 
 async fn status(state: Node) -> Result<Success, Failure> {
-    Success::coded(state.server.backups.status().await?)
+    Success::coded(state.service::<Scheduler>()?.status().await?)
 }
 
 async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {
@@ -62,12 +62,12 @@ async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {
 }
 
 async fn set_up(state: Node, _: NoKey, Data(setup): Data<Setup>) -> Result<Success, Failure> {
-    state.server.backups.set_up(setup).await?;
+    state.service::<Scheduler>()?.set_up(setup).await?;
     status(state).await
 }
 
 async fn turn_off(state: Node, _: NoKey) -> Result<Success, Failure> {
-    state.server.backups.turn_off().await?;
+    state.service::<Scheduler>()?.turn_off().await?;
     status(state).await
 }
 
@@ -80,7 +80,7 @@ async fn verify(state: Node, _: NoKey) -> Result<Success, Failure> {
 }
 
 async fn request(state: Node, job: Job) -> Result<Success, Failure> {
-    state.server.backups.request(job).await?;
+    state.service::<Scheduler>()?.request(job).await?;
     Ok(status(state).await?.status(StatusCode::ACCEPTED))
 }
 
@@ -89,6 +89,6 @@ async fn note_manual(
     _: NoKey,
     Data(summary): Data<Summary>,
 ) -> Result<Success, Failure> {
-    state.server.backups.note_manual(summary.clone()).await?;
+    state.service::<Scheduler>()?.note_manual(summary.clone()).await?;
     Success::ok(&summary)
 }

@@ -31,7 +31,7 @@ use crate::runtime::state::ApiState;
 /// far it is.
 const PAGES_MAX: usize = 10;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/charges";
     vec![
         account_route(Method::GET, path, AccountAdmin, charges, "Add up prices and costs")

@@ -1,5 +1,7 @@
 //! `/v2/accounts/{account_id}/fraud`: the account's fraud alarm.
 
+use std::sync::Arc;
+
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, take_codes};
@@ -7,6 +9,7 @@ use fipple_callflow::FRAUD_ALARM;
 use fipple_rest::account::FraudAlarm;
 use fipple_store::documents::database_of;
 
+use crate::billing::fraud::Fraud;
 use crate::runtime::accounts::reach::check_above;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
@@ -14,7 +17,7 @@ use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::Content::Data;
 use crate::runtime::http::route::{Route, account_route};
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/fraud";
     vec![
         account_route(Method::GET, path, AccountAdmin, get, "Get the fraud alarm")
@@ -51,7 +54,7 @@ async fn clear(request: AccountRequest) -> Result<Response, Failure> {
         check_above(&request)?;
     }
     if alarm.is_raised {
-        request.state.server.fraud.clear(request.account()).await?;
+        request.state.service::<Arc<Fraud>>()?.clear(request.account()).await?;
     }
     get(request).await
 }

@@ -9,7 +9,7 @@ use fipple_store::documents::database_of;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::billing::credit::{CALLS_SERVICE, Payment, Refused, SMS_SERVICE, Source};
+use crate::billing::credit::{CALLS_SERVICE, Credit, Payment, Refused, SMS_SERVICE, Source};
 use crate::runtime::accounts::reach::check_above;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::calls::history::{search_of, until_ms};
@@ -29,7 +29,7 @@ const AMOUNT_MAX: u64 = 100_000_000_000_000;
 const TEXT_MAX_BYTES: usize = 256;
 const DETAILS_MAX_BYTES: usize = 1_024;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/{rest}");
     let get = |rest: &str, summary| (Method::GET, path(rest), summary);
     let list = |(method, path, summary): (Method, String, &str)| {
@@ -100,7 +100,7 @@ impl From<Refused> for Failure {
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let service = request.optional_param("service");
     let (search, until_ms) = (search_of(&request)?, until_ms(&request)?);
-    let page = request.state.server.credit.ledger(search, service, until_ms).await?;
+    let page = request.state.service::<Credit>()?.ledger(search, service, until_ms).await?;
     let (mut entries, next, unanswered) = page;
     for entry in &mut entries.value {
         entry.account = Some(LedgerAccount { id: request.account().to_owned() });
@@ -109,7 +109,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn total(request: AccountRequest) -> Result<Response, Failure> {
-    let balance = request.state.server.credit.balance(request.account()).await?.balance;
+    let balance = request.state.service::<Credit>()?.balance(request.account()).await?.balance;
     Ok(Success::ok(&json!({ "amount": balance.to_number() }))?.into_response())
 }
 
@@ -127,14 +127,14 @@ async fn is_prepaid(request: &AccountRequest) -> Result<bool, Failure> {
 
 async fn credit(request: AccountRequest) -> Result<Response, Failure> {
     let (state, account) = (&request.state, request.account());
-    let balance = state.server.credit.balance(account).await?;
+    let balance = state.service::<Credit>()?.balance(account).await?;
     let credit = balance.shown(is_prepaid(&request).await?, state.rates.currency(account).await?);
     Ok(Success::ok(&credit)?.into_response())
 }
 
 async fn write_off(request: AccountRequest) -> Result<Response, Failure> {
     let switch = request.param("switch")?;
-    request.state.server.credit.write_off(request.account(), switch).await?;
+    request.state.service::<Credit>()?.write_off(request.account(), switch).await?;
     credit(request).await
 }
 
@@ -184,6 +184,6 @@ async fn record(request: AccountRequest) -> Result<Response, Failure> {
     let payment = Payment { amount, is_debit, source, description, switch, at_ms: 0, details };
     let requester = request.requester()?.describe();
     let recorded =
-        request.state.server.credit.record(request.account(), payment, requester).await?;
+        request.state.service::<Credit>()?.record(request.account(), payment, requester).await?;
     Ok(Success::ok(&recorded.shown())?.status(StatusCode::CREATED).into_response())
 }

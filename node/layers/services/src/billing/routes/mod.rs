@@ -1,7 +1,7 @@
 //! Routes for rate decks, charges, statements, credit and fraud alarms.
 
-pub mod charges;
-pub mod fraud;
-pub mod ledgers;
-pub mod ratedecks;
-pub mod statements;
+pub(crate) mod charges;
+pub(crate) mod fraud;
+pub(crate) mod ledgers;
+pub(crate) mod ratedecks;
+pub(crate) mod statements;

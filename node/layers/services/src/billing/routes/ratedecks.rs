@@ -22,7 +22,7 @@ use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::Content::{Data, List};
 use crate::runtime::http::route::{Route, account_route};
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = |rest: &str| format!("/v2/accounts/{{account_id}}/ratedecks/{rest}");
     vec![
         account_route(Method::POST, &path("raw"), AccountAdmin, import, "Import a rate deck")

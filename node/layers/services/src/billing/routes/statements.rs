@@ -1,6 +1,7 @@
 //! `/v2/accounts/{account_id}/statements/{month}`: what an account has been charged in one month.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
@@ -12,6 +13,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::charges::{add_up, field};
+use crate::billing::StatementLines;
+use crate::billing::credit::Credit;
 use crate::reports::spreadsheet;
 use crate::reports::spreadsheet::Column::{self, Number, Text};
 use crate::runtime::accounts::period::Period;
@@ -33,7 +36,7 @@ const COLUMNS: [Column; 7] = [
     Text("currency", "Currency"),
 ];
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/statements/{month}";
     vec![
         account_route(Method::GET, path, AccountAdmin, statement, "Get a month's statement")
@@ -98,7 +101,7 @@ async fn statement(request: AccountRequest) -> Result<Response, Failure> {
         "is_final": period.times.end <= request.state.host.clock.unix_ms(),
         "lines": lines,
         "totals": totals,
-        "payments": request.state.server.credit.payments_in(own, &period.times).await?,
+        "payments": request.state.service::<Credit>()?.payments_in(own, &period.times).await?,
     });
     Ok(Success::ok(&statement)?.into_response())
 }
@@ -124,17 +127,20 @@ async fn lines_of(
             lines.entry(heading).or_default().add(&line);
         }
     }
-    let (booked, unanswered) = state.server.credit.booked_without_cdrs(search.clone()).await?;
+    let (booked, unanswered) =
+        state.service::<Credit>()?.booked_without_cdrs(search.clone()).await?;
     check_whole(request, &unanswered)?;
     let currency = state.rates.currency(own).await?;
     for (item, Amounts([quantity, billed_seconds, price, ..])) in booked {
         let line = Line { quantity, billed_seconds, price: Money(price), tax: Money(0) };
         lines.entry((item, own.to_owned(), currency.clone())).or_default().add(&line);
     }
-    let unpaid = |currency: &str, price| {
-        let heading = ("sms", own.to_owned(), currency.to_owned());
-        lines.entry(heading).or_default().add(&Line { quantity: 1, price, ..Line::default() });
-    };
-    check_whole(request, &state.server.sms.each_postpaid(search, unpaid).await?)?;
+    for source in state.services.all::<Arc<dyn StatementLines>>() {
+        let mut unpaid = |currency: &str, price| {
+            let heading = (source.item(), own.to_owned(), currency.to_owned());
+            lines.entry(heading).or_default().add(&Line { quantity: 1, price, ..Line::default() });
+        };
+        check_whole(request, &source.each_postpaid(search.clone(), &mut unpaid).await?)?;
+    }
     Ok(lines)
 }

@@ -16,11 +16,12 @@ use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::Operator;
 use crate::runtime::http::route::Content::Data;
 use crate::runtime::http::route::{Route, account_route};
+use crate::runtime::outbox::Outbox;
 
 /// Somebody is waiting, and the wrong kind of encryption is never answered.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::POST, "/v2/email/test", Operator, test, "Send a test email")
             .takes("EmailTest")
@@ -34,7 +35,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         to: String,
     }
     let (Wish { to }, state) = (request.data()?, &request.state);
-    let mailer = Mailer::new(state.server.outbox.clone(), state.sounds.clone());
+    let mailer = Mailer::new(state.service::<Outbox>()?.clone(), state.sounds.clone());
     let sent = timeout(PATIENCE, Box::pin(mailer.test(to.trim(), &state.accounts.new_id()?))).await;
     test_result(sent.unwrap_or(Err(Problem::TimedOut)).err())
 }

@@ -1,4 +1,4 @@
 //! Routes that test a webhook or the mail server.
 
-pub mod email;
-pub mod webhooks;
+pub(crate) mod email;
+pub(crate) mod webhooks;

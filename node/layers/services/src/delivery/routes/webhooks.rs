@@ -11,9 +11,10 @@ use crate::runtime::http::outcome::Failure;
 use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::Content::Data;
 use crate::runtime::http::route::{Route, account_route};
+use crate::runtime::outbox::Outbox;
 use crate::runtime::web_client::WebClient;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/webhooks/{id}/test";
     vec![
         account_route(Method::POST, path, AccountAdmin, test, "Send an example to a webhook")
@@ -30,7 +31,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let mut event = event.and_then(|event| event.as_object().cloned()).unwrap_or_default();
     event.insert("account_id".into(), place.account.into());
     event.insert("test".into(), true.into());
-    let client = WebClient::new(state.server.outbox.clone());
+    let client = WebClient::new(state.service::<Outbox>()?.clone());
     let id = state.accounts.new_id()?;
     let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
     super::email::test_result(problem)

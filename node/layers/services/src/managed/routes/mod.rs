@@ -1,5 +1,5 @@
 //! Routes for a managed switch: its `settings`, `moving` it within a pair, and its `sip_traces`.
 
 mod moving;
-pub mod settings;
-pub mod sip_traces;
+pub(crate) mod settings;
+pub(crate) mod sip_traces;

@@ -10,7 +10,7 @@ use fipple_pbx::catalog::Listed;
 use fipple_protocol::{Inert, inert};
 use tokio::time::{sleep, timeout};
 
-use crate::reachability::Finding;
+use crate::reachability::{Finding, Reachability};
 use crate::runtime::http::outcome::Failure;
 use crate::runtime::state::ApiState;
 
@@ -38,7 +38,7 @@ pub(super) async fn to_standby(state: &ApiState, name: &str, force: bool) -> Res
         refused("no_standby", message)
     };
     let standby = switch.ready_standby().ok_or_else(not_ready)?;
-    let finding = if force { None } else { state.server.reachability.fresh(standby).await };
+    let finding = if force { None } else { state.service::<Reachability>()?.fresh(standby).await };
     if let Some(fault) = finding.as_ref().and_then(Finding::fault) {
         let message = message!(
             "Calls could fail on the standby. {0}. Open its firewall, or force the move.",

@@ -15,9 +15,9 @@ use serde::Deserialize;
 use serde_json::json;
 use tokio::time::sleep;
 
-use crate::managed::LocalSwitch;
 use crate::managed::document::{self, Place};
 use crate::managed::settings::{Invalid, Settings};
+use crate::managed::{LocalSwitch, RemoteSwitches};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::Operator;
@@ -25,7 +25,7 @@ use crate::runtime::http::route::Content::{Data, List};
 use crate::runtime::http::route::{Route, account_route};
 use crate::runtime::state::ApiState;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let (all, one) = ("/v2/managed_switches", "/v2/managed_switches/{name}");
     let moves = "/v2/managed_switches/{name}/move";
     vec![
@@ -54,7 +54,7 @@ pub fn routes() -> Vec<Route> {
 const CATALOG_PAUSE: Duration = Duration::from_secs(1);
 
 fn local<'a>(state: &'a ApiState, name: &str) -> Option<&'a LocalSwitch> {
-    state.server.local_switch.as_ref().filter(|local| local.name == name)
+    state.services.find::<LocalSwitch>().filter(|local| local.name == name)
 }
 
 fn place<'a>(state: &'a ApiState, all: &'a Switches, name: &str) -> Result<Place<'a>, Failure> {
@@ -79,7 +79,7 @@ async fn read(state: &ApiState, name: &str) -> Result<Coded<ManagedSwitch>, Fail
             Some((local.status(), is_applying))
         }
         (_, Some(home)) => {
-            state.server.remote_switches.status(&state.cluster, home, &settings).await
+            state.service::<RemoteSwitches>()?.status(&state.cluster, home, &settings).await
         }
         (None, None) => None,
     };

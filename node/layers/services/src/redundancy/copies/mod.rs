@@ -17,6 +17,8 @@ use prometheus_client::collector::Collector;
 use prometheus_client::encoding::DescriptorEncoder;
 use prometheus_client::metrics::MetricType;
 
+use crate::runtime::health::name_of_node;
+
 /// Cloning is cheap.
 #[derive(Clone)]
 pub struct Copies {
@@ -101,10 +103,7 @@ impl Copies {
     }
 
     pub fn name_of(&self, node: NodeId) -> String {
-        let heard = self.cluster.members().borrow().all.get(&node).map(|it| it.name.clone());
-        let enrolled = || self.cluster.registry().borrow().member(node).map(|it| it.name.clone());
-        let former = || self.log.losses().remove(&node).map(|loss| loss.name);
-        heard.or_else(enrolled).or_else(former).unwrap_or_else(|| node.to_string())
+        name_of_node(&self.cluster, &self.log, node)
     }
 
     pub fn redundancy(&self) -> Redundancy {

@@ -14,6 +14,7 @@ use fipple_store::retention::{Caller, Order, Subject};
 use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
+use crate::retention::purge::Purge;
 use crate::runtime::accounts::reach::check_above;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::body::{Data, RequestData};
@@ -27,7 +28,7 @@ use crate::runtime::state::ApiState;
 /// How many orders an account's own admins may give. Every member keeps all of them forever.
 const ORDERS_MAX: usize = 1_000;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let (all, own) = ("/v2/erasures", "/v2/accounts/{account_id}/erasures");
     let (listing, erasing) = ("List erasures and their progress", "Erase a caller or an account");
     let lists = [
@@ -114,7 +115,7 @@ async fn erase(state: &ApiState, wanted: Wanted) -> Result<Success, Failure> {
         })?;
     let mut order = Order { at_ms, account, subject };
     let preview =
-        state.server.purge.preview(&mut order, &wanted.number.unwrap_or_default()).await?;
+        state.service::<Purge>()?.preview(&mut order, &wanted.number.unwrap_or_default()).await?;
     let answer = ErasurePreview { out_of_reach: OUT_OF_REACH.map(str::to_owned).into(), ..preview };
     if !wanted.confirm {
         return Success::ok(&answer);

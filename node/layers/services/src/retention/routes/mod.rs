@@ -1,5 +1,5 @@
 //! Routes for retention `periods` and `erasures`.
 
 mod erasure_status;
-pub mod erasures;
-pub mod periods;
+pub(crate) mod erasures;
+pub(crate) mod periods;

@@ -26,7 +26,7 @@ use crate::runtime::state::ApiState;
 /// As for `recording_days`.
 const DAYS_MAX: u16 = 36_500;
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     let (all, own) = ("/v2/retention", "/v2/accounts/{account_id}/retention");
     let routes = [
         route(Method::GET, all, get_all, "Get the cluster's retention periods"),

@@ -60,13 +60,6 @@ impl PublishedApi {
     }
 }
 
-#[cfg(all(unix, feature = "server"))]
-impl From<PublishedApi> for crate::managed::folder::NodeApi {
-    fn from(PublishedApi { address, certificate_pem }: PublishedApi) -> Self {
-        Self { address, certificate_pem }
-    }
-}
-
 fn read<T: DeserializeOwned>(host: &Host) -> Result<Option<T>, Error> {
     let Some(bytes) = host.disk.read(FILE).map_err(Error::file("read", &FILE))? else {
         return Ok(None);

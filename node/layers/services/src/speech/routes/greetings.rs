@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use super::language_of;
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::Failure;
+use crate::speech::Synthesizer;
 
 /// Adds the audio to what a client sends. Returns false if the node has no engine.
 pub async fn render(
@@ -18,7 +19,7 @@ pub async fn render(
     (before, edit): (&Fields, Edit),
     sent: &mut Fields,
 ) -> Result<bool, Failure> {
-    let (speech, account) = (&request.state.server.speech, request.account());
+    let (speech, account) = (request.state.service::<Synthesizer>()?, request.account());
     if speech.engine(account).await.is_none() {
         return Ok(false);
     }

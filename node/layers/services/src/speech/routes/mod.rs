@@ -15,7 +15,7 @@ use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{Audio, Progress, TranscriptionTrial};
+use super::{Audio, Progress, Synthesizer, TranscriptionTrial};
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::{AccountAdmin, Operator};
@@ -28,7 +28,7 @@ const SAMPLE: &str = "Thank you for calling.";
 /// What a test can be limited to.
 const SERVICES: [&str; 2] = ["speech", "transcription"];
 
-pub fn routes() -> Vec<Route> {
+pub(super) fn routes() -> Vec<Route> {
     let below = |name: &str| format!("/v2/accounts/{{account_id}}/speech/{name}");
     let test_route = |path: &str, access, summary| {
         account_route(Method::POST, path, access, test, summary)
@@ -79,7 +79,9 @@ async fn preview(request: AccountRequest) -> Result<Response, Failure> {
     let utterance = utterance.filter(|_| text.chars().count() <= SPEECH_MAX).ok_or_else(|| {
         invalid("text", message!("must have words, and at most {0} characters", SPEECH_MAX))
     })?;
-    let audio = Box::pin(request.state.server.speech.audio(request.account(), &utterance)).await;
+    let audio =
+        Box::pin(request.state.service::<Synthesizer>()?.audio(request.account(), &utterance))
+            .await;
     let Audio { wav, engine, problem, .. } = audio.map_err(|why| {
         let message = message!("The text cannot be rendered: {0}", why);
         Failure::coded(StatusCode::CONFLICT, "no_speech", message)
@@ -93,7 +95,7 @@ async fn preview(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/speech/status`
 async fn status(request: AccountRequest) -> Result<Response, Failure> {
-    let (speech, account) = (&request.state.server.speech, request.account());
+    let (speech, account) = (request.state.service::<Synthesizer>()?, request.account());
     let transcribes = speech.transcribes(account).await? == Some(true);
     let progress = Box::pin(speech.progress(account)).await?;
     let (Progress { engine, texts, rendered, problem }, mut codes) = (progress, Codes::default());
@@ -120,7 +122,7 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
         let why = message!("must be one of {0}", SERVICES.join(", "));
         return Err(Rejection::Invalid(Problems::coded("only", "enum", why)).into());
     }
-    let engines = &request.state.server.speech;
+    let engines = request.state.service::<Synthesizer>()?;
     let speech = match only {
         Some("transcription") => None,
         _ => Box::pin(engines.try_speech(account, &text)).await?,

@@ -18,6 +18,7 @@ use futures_util::future::join_all;
 use legs::Legs;
 
 use crate::managed::diagnostics::{Answer, Filter, Found, LISTED_DIALOGS, Query};
+use crate::managed::{LocalSwitch, RemoteSwitches};
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::path::Names;
 use crate::runtime::http::refusal::{sentence, try_again};
@@ -27,7 +28,7 @@ use crate::runtime::state::ApiState;
 
 const ID: &str = "`id` is the UUID of any leg of a live or ended call, or a single SIP Call-ID.";
 
-pub fn routes() -> Vec<Route> {
+pub(crate) fn routes() -> Vec<Route> {
     vec![
         route(Method::GET, "/v2/sip_traces", list, "List recent SIP dialogs and registrations")
             .parameters(&["SipMethod", "SipSearch"])
@@ -138,8 +139,11 @@ async fn ask(state: &ApiState, names: &BTreeSet<String>, query: &Query) -> Vec<(
 
 async fn ask_keeper(state: &ApiState, node: Option<NodeId>, query: &Query) -> Answer {
     let node = node.ok_or(SipGapReason::NotManaged)?;
-    match state.server.local_switch.as_ref().filter(|_| node == state.cluster.local()) {
+    match state.services.find::<LocalSwitch>().filter(|_| node == state.cluster.local()) {
         Some(local) => local.ask(&state.host, query).await,
-        None => state.server.remote_switches.diagnose(&state.cluster, node, query.clone()).await,
+        None => {
+            let remote = state.services.find::<RemoteSwitches>().ok_or(SipGapReason::NotManaged)?;
+            remote.diagnose(&state.cluster, node, query.clone()).await
+        }
     }
 }

@@ -1,18 +1,27 @@
 //! Tells an account's admins before voicemail is refused, or goes unheard.
 
-use fipple_base::message;
+use async_trait::async_trait;
+use fipple_base::{Error, message};
 use fipple_model::MailServer;
-use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
+use fipple_pbx::accounts::Accounts;
+use fipple_store::documents::{CLUSTER_DATABASE, Documents, MAIL_SERVER};
 
-use super::{Notice, Notices};
+use crate::runtime::health::{HealthCheck, Notice, fields};
 
 const MAKE_ROOM: &str =
     "On the Voicemail page, delete messages, raise the limit, or have them deleted after emailing.";
 
-impl Notices {
-    /// Call it after the accounts have been reviewed.
-    pub(super) async fn about_mailboxes(&self) -> Vec<Notice> {
-        let (server, mut found) = (self.document(CLUSTER_DATABASE, MAIL_SERVER).await, Vec::new());
+pub(super) struct Mailboxes {
+    pub(super) accounts: Accounts,
+    pub(super) documents: Documents,
+}
+
+#[async_trait]
+impl HealthCheck for Mailboxes {
+    /// The lead has just reviewed the accounts.
+    async fn in_depth(&self) -> Result<Vec<Notice>, Error> {
+        let server = fields(&self.documents, CLUSTER_DATABASE, MAIL_SERVER).await;
+        let mut found = Vec::new();
         let sends_email = MailServer(&server).server().is_some();
         for (id, name, review) in self.accounts.mailbox_reviews() {
             let unheard = if sends_email { &review.unattended } else { &review.without_listener };
@@ -39,6 +48,6 @@ impl Notices {
             let raised = all.into_iter().filter(|(mailboxes, _)| mailboxes.count > 0);
             found.extend(raised.map(|(_, notice)| notice.of_account(&id)));
         }
-        found
+        Ok(found)
     }
 }
