@@ -103,6 +103,49 @@ fn the_modules_of_a_layer_import_each_other_in_one_direction_only() {
     check_for_cycles("src", |path| 1 + usize::from(path.get(1).is_some_and(is_apart)));
 }
 
+/// Each folder of `services`, and the other features that it may import. All may import `runtime`.
+/// A feature's tests also run when one that it imports changes, so keep this short.
+const FEATURES: &[(&str, &[&str])] = &[
+    ("backup", &["billing", "managed", "sms"]),
+    ("billing", &["reports"]),
+    ("delivery", &["https"]),
+    ("emergency", &["notices"]),
+    ("failover", &["billing", "notices", "probes", "reachability", "redundancy"]),
+    ("faxes", &[]),
+    ("https", &[]),
+    ("managed", &["https", "reachability"]),
+    ("notices", &[]),
+    ("probes", &[]),
+    ("queues", &[]),
+    ("reachability", &[]),
+    ("redundancy", &["sms"]),
+    ("reports", &["queues"]),
+    ("retention", &["managed"]),
+    ("runtime", &[]),
+    ("sms", &["billing"]),
+    ("speech", &["streams"]),
+    ("streams", &[]),
+    ("voicemail", &[]),
+];
+
+#[test]
+fn a_feature_imports_only_the_runtime_and_the_features_that_it_lists() {
+    let mut folders = BTreeSet::new();
+    for (from, to) in imports_below(Path::new("layers/services/src"), &Vec::new()) {
+        let (Some(feature), Some(other)) = (from.first(), to.first()) else { continue };
+        // These two know all features: one starts them, and the other has their former paths.
+        if ["start", "compat"].contains(&feature.as_str()) {
+            continue;
+        }
+        let listed = FEATURES.iter().find(|(name, _)| name == feature);
+        let (_, allowed) = listed.unwrap_or_else(|| panic!("add {feature} to FEATURES"));
+        let is_shared = ["runtime", "vectors", feature].contains(&other.as_str());
+        assert!(is_shared || allowed.contains(&other.as_str()), "{from:?} imports {to:?}");
+        folders.insert(feature.clone());
+    }
+    assert_eq!(folders.len(), FEATURES.len());
+}
+
 /// `depth` is how many names of a path identify its module.
 fn check_for_cycles(folder: &str, depth: impl Fn(&Module) -> usize) {
     let imports = imports_below(Path::new(folder), &Vec::new());

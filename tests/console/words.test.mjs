@@ -116,7 +116,7 @@ test("the trunk form takes only sources that a switch can trust", () => {
 });
 
 test("the holes that can hold sentences exist, and so do their codes", () => {
-  const nested = read("../../layers/services/src/compat/nested_messages.json");
+  const nested = read("../../layers/services/src/runtime/http/nested_messages.json");
   for (const [hole, allowed] of Object.entries(nested)) {
     const [code, place] = hole.split(".");
     assert.ok(CODES[code]?.includes(`{${place}}`), hole);

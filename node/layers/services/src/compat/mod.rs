@@ -2,7 +2,7 @@
 //!
 //! | piece | needed by | can go |
 //! |---|---|---|
-//! | `older_nodes` | sentences that nodes before 0.3.0 send or have stored | when none is left |
+//! | `runtime/http/compat.rs` | sentences from nodes before 0.3.0, also stored | when none is left |
 //! | `paths` | Rust code that was written for 0.3 | in a release that may break it |
 //!
 //! In place, since each is a line in a rule or a field, here and in `api`:
@@ -15,6 +15,4 @@
 //!   stored as audio (`speech/storing.rs`).
 //! - Older scripts: replies that are a script's usage, or lack a field.
 
-#[cfg(feature = "server")]
-pub(crate) mod older_nodes;
 pub(crate) mod paths;

@@ -60,7 +60,9 @@ impl Feature for ManagedFeature {
             local.run(shared, https, move || PublishedApi::read(&host).ok()?.map(NodeApi::from))
         });
         let parts = (node.service::<Reachability>()?, local.clone());
-        tasks.start("own ports", parts, |(reachability, local)| reachability.watch(local));
+        tasks.start("own ports", parts, |(reachability, local)| {
+            reachability.watch(move || local.for_port_checks())
+        });
         node.check(local);
         Ok(())
     }

@@ -21,9 +21,10 @@ use super::first_settings;
 use super::folder::{Certificate, Desired, Folder, Machine, NodeApi, Process, Removed};
 use super::pair::{Corrections, Role};
 use super::problem::Problem;
-use super::report::{Report, Status};
+use super::report::{Profile, Report, Status};
 use super::settings::Settings;
 use crate::https::Https;
+use crate::reachability::OwnSwitch;
 
 /// How often the settings and the certificate are compared with what the keeper has. It takes a
 /// document and two small files.
@@ -108,6 +109,18 @@ impl LocalSwitch {
         let mut status = Report::current(&self.folder).map_or_else(absent, |report| report.status);
         status.problems.extend(self.problem.borrow().clone());
         status
+    }
+
+    /// None if the switch neither serves nor stands by. That has its own notice.
+    pub(super) fn for_port_checks(&self) -> Option<OwnSwitch> {
+        let status = self.status();
+        let runs = |profile| status.profiles.iter().any(|listener| listener.profile == profile);
+        let standby = match &status.pair {
+            Some(pair) if !pair.is_active => Some(self.pair_claim()?.machine?.address.into()),
+            _ if runs(Profile::Phones) && runs(Profile::Trunks) => None,
+            _ => return None,
+        };
+        Some(OwnSwitch { standby, rtp_ports: status.rtp_ports? })
     }
 
     pub async fn ask(&self, host: &Host, query: &Query) -> Answer {

@@ -26,6 +26,8 @@ use fipple_cluster::net::{Host, Locked};
 use fipple_pbx::catalog::{Catalog, Listed, Switches};
 use fipple_protocol::NodeId;
 use futures_util::{StreamExt, stream};
+#[cfg(unix)]
+pub(crate) use own::OwnSwitch;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::sync::{Notify, mpsc, watch};

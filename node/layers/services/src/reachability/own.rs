@@ -14,8 +14,6 @@ use tokio::time::{Instant, timeout};
 use super::finding::{Finding, Port, Traffic};
 use super::packets::{self, Responder};
 use super::{Latest, Question, Reachability, address_of, switch_on};
-use crate::managed::LocalSwitch;
-use crate::managed::report::Profile;
 
 /// Two checks confirm a fault well within a minute, for a dozen packets each.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -38,9 +36,17 @@ struct Check<'a> {
     token: u64,
 }
 
+/// The switch on this machine.
+pub(crate) struct OwnSwitch {
+    /// This machine's address, if it is the standby of a pair.
+    pub(crate) standby: Option<IpAddr>,
+    /// The first and last RTP port.
+    pub(crate) rtp_ports: (u16, u16),
+}
+
 impl Reachability {
     /// Checks this machine until it is canceled.
-    pub(crate) async fn watch(self, local: LocalSwitch) {
+    pub(crate) async fn watch(self, local: impl Fn() -> Option<OwnSwitch> + Send + Sync) {
         loop {
             let began = Some(Instant::now());
             let (finding, failure) = match own_addresses::ips() {
@@ -55,20 +61,14 @@ impl Reachability {
         }
     }
 
-    async fn check(&self, local: &LocalSwitch, own: &[IpAddr]) -> Option<Finding> {
+    async fn check(&self, local: &impl Fn() -> Option<OwnSwitch>, own: &[IpAddr]) -> Option<Finding> {
         let (all, host) = (self.catalog.now(), &self.host);
         let switch = switch_on(&all, self.cluster.local())?;
         if switch.pair.is_none() && all.iter().nth(1).is_none() {
             return None;
         }
-        let (witnesses, status) = (self.witnesses(switch, own)?, local.status());
-        let runs = |profile| status.profiles.iter().any(|it| it.profile == profile);
-        let standby = match status.pair {
-            Some(pair) if !pair.is_active => Some(local.pair_claim()?.machine?.address.into()),
-            _ if runs(Profile::Phones) && runs(Profile::Trunks) => None,
-            // That has its own notice.
-            _ => return None,
-        };
+        let witnesses = self.witnesses(switch, own)?;
+        let OwnSwitch { standby, rtp_ports } = local()?;
         let (main, mut ports) = (switch.sip.phones?.ip(), phone_ports(&switch.sip));
         let trunks = switch.sip.trunks.filter(|it| it.ip() == main);
         let trunks = trunks.map(|it| Port { traffic: Traffic::Sip, number: it.port() });
@@ -82,7 +82,7 @@ impl Reachability {
                 }
             }
         }
-        let rtp = self.bind_rtp(ip, status.rtp_ports?)?;
+        let rtp = self.bind_rtp(ip, rtp_ports)?;
         ports.extend(rtp.iter().map(|it| it.port));
         responders.extend(rtp);
         let check = Check { service: self, switch, standby, trunks, ports, token: self.token()? };

@@ -8,7 +8,7 @@ use fipple_callflow::policy::Reason;
 use serde::Serialize;
 
 /// By template.
-pub(crate) static CODES: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+pub(super) static CODES: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
     let all = serde_json::from_str::<BTreeMap<String, String>>(CATALOG);
     all.unwrap_or_default().into_iter().map(|(code, template)| (template, code)).collect()
 });

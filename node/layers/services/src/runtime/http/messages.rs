@@ -6,8 +6,8 @@ use fipple_base::message::Codes;
 use serde_json::Value;
 
 use super::catalog::Entry;
+use super::compat::{self, ANY};
 use super::outcome::Outcome;
-use crate::compat::older_nodes::{self, ANY};
 
 /// The fields that can hold a sentence, or a list of them.
 const FIELDS: &str = "affected description detail effect error listen_problem meaning meanings \
@@ -76,13 +76,13 @@ impl Messages<'_> {
         let is_older = self.known.get(text).is_some_and(|parts| parts.template.is_none());
         let older = older.or(is_older.then_some(ANY));
         let entry = match older {
-            Some(allowed) => older_nodes::parts_of(text, allowed),
+            Some(allowed) => compat::parts_of(text, allowed),
             None => Entry::built(text, self.known).or_else(|| Entry::fixed(text)),
         };
         self.entries.insert(text.to_owned(), entry.clone());
         let Some(entry) = entry else { return };
         for (place, inner) in entry.sentences() {
-            self.add(inner, older.and_then(|_| older_nodes::allowed_in(entry.code, place)));
+            self.add(inner, older.and_then(|_| compat::allowed_in(entry.code, place)));
         }
     }
 }

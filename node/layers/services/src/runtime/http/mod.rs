@@ -7,7 +7,9 @@ pub mod authentication;
 pub mod body;
 pub mod capacity;
 #[cfg(feature = "server")]
-pub(crate) mod catalog;
+mod catalog;
+#[cfg(feature = "server")]
+mod compat;
 pub mod cookie;
 pub mod cors;
 pub mod csv;
