@@ -1,64 +1,10 @@
-//! Parses log filters, in which a module can also be named without its layer.
+//! Parses log filters, in which a module can also be named without its layer, or by a former path.
 
 use std::str::FromStr;
 
 use tracing_subscriber::filter::{LevelFilter, Targets};
 
-/// The names that filters may use for modules that log, and their paths.
-const ALIASES: &[(&str, &str)] = &[
-    ("accounts", "pbx::accounts"),
-    ("alerts", "services::emergency_alerts"),
-    ("api::backup_contents", "api::data::backup_contents"),
-    ("api::channels", "api::calls::channels"),
-    ("api::clock", "api::cluster::clock"),
-    ("api::envelope", "api::http::envelope"),
-    ("api::erasures", "api::data::erasures"),
-    ("api::provision", "api::phones::provision"),
-    ("api::server", "api::http::server"),
-    ("attached", "control::attached"),
-    ("backup", "services::backup"),
-    ("backup_schedule", "services::backup_schedule"),
-    ("calls", "control::calls"),
-    ("carriers", "pbx::carriers"),
-    ("catalog", "pbx::catalog"),
-    ("chains", "pbx::ancestors"),
-    ("changes", "pbx::changes"),
-    ("cli::keeper", "keeper"),
-    ("credit", "services::credit"),
-    ("delivery", "services::delivery"),
-    ("directory", "pbx::directory"),
-    ("documents", "store::documents"),
-    ("events", "pbx::events"),
-    ("failover", "services::what_if"),
-    ("faxes", "services::faxes"),
-    ("health", "pbx::sip_health"),
-    ("https", "services::https"),
-    ("log", "store::journal"),
-    ("lookups", "pbx::directory_lookups"),
-    ("managed", "services::managed"),
-    ("notices", "services::notices"),
-    ("notifications", "services::notifications"),
-    ("notifications::lamps", "services::mwi"),
-    ("notifications::mwi", "services::mwi"),
-    ("outbox", "services::outbox"),
-    ("probes", "services::probes"),
-    ("provisioning", "pbx::provisioning"),
-    ("purge", "services::purge"),
-    ("rates", "pbx::rates"),
-    ("records", "pbx::records"),
-    ("routing", "pbx::routing"),
-    ("services::notifications::mwi", "services::mwi"),
-    ("sms", "services::sms"),
-    ("sounds", "pbx::media"),
-    ("standby", "services::standby"),
-    ("storage", "store::disk_health"),
-    ("streams", "services::streams"),
-    ("switch", "control::switch"),
-    ("ties", "pbx::tie_lines"),
-    ("webhook_events", "pbx::webhook_events"),
-    ("webhooks", "services::webhooks"),
-    ("webhooks::live_calls", "pbx::webhook_events::live_calls"),
-];
+use super::compat::log_targets::{ALIASES, MOVED};
 
 /// Each is a crate, which a filter may name like a module: `fipple::pbx` is `fipple_pbx`.
 const LAYERS: [&str; 7] = ["api", "base", "control", "keeper", "pbx", "services", "store"];
@@ -77,17 +23,30 @@ pub fn parse(filter: &str) -> Result<Targets, String> {
     let mut targets = written.clone();
     // They come longest first. The longest has to win, so it is added last.
     for (target, level) in written.iter().collect::<Vec<_>>().into_iter().rev() {
-        let Some(module) = target.strip_prefix("fipple::") else { continue };
-        let aliases = ALIASES.iter().copied().filter(|(_, path)| !path.starts_with(module));
-        for (alias, path) in LAYERS.map(|layer| (layer, layer)).into_iter().chain(aliases) {
-            // A filter matches each module whose name it begins.
-            let rest = module.strip_prefix(alias).or(alias.starts_with(module).then_some(""));
-            if let Some(rest) = rest {
-                targets = targets.with_target(format!("fipple_{path}{rest}"), level);
+        let mut paths = Vec::from_iter(target.strip_prefix("fipple_").map(str::to_owned));
+        if let Some(module) = target.strip_prefix("fipple::") {
+            paths.extend(LAYERS.iter().filter_map(|layer| renamed(module, layer, layer)));
+            paths.extend(followed(module, ALIASES));
+        }
+        for path in paths {
+            for path in followed(&path, MOVED).into_iter().chain([path]) {
+                targets = targets.with_target(format!("fipple_{path}"), level);
             }
         }
     }
     Ok(targets)
+}
+
+/// What a filter has to name after these renames, beside what it matches anyway.
+fn followed(filter: &str, renames: &[(&str, &str)]) -> Vec<String> {
+    let elsewhere = renames.iter().filter(|(_, new)| !new.starts_with(filter));
+    elsewhere.filter_map(|(old, new)| renamed(filter, old, new)).collect()
+}
+
+/// A filter matches each module whose name it begins.
+fn renamed(filter: &str, old: &str, new: &str) -> Option<String> {
+    let rest = filter.strip_prefix(old).or(old.starts_with(filter).then_some(""))?;
+    Some(format!("{new}{rest}"))
 }
 
 #[cfg(test)]
@@ -104,10 +63,17 @@ mod tests {
             ("fipple::log::repair=debug", "store::journal::repair", true),
             ("fipple::log::repair=debug", "store::journal::index", false),
             ("fipple::webhooks=debug", "pbx::webhook_events::live_calls", true),
-            ("fipple::api::server=off,fipple::api=debug", "api::http::server", false),
-            ("fipple::api=off,fipple::api::server=debug", "api::http::server", true),
-            ("fipple::api=off,fipple::api::http=debug", "api::http::server", true),
-            ("fipple::services::notifications=debug", "services::mwi", true),
+            ("fipple::api::server=off,fipple::api=debug", "services::runtime::http::server", false),
+            ("fipple::api=off,fipple::api::server=debug", "services::runtime::http::server", true),
+            ("fipple::api=off,fipple::api::http=debug", "services::runtime::http::server", true),
+            ("fipple::services::notifications=debug", "services::voicemail::mwi", true),
+            ("fipple::credit=debug", "services::billing::credit::script", true),
+            ("fipple::credit=debug", "services::billing::fraud", false),
+            ("fipple_api=debug", "services::backup::routes::contents", true),
+            ("fipple_api=debug", "services::backup::gathering", false),
+            ("fipple_api=debug,fipple_api::http=off", "services::runtime::http::server", false),
+            ("fipple_services::notices=debug", "services::billing::fraud", true),
+            ("fipple_services::billing=debug", "services::billing::fraud", true),
             ("fipple=debug", "pbx::media", true),
             ("fipple_pbx::media=debug", "pbx::media", true),
             ("fipple::pbx::media=debug", "pbx::rates", false),
@@ -122,12 +88,28 @@ mod tests {
         }
     }
 
+    /// Whether a filter that names one module still reaches one that exists.
+    fn reaches_a_module(name: &str) -> bool {
+        let targets = parse(&format!("{name}=debug")).unwrap();
+        targets.iter().filter_map(|(target, _)| target.strip_prefix("fipple_")).any(|path| {
+            let path = format!("{path}::").replacen("::", "/src/", 1).replace("::", "/");
+            let file = fipple_checkout::path("node/layers").join(path.trim_end_matches('/'));
+            file.exists() || file.with_extension("rs").exists()
+        })
+    }
+
     #[test]
     fn each_alias_names_a_module() {
-        for (_, path) in ALIASES {
-            let path = path.replacen("::", "/src/", 1).replace("::", "/");
-            let file = fipple_checkout::path("node/layers").join(&path);
-            assert!(file.exists() || file.with_extension("rs").exists(), "{path}");
+        for (alias, _) in ALIASES {
+            assert!(reaches_a_module(&format!("fipple::{alias}")), "{alias}");
+        }
+    }
+
+    #[test]
+    fn each_module_that_logged_in_0_3_0_keeps_its_name() {
+        assert!(!reaches_a_module("fipple_services::nowhere"));
+        for module in include_str!("../../../tests/fixtures/log-targets-0.3.0.txt").lines() {
+            assert!(reaches_a_module(module), "add {module} to MOVED");
         }
     }
 }
