@@ -114,6 +114,7 @@ def other_tests() -> Iterator[Unit]:
 
 def static_checks() -> Iterator[Unit]:
     for_routers = "-p fipple -p fipple-tests --bin fipple --bin takeover --no-default-features"
+    for_routers += " --features fipple-tests/bench"
     clippy = f"cargo clippy {for_routers} --locked -- --deny warnings"
     yield Unit("clippy", Load.COMPUTES, clippy, reads=("*.rs",))
     rustdoc = "RUSTDOCFLAGS='--deny warnings' cargo doc --workspace --no-deps --locked"

@@ -1,7 +1,7 @@
 //! Measures how many requests per second the account API handles. ../README.md describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin accounts
+//!     cargo run --release -p fipple-tests -F bench --bin accounts
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
 #![expect(clippy::print_stdout, reason = "what a benchmark is for")]

@@ -1,7 +1,7 @@
 //! Measures what one busy tenant costs the others, and large lists. ../README.md describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin sharing [PART [DAYS]]
+//!     cargo run --release -p fipple-tests -F bench --bin sharing [PART [DAYS]]
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
 #![expect(clippy::print_stdout, reason = "what a benchmark is for")]

@@ -1,7 +1,7 @@
 //! Tests that a node with half a core is not taken for dead. ../README.md describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin starved [-- SECONDS]
+//!     cargo run --release -p fipple-tests -F bench --bin starved [-- SECONDS]
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
 #![expect(clippy::print_stdout, reason = "what a benchmark is for")]

@@ -1,7 +1,7 @@
 //! What streams cost a node. ../README.md describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin streams [-- STREAMS MINUTES [KEY]]
+//!     cargo run --release -p fipple-tests -F bench --bin streams [-- STREAMS MINUTES [KEY]]
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
 #![expect(clippy::print_stdout, reason = "what a benchmark is for")]

@@ -2,7 +2,7 @@
 //! describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin takeover [-- PART]
+//!     cargo run --release -p fipple-tests -F bench --bin takeover [-- PART]
 
 #![expect(
     clippy::disallowed_methods,

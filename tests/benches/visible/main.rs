@@ -1,7 +1,7 @@
 //! Measures how soon a document can be read on all nodes. ../README.md describes it.
 //!
 //!     cargo build --release --bin fipple
-//!     cargo run --release -p fipple-tests --bin visible
+//!     cargo run --release -p fipple-tests -F bench --bin visible
 
 #![expect(clippy::disallowed_methods, reason = "a benchmark needs the real machine")]
 #![expect(clippy::print_stdout, reason = "what a benchmark is for")]
