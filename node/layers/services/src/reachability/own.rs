@@ -61,7 +61,11 @@ impl Reachability {
         }
     }
 
-    async fn check(&self, local: &impl Fn() -> Option<OwnSwitch>, own: &[IpAddr]) -> Option<Finding> {
+    async fn check(
+        &self,
+        local: &impl Fn() -> Option<OwnSwitch>,
+        own: &[IpAddr],
+    ) -> Option<Finding> {
         let (all, host) = (self.catalog.now(), &self.host);
         let switch = switch_on(&all, self.cluster.local())?;
         if switch.pair.is_none() && all.iter().nth(1).is_none() {

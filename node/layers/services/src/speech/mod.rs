@@ -31,6 +31,8 @@ pub use self::engines::{Audio, SpeechCommand};
 pub use self::storing::Progress;
 pub(crate) use self::transcribing::Transcriber;
 pub use self::trying::TranscriptionTrial;
+// Its name in 0.3.0.
+pub use self::trying::TranscriptionTrial as Trial;
 use crate::runtime::outbox::Outbox;
 use crate::runtime::web_client::WebClient;
 
