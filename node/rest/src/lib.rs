@@ -8,11 +8,13 @@
 //! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`: see `node/schemas`.
 
 pub mod account;
+pub mod console;
 mod envelope;
 pub mod operator;
 mod reader;
 #[cfg(test)]
 mod schemas;
+pub mod speech;
 
 pub use envelope::{Envelope, UnansweredNode, entries, read_data};
 pub use reader::{Unreadable, read};

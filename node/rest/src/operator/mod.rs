@@ -9,6 +9,7 @@ mod members;
 mod notices;
 mod sip_traces;
 mod storage;
+mod switch_changes;
 mod switches;
 
 pub use backups::{
@@ -29,6 +30,7 @@ pub use members::{
 pub use notices::{Notice, Severity, Warning};
 pub use sip_traces::{SipDialog, SipDialogs, SipGap, SipGapReason, SipMessage, SipTrace};
 pub use storage::{AudioFormat, AudioMigration, Copies, CopyCounts, DocumentFormat, Handover};
+pub use switch_changes::{Drain, NewSwitch, PreferredSwitches, SwitchMove, SwitchSettings};
 pub use switches::{
     AddedSwitch, ManagedSwitch, PairStatus, Readiness, RemovedSwitch, SipProfile, Switch,
     SwitchApiResult, SwitchPair, SwitchProblem, SwitchStatus,

@@ -2,6 +2,7 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
+use fipple_rest::console::BlockedCaller;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -24,12 +25,13 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let all = request.state.accounts.blocked_callers(request.account()).await?;
+    let all: Vec<_> = all.into_iter().map(BlockedCaller).collect();
     Ok(Success::ok(&all)?.into_response())
 }
 
 async fn set(request: AccountRequest, is_blocked: bool) -> Result<Response, Failure> {
-    let (requester, number) =
-        (request.requester()?, request.path.get(3).map_or("", String::as_str));
+    let requester = request.requester()?;
+    let number = request.param("number")?;
     request.state.accounts.block(&requester, request.account(), (number, is_blocked)).await?;
     list(request).await
 }

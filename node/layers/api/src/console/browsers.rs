@@ -5,10 +5,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::address::is_web_name;
 use fipple_model::User;
 use fipple_pbx::accounts::{Rejection, Rights};
-use fipple_pbx::directory::BrowserLogin;
+use fipple_rest::console::{BrowserConnection, BrowserLogin};
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_services::runtime::broadcast::ask_all;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -53,7 +52,7 @@ async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
     let device = state.accounts.browser_device(place.account, place.id).await?;
     let login = state.phones.lookups.directory.browser_login(place.account, &device).await?;
     let message = "This phone is switched off. An admin can enable the device again.";
-    respond(&login.ok_or(Failure::new(StatusCode::CONFLICT, "disabled", message))?, &websockets)
+    respond(login.ok_or(Failure::new(StatusCode::CONFLICT, "disabled", message))?, websockets)
 }
 
 async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
@@ -67,14 +66,12 @@ async fn begin_visit(request: AccountRequest) -> Result<Response, Failure> {
     let random = state.accounts.new_id()?;
     let login =
         state.phones.lookups.directory.visit_login(place.account, place.id, &random[..16]).await?;
-    respond(&login.ok_or_else(unknown)?, &websockets(&request, None, VISITOR_PORT).await?)
+    respond(login.ok_or_else(unknown)?, websockets(&request, None, VISITOR_PORT).await?)
 }
 
-fn respond(login: &BrowserLogin, websockets: &WebSockets) -> Result<Response, Failure> {
-    let mut login = json!(login);
-    login["websockets"] = json!(websockets.urls);
-    login["lacks_primary"] = websockets.lacks_primary.into();
-    Ok(Success::ok(&login)?.into_response())
+fn respond(login: BrowserLogin, websockets: WebSockets) -> Result<Response, Failure> {
+    let WebSockets { urls, lacks_primary } = websockets;
+    Ok(Success::ok(&BrowserConnection { login, websockets: urls, lacks_primary })?.into_response())
 }
 
 /// Where a browser can connect, in the order that the zone's other phones use.

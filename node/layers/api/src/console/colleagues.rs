@@ -7,9 +7,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_protocol::inert;
+use fipple_rest::console::{ParkedCall, Presence};
 use fipple_services::reports::calls::calls_up;
 use fipple_services::runtime::broadcast::ask_attached;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::crossbar::channels::places_in;
@@ -50,7 +50,7 @@ async fn presence(request: AccountRequest) -> Result<Response, Failure> {
     for (place, leg) in calls.iter().flat_map(|call| call.legs.iter().enumerate()) {
         if !leg.user_id.is_empty() && leg.ended_at_ms.is_none() {
             let is_ringing = place > 0 && leg.answered_at_ms.is_none();
-            let state = busy.entry(&leg.user_id).or_insert("ringing");
+            let state = busy.entry(leg.user_id.as_str()).or_insert("ringing");
             *state = if is_ringing { *state } else { "talking" };
         }
     }
@@ -62,9 +62,9 @@ async fn presence(request: AccountRequest) -> Result<Response, Failure> {
         let answers = ask_attached(&request.state, &command).await?;
         for (slot, uuid) in answers.iter().flat_map(|(_, answer)| places_in(answer)) {
             let leg = calls.iter().flat_map(|call| &call.legs).find(|leg| leg.id == uuid);
-            let (name, number) = leg.map(|leg| (&leg.name, &leg.number)).unzip();
-            parked.push(json!({ "slot": slot, "name": name, "number": number }));
+            let (name, number) = leg.map(|leg| (&*leg.name, &*leg.number)).unzip();
+            parked.push(ParkedCall { slot: slot.to_owned(), name, number });
         }
     }
-    Ok(Success::ok(&json!({ "busy": busy, "parked": parked }))?.into_response())
+    Ok(Success::ok(&Presence { busy, parked })?.into_response())
 }

@@ -2,7 +2,7 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use fipple_rest::console::Customer;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success, to_the_end};
@@ -28,7 +28,7 @@ async fn add(request: AccountRequest) -> Result<Response, Failure> {
         let adding = accounts.add_customer(&requester, request.account(), request.data()?);
         let (id, admin) = Box::pin(adding).await?;
         let admin = super::people::shown(&request, &id, admin).await?;
-        let customer = json!({ "id": id, "admin": admin });
+        let customer = Customer { id, admin };
         Ok(Success::ok(&customer)?.status(StatusCode::CREATED).into_response())
     })
     .await

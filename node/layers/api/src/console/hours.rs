@@ -4,11 +4,11 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{GREGORIAN_1970_S, REGIONS, holidays, rule_applies};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_rest::console::{Holiday, Hours, Region};
 use fipple_services::runtime::accounts::documents::{all_of, timezone};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -52,23 +52,23 @@ async fn applying(request: AccountRequest) -> Result<Response, Failure> {
     let sets = all_of(&request, "temporal_rules_sets").await?;
     let all = rules.iter().chain(&sets);
     let applying = all.filter(|(_, one)| rule_applies(one, |id| rules.get(id), at_ms, &name));
-    let hours = json!({
-        "at": zone.to_datetime(moment).strftime("%Y-%m-%dT%H:%M").to_string(),
-        "timestamp": at_ms / 1_000 + GREGORIAN_1970_S,
-        "applying": applying.map(|(id, _)| id).collect::<Vec<_>>(),
-    });
+    let hours = Hours {
+        at: zone.to_datetime(moment).strftime("%Y-%m-%dT%H:%M").to_string(),
+        timestamp: at_ms / 1_000 + GREGORIAN_1970_S,
+        applying: applying.map(|(id, _)| id.as_str()).collect(),
+    };
     Ok(Success::ok(&hours)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/holidays`
 async fn regions(_: AccountRequest) -> Result<Response, Failure> {
-    let regions = REGIONS.iter().map(|(id, name)| json!({ "id": id, "state": name }));
+    let regions = REGIONS.iter().map(|&(id, state)| Region { id, state });
     Ok(Success::ok(&regions.collect::<Vec<_>>())?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/holidays/{region}`
 async fn coming(request: AccountRequest) -> Result<Response, Failure> {
-    let region = request.path.get(3).map_or("", String::as_str);
+    let region = request.param("region")?;
     if REGIONS.iter().all(|(id, _)| *id != region) {
         return Err(Rejection::Unknown(format!("region {region:?}")).into());
     }
@@ -76,6 +76,6 @@ async fn coming(request: AccountRequest) -> Result<Response, Failure> {
     let end = today.saturating_add(jiff::Span::new().years(1));
     let days = [today, end].into_iter().flat_map(|day| holidays(region, day.year()));
     let days = days.filter(|(date, _)| (today..end).contains(date));
-    let days = days.map(|(date, name)| json!({ "date": date.to_string(), "name": name }));
+    let days = days.map(|(date, name)| Holiday { date: date.to_string(), name });
     Ok(Success::ok(&days.collect::<Vec<_>>())?.into_response())
 }

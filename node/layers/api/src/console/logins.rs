@@ -5,9 +5,11 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::enrollment::Enrollment;
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_pbx::accounts::{Place, Rejection};
+use fipple_rest::console::{
+    PasswordChange, PersonInvitation, RecoveryCodes, ResetRequest, TotpSecret,
+};
 use fipple_services::https::listener;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::phone_setup::qr_code;
 use super::session;
@@ -93,22 +95,15 @@ fn no_address() -> Failure {
 }
 
 async fn recover(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Wanted {
-        name: String,
-        #[serde(default)]
-        account: String,
-    }
-    let Wanted { name, account } = request.data()?;
+    let ResetRequest { name, account } = request.data()?;
     check_mail_server(&request).await?;
     let url = console_url(&request).ok_or_else(no_address)? + "/";
     request.state.accounts.request_reset((&name, &account), &url, &request.address).await?;
     Ok(Success::ok(&json!({}))?.status(StatusCode::CREATED).into_response())
 }
 
-fn person(request: &AccountRequest) -> Place<'_> {
-    Place::of_user(request.account(), request.path.get(3).map_or("", String::as_str))
+fn person(request: &AccountRequest) -> Result<Place<'_>, Failure> {
+    Ok(Place::of_user(request.account(), request.param("id")?))
 }
 
 async fn invite(request: AccountRequest) -> Result<Response, Failure> {
@@ -117,15 +112,15 @@ async fn invite(request: AccountRequest) -> Result<Response, Failure> {
     let known = console_url(&request);
     let can_send = known.is_some() && has_mail_server(&request).await?;
     let url = known.or_else(|| request.browser().origin()).ok_or_else(no_address)? + "/";
-    let invitation = accounts.invite_user(&requester, person(&request), (&url, can_send));
+    let invitation = accounts.invite_user(&requester, person(&request)?, (&url, can_send));
     let (username, token, is_sent) = invitation.await?;
     let link = format!("{url}?recovery={token}");
-    let invitation = json!({ "username": username, "link": link, "is_sent": is_sent });
+    let invitation = PersonInvitation { username, link, is_sent };
     Ok(Success::ok(&invitation)?.status(StatusCode::CREATED).into_response())
 }
 
 async fn reset_factor(request: AccountRequest) -> Result<Response, Failure> {
-    request.state.accounts.reset_factor(&request.requester()?, person(&request)).await?;
+    request.state.accounts.reset_factor(&request.requester()?, person(&request)?).await?;
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
@@ -138,41 +133,31 @@ async fn visitor(request: &AccountRequest) -> Result<Visitor, Failure> {
 async fn renewed(
     request: &AccountRequest,
     visitor: &Visitor,
-    data: &Value,
+    success: Success,
 ) -> Result<Response, Failure> {
     let token = request.state.accounts.renew(visitor).await?;
-    Ok(session::with_cookie(request, Success::ok(data)?, &token))
+    Ok(session::with_cookie(request, success, &token))
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct PasswordChange {
-    current_password: String,
-    #[serde(default)]
-    password: String,
-}
-
-impl PasswordChange {
-    /// The visitor who has confirmed it, and the new password.
-    async fn confirmed(request: &AccountRequest) -> Result<(Visitor, String), Failure> {
-        let (visitor, Self { current_password, password }) =
-            (visitor(request).await?, request.data()?);
-        let given = ("current_password", &*current_password);
-        request.state.accounts.confirm_password(&visitor, given).await?;
-        Ok((visitor, password))
-    }
+/// The visitor who has confirmed a change with their password, and the new password.
+async fn confirmed(request: &AccountRequest) -> Result<(Visitor, String), Failure> {
+    let visitor = visitor(request).await?;
+    let PasswordChange { current_password, password } = request.data()?;
+    let given = ("current_password", &*current_password);
+    request.state.accounts.confirm_password(&visitor, given).await?;
+    Ok((visitor, password))
 }
 
 async fn change_password(request: AccountRequest) -> Result<Response, Failure> {
-    let (visitor, password) = PasswordChange::confirmed(&request).await?;
+    let (visitor, password) = confirmed(&request).await?;
     request.state.accounts.change_password(&request.requester()?, &visitor, &password).await?;
-    renewed(&request, &visitor, &json!({})).await
+    renewed(&request, &visitor, Success::ok(&json!({}))?).await
 }
 
 async fn withdraw(request: AccountRequest) -> Result<Response, Failure> {
-    let (visitor, _) = PasswordChange::confirmed(&request).await?;
+    let (visitor, _) = confirmed(&request).await?;
     request.state.accounts.set_factor(&request.requester()?, &visitor, None).await?;
-    renewed(&request, &visitor, &json!({})).await
+    renewed(&request, &visitor, Success::ok(&json!({}))?).await
 }
 
 async fn new_secret(request: AccountRequest) -> Result<Response, Failure> {
@@ -183,7 +168,7 @@ async fn new_secret(request: AccountRequest) -> Result<Response, Failure> {
     };
     let name: String = visitor.name().bytes().map(escaped).collect();
     let uri = format!("otpauth://totp/fipple:{name}?secret={secret}&issuer=fipple");
-    Ok(Success::ok(&json!({ "secret": secret, "qr_svg": qr_code(&uri) }))?.into_response())
+    Ok(Success::ok(&TotpSecret { secret, qr_svg: qr_code(&uri) })?.into_response())
 }
 
 async fn enroll(request: AccountRequest) -> Result<Response, Failure> {
@@ -191,5 +176,5 @@ async fn enroll(request: AccountRequest) -> Result<Response, Failure> {
     let wanted: Enrollment = request.data()?;
     accounts.confirm_password(&visitor, ("current_password", &wanted.current_password)).await?;
     let codes = accounts.enroll(&request.requester()?, &visitor, &wanted).await?;
-    renewed(&request, &visitor, &json!({ "recovery_codes": codes })).await
+    renewed(&request, &visitor, Success::ok(&RecoveryCodes { recovery_codes: codes })?).await
 }

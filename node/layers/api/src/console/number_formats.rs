@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{Format, calling_code, formats};
-use serde_json::json;
+use fipple_rest::console::NumberFormats;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -28,5 +28,5 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
         let layout = if code == home { national } else { international };
         all.entry(code).or_default().push([leading, groups, layout]);
     }
-    Ok(Success::ok(&json!({ "calling_code": home, "formats": all }))?.into_response())
+    Ok(Success::ok(&NumberFormats { calling_code: home, formats: all })?.into_response())
 }

@@ -59,7 +59,7 @@ async fn invite(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `DELETE /v2/operators/{name}`
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(1).map_or("", String::as_str);
+    let name = request.param("name")?;
     request.state.accounts.remove_operator(name).await?;
     Ok(Success::ok(&json!({}))?.into_response())
 }

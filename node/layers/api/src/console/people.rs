@@ -27,7 +27,6 @@ pub(super) fn routes() -> Vec<Route> {
     };
     vec![
         account_route(Method::GET, ALL, AccountUser, list, "List the people of the account")
-            .parameters(&["PageSize", "StartKey"])
             .returns(List("Person"))
             .paged_by(Paging::StartKey),
         account_route(Method::PUT, ALL, AccountAdmin, save, "Add a person with phone and mailbox")
@@ -51,17 +50,14 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-fn part(request: &AccountRequest, place: usize) -> Option<&str> {
-    request.path.get(place).map(String::as_str)
-}
-
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, query) = (&request.state.accounts, request.query()?);
     request.page(&accounts.people(request.rights()?, request.account(), &query).await?)
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
+    let accounts = &request.state.accounts;
+    let id = request.param("id")?;
     let (rights, account) = (request.rights()?, request.account());
     let person = match request.parameter("successor") {
         Some(_) if *rights != Rights::All => return Err(Rejection::Forbidden.into()),
@@ -74,7 +70,8 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 async fn save(request: AccountRequest) -> Result<Response, Failure> {
     to_the_end(async move {
         let (accounts, account) = (&request.state.accounts, request.account());
-        let (requester, present) = (request.requester()?, part(&request, 3));
+        let requester = request.requester()?;
+        let present = request.optional_param("id");
         let mut wanted: PersonChange = request.data()?;
         wanted.check_zone(|zone| request.state.catalog.preference(account).has_switch_in(zone))?;
         if present.is_none() && wanted.zone.is_none() {
@@ -100,7 +97,7 @@ async fn confirm_own_login(
     password: Option<&str>,
 ) -> Result<Option<Visitor>, Failure> {
     const FIELD: &str = "current_password";
-    let place = Place::of_user(request.account(), part(request, 3).unwrap_or_default());
+    let place = Place::of_user(request.account(), request.optional_param("id").unwrap_or_default());
     let Some(change) = LoginChange::of(request, place, Edit::Patch).await? else { return Ok(None) };
     let why = "is needed to change your own password or email address";
     let password = password.ok_or(Rejection::Invalid(Problems::one(FIELD, "required", why)))?;
@@ -125,7 +122,8 @@ pub(super) async fn shown(
 
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     to_the_end(async move {
-        let (accounts, id) = (&request.state.accounts, part(&request, 3).unwrap_or_default());
+        let accounts = &request.state.accounts;
+        let id = request.param("id")?;
         let (requester, successor) = (request.requester()?, request.parameter("successor"));
         let removed = accounts.remove_person(&requester, request.account(), id, successor).await?;
         Ok(Success::ok(&removed)?.into_response())
@@ -135,7 +133,8 @@ async fn remove(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn set_up_phone(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let (id, phone) = (part(&request, 3).unwrap_or_default(), part(&request, 5));
+    let id = request.param("id")?;
+    let phone = request.optional_param("device");
     let phone = accounts.set_up_phone(&requester, request.account(), id, phone).await?;
     Ok(Success::ok(&phone_setup::settings(&request, request.account(), &phone).await?)?
         .into_response())

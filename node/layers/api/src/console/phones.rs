@@ -6,6 +6,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Device;
 use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_pbx::provisioning::mac_address;
+use fipple_rest::console::NewPhone;
 use fipple_services::runtime::accounts::documents::all_of;
 use serde_json::json;
 
@@ -41,21 +42,20 @@ pub(super) fn routes() -> Vec<Route> {
 async fn waiting(request: AccountRequest) -> Result<Response, Failure> {
     let devices = all_of(&request, "devices").await?;
     let waiting = request.state.phones.provisioning.waiting(request.account()).await?;
-    let shown = waiting.into_iter().filter_map(|(mac, mut phone)| {
+    let shown = waiting.into_iter().filter_map(|(mac, noted)| {
         let known = devices.iter().find(|(_, device)| mac_address(device).as_ref() == Some(&mac));
         if let Some((id, device)) = known {
             // Without a key of its own, it was accepted, and gets its configuration next time.
             Device::new(id, device).provisioning_secret()?;
-            phone["device_id"] = id.as_str().into();
         }
-        phone["mac_address"] = mac.into();
-        Some(phone)
+        let device_id = known.map(|(id, _)| id.clone());
+        Some(NewPhone { mac_address: mac, device_id, ..fipple_rest::read(&noted).ok()? })
     });
     Ok(Success::ok(&shown.collect::<Vec<_>>())?.into_response())
 }
 
 async fn forget(request: AccountRequest) -> Result<Response, Failure> {
-    let written = request.path.get(4).map_or("", String::as_str);
+    let written = request.param("mac")?;
     let mac = fipple_base::hex::mac(written).unwrap_or_default();
     if !request.state.phones.provisioning.forget(request.account(), &mac).await? {
         return Err(Rejection::Unknown(format!("waiting phone {written:?}")).into());

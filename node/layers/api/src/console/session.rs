@@ -8,8 +8,8 @@ use fipple_cluster::Role;
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::accounts::sessions::SESSION_SECONDS;
 use fipple_pbx::accounts::visitors::Visitor;
+use fipple_rest::console::BrowserSession;
 use fipple_services::https::listener;
-use serde_json::{Value, json};
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -104,27 +104,31 @@ pub(super) fn with_cookie(request: &AccountRequest, success: Success, token: &st
 }
 
 async fn shown(request: &AccountRequest, visitor: Option<&Visitor>) -> Result<Success, Failure> {
-    let mut shown = match visitor {
-        None => json!({ "role": Value::Null }),
-        Some(Visitor::Operator(session)) => json!({ "role": "operator", "name": session.name }),
-        Some(Visitor::Member(session)) => json!({
-            "role": if session.is_admin { "admin" } else { "user" },
-            "name": session.name,
-            "account_id": session.account,
-            "owner_id": session.subject,
-            "user_role": session.role.map(fipple_model::Role::name),
-        }),
-    };
+    let mut shown = BrowserSession::default();
+    match visitor {
+        None => {}
+        Some(Visitor::Operator(session)) => {
+            shown.role = Some("operator");
+            shown.name = Some(&session.name);
+        }
+        Some(Visitor::Member(session)) => {
+            shown.role = Some(if session.is_admin { "admin" } else { "user" });
+            shown.name = Some(&session.name);
+            shown.account_id = Some(&session.account);
+            shown.owner_id = Some(&session.subject);
+            shown.user_role = Some(session.role.map(fipple_model::Role::name));
+        }
+    }
     let state = &request.state;
     if let Some(visitor) = visitor {
-        shown["recovery_codes"] = json!(state.accounts.recovery_codes(visitor).await?);
+        shown.recovery_codes = Some(state.accounts.recovery_codes(visitor).await?);
     }
     let members = state.cluster.members().borrow().clone();
     let own = members.all.get(&state.cluster.local());
-    shown["node"] = json!(own.map(|own| &own.name));
-    shown["https_url"] = json!(listener::url(state));
+    shown.node = own.map(|own| own.name.as_str());
+    shown.https_url = listener::url(state);
     if own.is_some_and(|own| own.role == Role::Edge) {
-        shown["full_members"] = json!(state.full_members());
+        shown.full_members = Some(state.full_members());
     }
     Success::ok(&shown)
 }

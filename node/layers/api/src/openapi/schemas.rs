@@ -11,7 +11,6 @@ const GENERATED: Packed = packed!("schemas.json");
 const FILES: &[Packed] = &[
     packed!("openapi_accounts.json"),
     packed!("openapi_calls.json"),
-    packed!("openapi_console.json"),
     packed!("openapi_crossbar.json"),
     packed!("openapi_events.json"),
     packed!("openapi_records.json"),

@@ -12,9 +12,9 @@ use fipple_pbx::catalog::choices;
 use fipple_pbx::provisioning::dns;
 use fipple_pbx::provisioning::servers::{Server, Servers};
 use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
+use fipple_rest::operator::PreferredSwitches;
 use fipple_services::runtime::accounts::documents::kind;
 use futures_util::future::join_all;
-use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::servers;
@@ -109,15 +109,10 @@ async fn outdated_phones(
     Ok(outdated)
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Wanted {
-    preferred: Vec<String>,
-}
-
 async fn prefer(request: AccountRequest) -> Result<Response, Failure> {
-    let (state, account, Wanted { preferred }) =
-        (&request.state, request.account(), request.data()?);
+    let state = &request.state;
+    let account = request.account();
+    let PreferredSwitches { preferred } = request.data()?;
     state.accounts.stored(&Rights::All, Place::of_account(account)).await?;
     for (place, name) in preferred.iter().enumerate() {
         let why = if state.catalog.now().get(name).is_none() {

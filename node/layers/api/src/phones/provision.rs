@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::provisioning::FileRequest;
-use serde_json::json;
+use fipple_rest::console::AdminPassword;
 
 use super::servers;
 use crate::accounts::request::AccountRequest;
@@ -49,7 +49,7 @@ async fn admin_password(request: AccountRequest) -> Result<Response, Failure> {
         (&request.state, type_of_collection("devices").ok_or(Rejection::Forbidden)?);
     let device = state.accounts.stored(request.rights()?, request.place(kind)).await?;
     let password = state.phones.provisioning.admin_password(request.account(), &device).await?;
-    Ok(Success::ok(&json!({ "password": password }))?.into_response())
+    Ok(Success::ok(&AdminPassword { password })?.into_response())
 }
 
 /// `GET /provision/{account}/{key}/{file}`

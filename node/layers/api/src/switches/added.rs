@@ -1,6 +1,5 @@
 //! Adds and removes switches while the cluster runs.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -15,14 +14,13 @@ use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::catalog::stored::{ADDED, ADDED_PREFIX, Added};
 use fipple_pbx::catalog::{Origin, Sip, choices};
 use fipple_pbx::tie_lines::ECHO;
-use fipple_rest::operator::{AddedSwitch, RemovedSwitch};
+use fipple_rest::operator::{AddedSwitch, NewSwitch, RemovedSwitch};
 #[cfg(all(unix, feature = "server"))]
 use fipple_services::managed::LocalSwitch;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
-use crate::http::body::{Data, RequestData};
+use crate::http::body::Data;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
@@ -50,22 +48,6 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(Content::Data("RemovedSwitch"))
             .errors(&[404, 409]),
     ]
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NewSwitch {
-    name: String,
-    address: String,
-    password: Option<String>,
-    zone: Option<String>,
-    sip: Option<SocketAddr>,
-    sip_internal: Option<SocketAddr>,
-}
-
-impl RequestData for NewSwitch {
-    const EXAMPLE: &'static str =
-        r#"{"data":{"name":"fs2","address":"10.0.0.9:8021","password":"secret"}}"#;
 }
 
 fn conflict(code: &'static str, message: impl Into<String>) -> Failure {

@@ -8,8 +8,8 @@ use axum::http::{HeaderMap, Method, StatusCode};
 use fipple_pbx::catalog::choices::{self, drained_switches};
 use fipple_pbx::sip_health::Report;
 use fipple_pbx::sip_proxies::{self, Format, is_alive};
+use fipple_rest::operator::Drain;
 use serde::Deserialize;
-use serde_json::json;
 
 use crate::cluster::monitoring::check_metrics_key;
 use crate::http::idempotency::NoKey;
@@ -80,7 +80,7 @@ async fn drain(
         return Err(missing("unknown_switch", &format!("switch {name:?}"), None));
     }
     choices::drain(&state.documents, &name, true).await?;
-    Success::ok(&json!({ "name": name, "is_drained": true }))
+    Success::ok(&Drain { name, is_drained: true })
 }
 
 /// Also works for a switch that has left the configuration.
@@ -90,5 +90,5 @@ async fn resume(
     _: NoKey,
 ) -> Result<Success, Failure> {
     choices::drain(&state.documents, &name, false).await?;
-    Success::ok(&json!({ "name": name, "is_drained": false }))
+    Success::ok(&Drain { name, is_drained: false })
 }

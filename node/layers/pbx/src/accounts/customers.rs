@@ -16,16 +16,19 @@ use super::{Accounts, Place, Problems, Rejection, Requester, Rights};
 /// The callflow for the numbers that no other one has.
 const NO_MATCH: &str = "no_match";
 
+/// A sub-account, with its main number and its admin.
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewCustomer {
     name: String,
-    /// The reseller's if there is none.
+    /// The reseller's by default.
     timezone: Option<String>,
-    /// The main number.
+    /// The main number: a spare one of the reseller, or a new one if it may add numbers.
     number: String,
     admin_name: String,
     admin_email: Option<String>,
+    /// Such as `ratedeck_id` and `prepaid`.
     #[serde(default)]
     limits: Fields,
 }
@@ -138,3 +141,6 @@ impl Accounts {
         Ok(admin)
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("new_customer", reads: [NewCustomer]);

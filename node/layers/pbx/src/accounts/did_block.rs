@@ -19,30 +19,45 @@ use super::{Accounts, Place, Problems, Rejection, Requester, Rights};
 /// Carriers assign blocks of 10, 100 or 1,000, and each DID costs two writes.
 const DIDS_MAX: u32 = 1_000;
 
-/// See `DidBlock` in the API's description.
+/// Consecutive DIDs, and the extensions that they reach.
 #[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("required" = ["prefix", "first", "last"])))]
 #[serde(default, deny_unknown_fields)]
 pub struct DidBlock {
+    /// What all its DIDs begin with, such as 089 123456.
     prefix: String,
+    /// The digits that follow in the first DID, such as 10.
     first: String,
+    /// Those of the last DID, such as 29.
     last: String,
+    /// The first DID's extension. By default the same digits.
     first_extension: String,
+    /// The digits of the main number, such as 0. It becomes the account's caller ID.
     main: String,
+    /// A number of the callflow that the main number reaches.
     main_extension: String,
+    /// Whether people's outbound calls show the main number instead of their DID.
     shows_main_number: bool,
 }
 
+/// One DID of a block.
 #[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct MappedDid {
     number: String,
     extension: String,
+    /// Of the extension's callflow.
     name: String,
     state: State,
 }
 
+/// What has become of a DID.
 #[derive(Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 #[serde(rename_all = "snake_case")]
 enum State {
+    /// It reaches its extension.
     Mapped,
     /// The extension does not exist.
     Vacant,
@@ -191,3 +206,6 @@ fn match_extensions(
     }
     Ok(gained)
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("did_blocks", writes: [MappedDid], reads: [DidBlock]);

@@ -25,12 +25,13 @@ const GROUP: usize = 5;
 
 /// What turns a second factor on.
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Enrollment {
     pub current_password: String,
     /// In base32.
     secret: String,
-    /// Shows that the app has the secret.
+    /// The code that the app shows.
     otp: String,
 }
 
@@ -198,3 +199,6 @@ impl Accounts {
         self.documents().write(Write { expected: Some(entry.revision), ..write }).await.map(drop)
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("enrollment", reads: [Enrollment]);

@@ -28,12 +28,17 @@ const WAIT_SECONDS: u32 = 180;
 
 /// What a client can choose.
 #[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default, deny_unknown_fields)]
 pub struct Example {
+    /// Of the main number and its mailbox. By default 100, or 200 where 100 is an emergency number.
+    #[cfg_attr(test, schemars(extend("x-nullable" = true)))]
     extension: Option<String>,
     /// The number that people outside call.
+    #[cfg_attr(test, schemars(extend("x-nullable" = true)))]
     number: Option<String>,
-    /// The language of the names, if it is not the account's.
+    /// Of the names: en or de. By default the account's.
+    #[cfg_attr(test, schemars(extend("x-nullable" = true)))]
     language: Option<String>,
 }
 
@@ -207,3 +212,6 @@ impl Company {
         Ok(rule)
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("example", reads: [Example]);

@@ -17,21 +17,23 @@ const NAMESAKES: usize = 16;
 
 /// What somebody sends to log in to the console.
 #[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct PasswordLogin {
     /// A username, or a user's email address.
     #[serde(default)]
     name: String,
     password: String,
-    /// The name or realm of a user's account. Not needed with an email address, or if the cluster
-    /// has only one.
+    /// The name or realm of a user's account. Not needed by operators, with an email address, or if
+    /// the cluster has only one.
     #[serde(default)]
     account: String,
-    /// The code of a link. With it, `name` becomes an operator with this password.
+    /// The code of an invitation. With it, `name` becomes an operator with this password.
     code: Option<String>,
-    /// The token of an invitation or a reset. With it, the user gets this password.
+    /// What follows recovery= in an invitation or a reset link. With it, the user gets this
+    /// password.
     link: Option<String>,
-    /// The second factor.
+    /// The second factor: the app's code, or a recovery code.
     #[serde(default)]
     otp: String,
 }
@@ -155,3 +157,6 @@ impl Accounts {
         }
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("password_login", reads: [PasswordLogin]);

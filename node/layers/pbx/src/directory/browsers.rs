@@ -7,9 +7,9 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_model::{Account, CallButton, Document, Principal, is_enabled};
 use fipple_protocol::Inert;
+use fipple_rest::console::BrowserLogin;
 use fipple_store::documents::{BROWSER_DEVICE, database_of};
 use ring::hmac;
-use serde::Serialize;
 use serde_json::Value;
 
 use super::answer::{document, domain};
@@ -27,18 +27,6 @@ const VISIT_S: u64 = 600;
 
 /// The only SIP profile in which visitors can log in: see `deploy/freeswitch/visitors.xml`.
 const VISITORS_PROFILE: &str = "fipple_visitors";
-
-/// What a browser logs in with.
-#[derive(Debug, Serialize)]
-pub struct BrowserLogin {
-    realm: String,
-    username: String,
-    password: String,
-    expires_in_s: u64,
-    /// What a visitor can call.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    numbers: Vec<String>,
-}
 
 /// The logins of a device that the switch may know at this time.
 pub(super) fn logins_of(device: &str, now_s: u64) -> impl Iterator<Item = String> {

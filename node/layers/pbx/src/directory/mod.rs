@@ -36,10 +36,10 @@ pub use absences::{
 pub use answer::NOT_FOUND;
 use answer::{User, document, domain};
 use book::Book;
-pub use browsers::BrowserLogin;
 pub use changes::{log_out, read_configuration};
 use fipple_base::Error;
 use fipple_model::{Account, Device};
+pub use fipple_rest::console::BrowserLogin;
 use fipple_store::documents::{Documents, database_of};
 use guessing::Guard;
 pub(crate) use guessing::{LoginSettings, Suspects};

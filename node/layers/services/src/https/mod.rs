@@ -26,6 +26,7 @@ use fipple_base::message::{Coded, Codes, Message};
 use fipple_cluster::net::Host;
 use fipple_cluster::{Cluster, Role};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_rest::console::CertificateStatus;
 use fipple_store::documents::{Documents, OPERATORS_DATABASE};
 use rustls::sign::CertifiedKey;
 use serde::Deserialize;
@@ -42,16 +43,21 @@ const RETRY_PAUSE: Duration = Duration::from_secs(2);
 
 /// What the operator asks for: a name, and either `agree_to_terms` or two files.
 #[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "HttpsSettings", extend("required" = ["name"])))]
 #[serde(default, deny_unknown_fields)]
 pub struct CertificateSettings {
+    /// A domain name with the addresses of the full members.
     name: String,
-    /// The terms of the certificate authority.
+    /// The terms of the certificate authority. Required for ACME.
     agree_to_terms: bool,
+    /// The contact for a new account at the authority.
     email: Option<String>,
-    /// The URL of its ACME directory.
+    /// The URL of an ACME directory. The default is Let's Encrypt.
     directory: Option<String>,
-    /// The chain and its key, as PEM.
+    /// Instead of ACME: the chain, as PEM.
     certificate: Option<String>,
+    /// Its key, as PEM.
     private_key: Option<String>,
 }
 
@@ -137,14 +143,14 @@ impl Https {
         };
         let mut codes = Codes::default();
         let problem = problem.map(|it| it.into_part(&mut codes));
-        let value = json!({
-            "state": state,
-            "name": settings.map(|settings| &settings.name),
-            "directory": settings.and_then(|settings| settings.directory.as_ref()),
-            "email": settings.and_then(|settings| settings.email.as_ref()),
-            "expires_at_ms": stored.fitting().map(|certificate| certificate.expires_ms),
-            "problem": problem,
-            "listen_problem": self.listen_problem(),
+        let value = json!(CertificateStatus {
+            state,
+            name: settings.map(|settings| settings.name.as_str()),
+            directory: settings.and_then(|settings| settings.directory.as_deref()),
+            email: settings.and_then(|settings| settings.email.as_deref()),
+            expires_at_ms: stored.fitting().map(|certificate| certificate.expires_ms),
+            problem,
+            listen_problem: self.listen_problem(),
         });
         Coded { value, codes }
     }
@@ -238,3 +244,6 @@ impl Https {
         }
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("https_settings", reads: [CertificateSettings]);

@@ -2,7 +2,8 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use serde_json::json;
+use fipple_base::message::Coded;
+use fipple_rest::console::HttpsStatus;
 
 use super::{Https, listener};
 use crate::runtime::accounts::request::AccountRequest;
@@ -29,10 +30,13 @@ pub(super) fn routes() -> Vec<Route> {
 /// `GET /v2/https`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     request.state.documents.check_complete().await?;
-    let mut shown = request.state.service::<Https>()?.shown();
-    shown.value["url"] = json!(listener::url(&request.state));
-    shown.value["listen"] = json!(request.state.https_address);
-    Ok(Success::coded(shown)?.into_response())
+    let Coded { value: certificate, codes } = request.state.service::<Https>()?.shown();
+    let value = HttpsStatus {
+        certificate,
+        url: listener::url(&request.state),
+        listen: request.state.https_address.to_string(),
+    };
+    Ok(Success::coded(Coded { value, codes })?.into_response())
 }
 
 /// `PUT /v2/https`

@@ -9,8 +9,8 @@ use fipple_control::switch::scripts::{Feature, Features, Reply, Script};
 use fipple_protocol::Inert;
 use fipple_protocol::inert::plain_name;
 use fipple_protocol::peer::ChannelInfo;
+use fipple_rest::console::{QueueCaller, WaitingCaller};
 use jiff::civil::DateTime;
-use serde::Serialize;
 
 use super::agent_states::{Staff, callers_in};
 use crate::runtime::accounts::request::AccountRequest;
@@ -20,40 +20,23 @@ use crate::runtime::http::outcome::Failure;
 /// Asks a switch for its local time, in the form in which it says when a caller came.
 const LOCAL_TIME: &str = "strftime %Y-%m-%d %T";
 
-/// A caller as agents see them.
-#[derive(Serialize)]
-pub(crate) struct Caller {
-    pub(crate) call_id: String,
-    name: String,
-    number: String,
-    /// How long they have waited or talked.
-    pub(crate) seconds: u64,
-    pub(crate) switch: String,
-}
-
-impl Caller {
-    /// From `<uuid> <seconds> <name in hex>:<number in hex>`.
-    fn read(switch: &str, words: &[&str]) -> Option<Self> {
-        let [call_id, seconds, id, ..] = words else { return None };
-        let text = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
-        let (name, number) = id.split_once(':')?;
-        let (name, number, seconds) = (text(name)?, text(number)?, seconds.parse().ok()?);
-        Some(Self { call_id: (*call_id).into(), name, number, seconds, switch: switch.into() })
-    }
-}
-
-#[derive(Serialize)]
-pub(crate) struct Waiting {
-    #[serde(flatten)]
-    pub(crate) caller: Caller,
-    priority: u8,
-    /// Whether they have hung up, and keep their place for a callback.
-    pub(super) is_callback: bool,
+/// From `<uuid> <seconds> <name in hex>:<number in hex>`.
+fn read_caller(switch: &str, words: &[&str]) -> Option<QueueCaller> {
+    let [call_id, seconds, id, ..] = words else { return None };
+    let text = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
+    let (name, number) = id.split_once(':')?;
+    Some(QueueCaller {
+        call_id: (*call_id).into(),
+        name: text(name)?,
+        number: text(number)?,
+        seconds: seconds.parse().ok()?,
+        switch: switch.into(),
+    })
 }
 
 /// A line of `fipple_eavesdrop.lua calls`.
 pub(crate) struct Conversation {
-    pub(crate) caller: Caller,
+    pub(crate) caller: QueueCaller,
     pub(crate) agent: String,
     pub(super) agent_leg: String,
     /// What finds the agent's phone, if that is at another switch.
@@ -77,7 +60,7 @@ pub(crate) async fn waiting(
     request: &AccountRequest,
     staff: &Staff<'_>,
     channels: &[ChannelInfo],
-) -> Vec<Waiting> {
+) -> Vec<WaitingCaller> {
     let name = queue_name(request.account(), staff.queue).unwrap_or_default();
     let told = ask_all(&request.state, &Script::QUEUE.verb("callers").arg(&name).line()).await;
     let (clocks, mut waiting) = (ask_all(&request.state, LOCAL_TIME).await, Vec::new());
@@ -85,9 +68,9 @@ pub(crate) async fn waiting(
         let lines = lines(&told, switch);
         let holding = callers_in(list).filter_map(|(call_id, since)| {
             let line = lines.iter().find(|words| words[0] == call_id);
-            line.and_then(|words| Caller::read(switch, words)).or_else(|| {
+            line.and_then(|words| read_caller(switch, words)).or_else(|| {
                 let leg = channels.iter().find(|channel| channel.uuid == call_id)?;
-                Some(Caller {
+                Some(QueueCaller {
                     call_id: call_id.into(),
                     name: leg.caller_id_name.clone(),
                     number: leg.caller_id_number.clone(),
@@ -97,14 +80,14 @@ pub(crate) async fn waiting(
             })
         });
         let callbacks =
-            lines.iter().filter_map(|it| Caller::read(switch, it.strip_prefix(&["callback"])?));
+            lines.iter().filter_map(|it| read_caller(switch, it.strip_prefix(&["callback"])?));
         let all = holding.map(|it| (it, false)).chain(callbacks.map(|it| (it, true)));
         waiting.extend(all.map(|(caller, is_callback)| {
             let priority = lines.iter().find_map(|words| match words[..] {
                 ["priority", uuid, priority] if uuid == caller.call_id => priority.parse().ok(),
                 _ => None,
             });
-            Waiting { caller, priority: priority.unwrap_or(0), is_callback }
+            WaitingCaller { caller, priority: priority.unwrap_or(0), is_callback }
         }));
     }
     waiting.sort_by_key(|it| Reverse((it.priority, it.caller.seconds)));
@@ -125,7 +108,7 @@ pub(crate) async fn conversations(request: &AccountRequest, queue: &str) -> Vec<
     for switch in told.keys() {
         for words in lines(&told, switch) {
             let [_, _, _, agent, leg, agent_link, caller_link, ..] = words[..] else { continue };
-            all.extend(Caller::read(switch, &words).map(|caller| Conversation {
+            all.extend(read_caller(switch, &words).map(|caller| Conversation {
                 caller,
                 agent: agent.into(),
                 agent_leg: leg.into(),

@@ -9,7 +9,7 @@ use fipple_control::switch::scripts::{Link, Reply, Script};
 use fipple_model::{Account, Device, Document, Queue, Supervision, Supervisor};
 use fipple_pbx::accounts::{Caller, Place, Problems, Rejection, Rights};
 use fipple_protocol::{Inert, inert};
-use serde::Deserialize;
+use fipple_rest::console::{Eavesdrop, EavesdropRequest};
 use serde_json::json;
 
 use super::calls::{Conversation, ask_able, conversations, lines};
@@ -20,9 +20,6 @@ use crate::runtime::calls::steering::spare_emergency;
 use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::{Route, SUPERVISORS, account_route};
-
-/// Kazoo's names. With `full`, the caller hears the supervisor too.
-const MODES: [&str; 3] = ["listen", "whisper", "full"];
 
 const UNASSIGNED: &str = "Only a supervisor who is assigned to this queue can join its calls.";
 const NO_CALL: &str = "No agent of this queue has this call at the moment.";
@@ -43,14 +40,6 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-#[derive(Deserialize)]
-struct Wanted {
-    call_id: String,
-    mode: Option<String>,
-    /// The supervisor, or one of their phones.
-    id: Option<String>,
-}
-
 fn conflict(why: impl Into<String>) -> Failure {
     Failure::new(StatusCode::CONFLICT, "conflict", why)
 }
@@ -62,10 +51,10 @@ fn no_call() -> Failure {
 async fn eavesdrop(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("queues")?));
     let queue = state.accounts.stored(&Rights::All, place).await?;
-    let wanted: Wanted = request.data()?;
-    let mode = wanted.mode.as_deref().unwrap_or(MODES[0]);
-    if !MODES.contains(&mode) {
-        let why = message!("must be one of {0}", MODES.join(", "));
+    let wanted: EavesdropRequest = request.data()?;
+    let mode = wanted.mode.as_deref().unwrap_or(EavesdropRequest::MODES[0]);
+    if !EavesdropRequest::MODES.contains(&mode) {
+        let why = message!("must be one of {0}", EavesdropRequest::MODES.join(", "));
         return Err(Rejection::Invalid(Problems::coded("mode", "enum", why)).into());
     }
     let users = all_of(&request, "users").await?;
@@ -102,7 +91,7 @@ async fn eavesdrop(request: AccountRequest) -> Result<Response, Failure> {
         Some("no call") => return Err(no_call()),
         _ => Script::EAVESDROP.result(&answer).map_err(conflict)?,
     };
-    let shown = json!({ "call_id": call.caller.call_id, "mode": mode, "status": status });
+    let shown = Eavesdrop { call_id: &call.caller.call_id, mode, status };
     Ok(Success::ok(&shown)?.status(StatusCode::ACCEPTED).into_response())
 }
 

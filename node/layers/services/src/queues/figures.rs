@@ -4,8 +4,8 @@ use fipple_model::Queue;
 use fipple_pbx::history::History;
 use fipple_pbx::history::waits::{Wait, WaitEnd};
 use fipple_pbx::records::Page;
+use fipple_rest::console::QueueFigures;
 use fipple_store::journal::{Key, Search, Term};
-use serde::Serialize;
 
 use crate::runtime::accounts::period::Period;
 use crate::runtime::accounts::request::AccountRequest;
@@ -14,28 +14,18 @@ use crate::runtime::http::outcome::Failure;
 /// How long after the period its calls may have ended.
 const LATE_MS: u64 = 12 * 3_600_000;
 
-/// The sums of some waits. Each offered call is answered, abandoned, overflowed or a callback.
-#[derive(Clone, Copy, Debug, Default, Serialize)]
+/// The sums of some waits.
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Figures {
-    offered: u64,
     answered: u64,
-    pub(crate) abandoned: u64,
-    pub(crate) overflowed: u64,
+    abandoned: u64,
+    overflowed: u64,
     callbacks_requested: u64,
     callbacks_completed: u64,
     /// Of the answered calls.
-    average_wait_seconds: Option<u64>,
-    pub(crate) longest_wait_seconds: u64,
-    /// Of the answered calls and the completed callbacks.
-    talk_seconds: u64,
-    average_talk_seconds: Option<u64>,
-    /// The percentage of offered calls that were answered in time.
-    service_level: Option<u64>,
-    #[serde(skip)]
     wait_ms: u64,
-    #[serde(skip)]
+    longest_wait_ms: u64,
     talk_ms: u64,
-    #[serde(skip)]
     in_time: u64,
 }
 
@@ -54,15 +44,29 @@ impl Figures {
             WaitEnd::CallbackRequested => self.callbacks_requested += 1,
             WaitEnd::CalledBack(_) => self.callbacks_completed += 1,
         }
-        self.offered = self.answered + self.abandoned + self.overflowed + self.callbacks_requested;
         self.talk_ms = self.talk_ms.saturating_add(wait.talk().map_or(0, |talk| talk.ms));
+        self.longest_wait_ms = self.longest_wait_ms.max(wait.wait_ms);
+    }
+
+    pub(crate) fn shown(&self) -> QueueFigures {
         let seconds = |ms: u64| ms.saturating_add(500) / 1_000;
+        let offered = self.answered + self.abandoned + self.overflowed + self.callbacks_requested;
         let talks = self.answered + self.callbacks_completed;
-        self.longest_wait_seconds = self.longest_wait_seconds.max(seconds(wait.wait_ms));
-        self.average_wait_seconds = self.wait_ms.checked_div(self.answered).map(seconds);
-        self.talk_seconds = seconds(self.talk_ms);
-        self.average_talk_seconds = self.talk_ms.checked_div(talks).map(seconds);
-        self.service_level = (self.in_time * 100).checked_div(self.offered);
+        QueueFigures {
+            id: None,
+            name: None,
+            offered,
+            answered: self.answered,
+            abandoned: self.abandoned,
+            overflowed: self.overflowed,
+            callbacks_requested: self.callbacks_requested,
+            callbacks_completed: self.callbacks_completed,
+            average_wait_seconds: self.wait_ms.checked_div(self.answered).map(seconds),
+            longest_wait_seconds: seconds(self.longest_wait_ms),
+            talk_seconds: Some(seconds(self.talk_ms)),
+            average_talk_seconds: Some(self.talk_ms.checked_div(talks).map(seconds)),
+            service_level: (self.in_time * 100).checked_div(offered),
+        }
     }
 }
 
@@ -130,6 +134,6 @@ mod tests {
             "average_wait_seconds": 20, "longest_wait_seconds": 95,
             "talk_seconds": 101, "average_talk_seconds": 34,
         });
-        assert_eq!(json!(figures), expected);
+        assert_eq!(json!(figures.shown()), expected);
     }
 }

@@ -9,7 +9,9 @@ use fipple_model::{AgentStatus, Device, Party, Queue, Supervisor, User, no_field
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
 use fipple_pbx::records::words;
 use fipple_protocol::peer::ChannelInfo;
-use serde_json::{Value, json};
+use fipple_rest::console::{
+    BoardAgent, BoardFigures, LegacyBoardFigures, QueueBoard, QueueFigures, WaitingCaller,
+};
 
 use super::agent_states::Staff;
 use super::calls::{conversations, waiting};
@@ -82,32 +84,34 @@ async fn board(request: AccountRequest) -> Result<Response, Failure> {
                 (_, away) => away.word(),
             };
         let call = calls.iter().find(|call| call.agent == *id).map(|call| &call.caller);
-        json!({
-            "id": id, "name": user.full_name(), "status": status, "call": call,
-            "pause_reason": staff.pause_reason(user).filter(|_| status == "paused"),
-        })
+        let pause_reason = staff.pause_reason(user).filter(|_| status == "paused");
+        BoardAgent { id, name: user.full_name(), status, pause_reason, call }
     });
-    let agents: Vec<Value> = agents.collect();
-    let (sums, is_complete) = today(&request, place.id, Queue(&queue)).await?;
-    let mut figures = json!(sums);
-    if let Some(fields) = figures.as_object_mut() {
-        fields.retain(|name, _| !name.ends_with("talk_seconds"));
-    }
-    figures["is_complete"] = is_complete.into();
-    // For the clients of 0.2.0.
-    let mut today = figures.clone();
-    let holding = waiting.iter().filter(|it| !it.is_callback).map(|it| it.caller.seconds);
-    today["longest_wait_seconds"] = holding.fold(sums.longest_wait_seconds, u64::max).into();
-    today["lost"] = (sums.abandoned + sums.overflowed).into();
+    let agents = agents.collect();
+    let figures = today(&request, place.id, Queue(&queue)).await?;
     let preference = state.catalog.preference(place.account);
-    let board = json!({
-        "name": Queue(&queue).name(), "waiting": waiting, "agents": agents, "today": today,
-        "figures": figures, "service_level_seconds": Queue(&queue).service_level_seconds(),
-        "may_eavesdrop": may_eavesdrop,
-        "home_switch": preference.order(None).first().map(|switch| &switch.name),
-        "switch": staff.lists.first().map(|(switch, _)| switch),
-    });
+    let order = preference.order(None);
+    let board = QueueBoard {
+        name: Queue(&queue).name(),
+        today: legacy_figures(figures.clone(), &waiting),
+        waiting,
+        agents,
+        figures,
+        service_level_seconds: Queue(&queue).service_level_seconds(),
+        may_eavesdrop,
+        home_switch: order.first().map(|switch| switch.name.as_str()),
+        switch: staff.lists.first().map(|(switch, _)| switch.as_str()),
+    };
     Ok(Success::ok(&board)?.into_response())
+}
+
+/// For the clients of 0.2.0.
+fn legacy_figures(mut board: BoardFigures, waiting: &[WaitingCaller]) -> LegacyBoardFigures {
+    let figures = &mut board.figures;
+    for holding in waiting.iter().filter(|caller| !caller.is_callback) {
+        figures.longest_wait_seconds = figures.longest_wait_seconds.max(holding.caller.seconds);
+    }
+    LegacyBoardFigures { lost: figures.abandoned + figures.overflowed, board }
 }
 
 /// What keeps agents from taking a call, by their IDs. None if the switch has older scripts.
@@ -140,9 +144,12 @@ async fn today(
     request: &AccountRequest,
     id: &str,
     queue: Queue<'_>,
-) -> Result<(Figures, bool), Failure> {
+) -> Result<BoardFigures, Failure> {
     let found = waits(request, &Period::today(request).await?, words::queue(id), EFFORT).await?;
     let mut figures = Figures::default();
     found.records.iter().filter(|wait| wait.queue == id).for_each(|wait| figures.add(wait, queue));
-    Ok((figures, found.next.is_none() && found.unanswered.is_empty()))
+    Ok(BoardFigures {
+        figures: QueueFigures { talk_seconds: None, average_talk_seconds: None, ..figures.shown() },
+        is_complete: found.next.is_none() && found.unanswered.is_empty(),
+    })
 }

@@ -10,9 +10,9 @@ use fipple_model::{Callflow, Device, Party, no_fields};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{self, History, Query};
 use fipple_protocol::NodeId;
+use fipple_rest::console::CallsToday;
 use fipple_store::documents::database_of;
 use fipple_store::journal::PAGE_MAX;
-use serde_json::json;
 
 use super::legs::{Call, live_calls};
 use super::spreadsheet::Spreadsheet;
@@ -124,13 +124,13 @@ async fn today(request: AccountRequest) -> Result<Response, Failure> {
         let Some(next) = page.next else { break };
         query = query.after(next);
     }
-    let counts = json!({ "answered": answered, "unanswered": missed, "is_complete": is_complete });
+    let counts = CallsToday { answered, unanswered: missed, is_complete };
     Ok(Success::ok(&counts)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/calls/{uuid}`
 async fn one(request: AccountRequest) -> Result<Response, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("uuid")?;
     let query = query_of(&request).await?;
     let (call, _) = History(&request.state.records).call(Some(request.account()), id).await?;
     let call = call.filter(|call| call.has_caller() && query.accepts(call));

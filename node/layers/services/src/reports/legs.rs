@@ -8,8 +8,35 @@ use fipple_protocol::peer::ChannelInfo;
 use fipple_rates::Money;
 use serde::Serialize;
 
+#[cfg(test)]
+const OUTCOMES: [Option<&str>; 6] = [
+    Some("answered"),
+    Some("self_service"),
+    Some("voicemail"),
+    Some("abandoned"),
+    Some("failed"),
+    None,
+];
+#[cfg(test)]
+const DISPOSITIONS: [Option<&str>; 6] =
+    [Some("answered"), Some("busy"), Some("no_answer"), Some("canceled"), Some("failed"), None];
+#[cfg(test)]
+const SOUNDS: [Option<&str>; 7] = [
+    Some("clear"),
+    Some("some_gaps"),
+    Some("hard_to_understand"),
+    Some("no_audio"),
+    Some("one_way"),
+    Some("interrupted"),
+    None,
+];
+#[cfg(test)]
+const VERSTATS: [Option<&str>; 4] =
+    [Some("TN-Validation-Passed"), Some("TN-Validation-Failed"), Some("No-TN-Validation"), None];
+
 /// One party of a call.
 #[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 pub struct Leg {
     pub id: String,
     pub name: String,
@@ -21,14 +48,19 @@ pub struct Leg {
     pub ended_at_ms: Option<u64>,
     /// Whether it was connected with another party. A cell phone's voicemail only answers.
     pub(super) has_talked: bool,
-    /// As in its CDR, such as `busy`. None while it is up.
+    /// As in its CDR. Null while it is up.
+    #[cfg_attr(test, schemars(extend("enum" = DISPOSITIONS)))]
     pub(super) disposition: Option<String>,
     /// How this party sounded to the others.
+    #[cfg_attr(test, schemars(extend("enum" = SOUNDS)))]
     pub(super) sound: Option<&'static str>,
     /// Whether the switch dropped it for lack of an ACK.
     pub(super) ack_timeout: bool,
-    /// The carrier's STIR/SHAKEN result for an outside caller, and the attestation.
+    /// The carrier's STIR/SHAKEN result for an outside caller.
+    #[cfg_attr(test, schemars(extend("enum" = VERSTATS)))]
     pub(super) verstat: Option<String>,
+    /// The attestation that came with it.
+    #[cfg_attr(test, schemars(extend("enum" = ["A", "B", "C", null])))]
     pub(super) attestation: Option<String>,
     /// What the switch runs on a leg that is up.
     pub(super) application: Option<String>,
@@ -37,15 +69,20 @@ pub struct Leg {
     pub(super) has_facts: bool,
 }
 
+/// A call, with the names of its parties.
 #[derive(Debug, Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Call {
     pub(super) id: String,
     /// The other values of `call` in its records and recordings, such as a consultation's.
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub(super) aliases: BTreeSet<String>,
-    /// The number that the caller has dialed, and the name of its callflow.
+    /// The number that the caller has dialed.
     pub(super) dialled: String,
+    /// The name of the callflow with that number.
     pub(super) dialled_name: String,
-    /// None while it is up.
+    /// Null while it is up.
+    #[cfg_attr(test, schemars(with = "Option<String>", extend("enum" = OUTCOMES)))]
     pub(super) outcome: Option<Outcome>,
     pub(super) is_missed: bool,
     /// The IDs of the users who have missed it.
@@ -56,7 +93,8 @@ pub struct Call {
     /// What its legs to carriers cost the account, and in which currency.
     #[serde(skip)]
     pub(super) price: Option<(Money, String)>,
-    /// The caller first, then the others in the order in which they were called.
+    /// The caller first, then the others in the order in which they were called. For an
+    /// application's call, the caller is its caller ID.
     pub legs: Vec<Leg>,
 }
 
@@ -170,3 +208,6 @@ pub(super) fn live_calls(channels: &[ChannelInfo], now_ms: u64) -> Vec<Call> {
     };
     calls.filter_map(|call| Call::of(call, &Owners::new())).map(live).collect()
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("calls_with_names", writes: [Call]);

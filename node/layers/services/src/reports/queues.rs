@@ -7,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Document, Queue};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::records::words;
+use fipple_rest::console::{QueueFigures, QueueReport};
 use jiff::civil::Date;
 use serde_json::json;
 
@@ -49,7 +50,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(Method::GET, path, AccountAdmin, report, "Get a report on queue calls")
             .describe("With `accept=csv`, the response is a spreadsheet of the rows in `by`.")
-            .parameters(&["ReportFrom", "ReportTo", "ReportQueue", "ReportBy", "Partial"])
+            .parameters(&["ReportFrom", "ReportTo", "ReportQueue", "ReportBy"])
+            .with_csv()
             .returns(Data("QueueReport"))
             .also_for(SUPERVISORS)
             .errors(&[400, 404, 503]),
@@ -115,11 +117,10 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
     let rows = |group: &str| {
         let mut rows: Vec<_> = groups.get(group).into_iter().flatten().collect();
         rows.sort_by_cached_key(|(id, _)| name(id).to_lowercase());
-        let row = |(id, figures): (&String, &Figures)| {
-            let mut row = json!(figures);
-            row["id"] = id.as_str().into();
-            row["name"] = name(id).into();
-            row
+        let row = |(id, figures): (&String, &Figures)| QueueFigures {
+            id: Some(id.clone()),
+            name: Some(name(id)),
+            ..figures.shown()
         };
         rows.into_iter().map(row).collect::<Vec<_>>()
     };
@@ -129,14 +130,19 @@ async fn report(request: AccountRequest) -> Result<Response, Failure> {
         if matches!(by, "hour" | "day") {
             columns[0] = Number("name", "Name");
         }
-        return spreadsheet::respond(&request, &name, &columns, &rows(by)).await;
+        let rows: Vec<_> = rows(by).iter().map(|row| json!(row)).collect();
+        return spreadsheet::respond(&request, &name, &columns, &rows).await;
     }
     let [from, to] = period.days.map(|day| day.to_string());
-    let report = json!({
-        "from": from, "to": to, "total": total,
-        "queues": rows("queue"), "agents": rows("agent"),
-        "hours": rows("hour"), "days": rows("day"),
-    });
+    let report = QueueReport {
+        from,
+        to,
+        total: total.shown(),
+        queues: rows("queue"),
+        agents: rows("agent"),
+        hours: rows("hour"),
+        days: rows("day"),
+    };
     let gaps = Gaps { unanswered: request.state.with_names(&found.unanswered), truncated: false };
     Ok(Success::ok(&report)?.gaps(gaps).into_response())
 }

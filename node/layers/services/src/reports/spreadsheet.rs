@@ -1,14 +1,14 @@
 //! Calls as a file that a spreadsheet opens by a double click: one row for each call, with names
 //! and local times.
 
-use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use fipple_callflow::{GREGORIAN_1970_S, local_time};
 use fipple_pbx::records::csv::{BYTE_ORDER_MARK, cell};
 use serde_json::Value;
 
 use super::legs::{Call, Leg};
 use crate::runtime::accounts::request::AccountRequest;
+use crate::runtime::http::csv;
 use crate::runtime::http::outcome::Failure;
 
 const COLUMNS: [&str; 12] = [
@@ -107,9 +107,7 @@ pub(crate) async fn respond(
     let heading = line(columns.iter().map(heading).collect());
     let rows = rows.iter().map(|row| line(columns.iter().map(|it| shown(row, it)).collect()));
     let text = format!("{BYTE_ORDER_MARK}{heading}{}", rows.collect::<String>());
-    let disposition = format!("attachment; filename=\"{name}.csv\"");
-    let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &disposition)];
-    Ok((headers, text).into_response())
+    Ok(csv::file(name, text.into()))
 }
 
 /// What looks like a number or a date becomes a formula that gives it as text. Otherwise a phone

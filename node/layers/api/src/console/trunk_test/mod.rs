@@ -19,9 +19,9 @@ use fipple_pbx::carriers::trunk::is_for;
 use fipple_pbx::carriers::{GatewayPosition, Server, problem};
 use fipple_protocol::{Inert, inert};
 use fipple_rest::account::{GatewayState, TrunkTestStep};
+use fipple_rest::console::TrunkTest;
 use fipple_services::runtime::accounts::documents::kind;
 use futures_util::future::{try_join, try_join_all};
-use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::carriers::switches_of;
@@ -51,12 +51,6 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Wish {
-    number: Option<String>,
-}
-
 enum Verdict {
     Passed(Message),
     Failed(Message),
@@ -78,7 +72,7 @@ fn step(server: &str, step: &str, verdict: Verdict) -> Coded<TrunkTestStep> {
 
 async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let (state, place) = (&request.state, request.place(kind("resources")?));
-    let Wish { number } = request.data()?;
+    let TrunkTest { number } = request.data()?;
     let fields = state.accounts.stored(&Rights::All, place).await?;
     request.slot.hold(state.places.waiting.take(request.who())?);
     let (preference, attached) =

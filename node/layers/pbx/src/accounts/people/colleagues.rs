@@ -19,18 +19,22 @@ const CODES: [(&str, &str); 4] = [
 
 /// A person, or another extension such as a ring group.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 pub(crate) struct Colleague {
     id: String,
     name: String,
     extension: String,
-    /// `available`, `dnd`, `forwarded` or `offline`; none unless it is a person.
+    /// `available`, `dnd`, `forwarded` or `offline`; null unless it is a person.
     status: Option<&'static str>,
     has_voicemail: bool,
 }
 
+/// An account's extensions and feature codes.
 #[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Colleagues {
     extensions: Vec<Colleague>,
+    /// What to dial for `park`, and before a number for `retrieve`, `pickup` and `voicemail`.
     codes: BTreeMap<&'static str, String>,
 }
 
@@ -87,3 +91,6 @@ impl Accounts {
         Ok(Colleagues { extensions, codes })
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("colleagues", writes: [Colleagues]);

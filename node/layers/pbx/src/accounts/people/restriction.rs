@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 /// Emergency numbers can always be called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 #[serde(rename_all = "snake_case")]
 pub(super) enum MayCall {
     /// Numbers of the account.

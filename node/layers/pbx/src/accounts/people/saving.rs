@@ -35,33 +35,42 @@ const NAME_MAX: usize = 128;
 
 /// What a client says about a person. What it leaves out stays as it is.
 #[derive(Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "PersonSettings"))]
 #[serde(deny_unknown_fields)]
 pub struct PersonChange {
+    /// Required for a new person.
     first_name: Option<String>,
+    /// Required for a new person.
     last_name: Option<String>,
     email: Option<String>,
+    /// 2 to 6 digits. A new person gets the first free one from 101.
     extension: Option<String>,
-    /// Numbers in the public telephone network.
+    /// Numbers in the public network. People outside see the first one.
     numbers: Option<Vec<String>>,
-    /// Whether the mailbox takes the calls that he does not answer.
+    /// Whether their mailbox answers after 20 seconds. True for a new person.
     voicemail: Option<bool>,
+    /// The PIN of the mailbox. The node chooses one for a new mailbox.
     pin: Option<String>,
     may_call: Option<MayCall>,
     is_admin: Option<bool>,
     /// Empty for none.
+    #[cfg_attr(test, schemars(extend("enum" = ["receptionist", "supervisor", ""])))]
     role: Option<String>,
+    /// Their console username. An empty one removes the login.
     username: Option<String>,
+    /// Their console password, of at least 10 characters.
     password: Option<String>,
-    /// The sender's, if they change their own login.
+    /// Needed to change your own password or email address.
     pub current_password: Option<String>,
-    /// Whether he is to have a phone. New people get one.
+    /// Whether to add a phone if they have none. True for a new person.
     phone: Option<bool>,
-    /// The MAC address of his new phone.
+    /// The MAC address of the new desk phone.
     mac_address: Option<String>,
-    /// The login of that phone, if it is to keep one. Otherwise the node chooses it.
+    /// The login of the new phone, if it is to keep one.
     sip_username: Option<String>,
     sip_password: Option<String>,
-    /// The zone of the phones; empty for the main zone.
+    /// The zone whose switches the phones are given; empty or absent for the main zone. At an edge,
+    /// a new person gets its zone.
     pub zone: Option<String>,
 }
 
@@ -467,3 +476,6 @@ impl Saving<'_> {
         draft.write("callflows", present, change).await.map(drop)
     }
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("person_settings", reads: [PersonChange]);

@@ -6,8 +6,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::external::Problem;
 use fipple_base::message::{Coded, Codes};
-use serde::Deserialize;
-use serde_json::json;
+use fipple_rest::console::{EmailTest, EmailTestResult, TestDelivery};
 use tokio::time::timeout;
 
 use crate::delivery::mail::Mailer;
@@ -30,20 +29,16 @@ pub(crate) fn routes() -> Vec<Route> {
 }
 
 async fn test(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Wish {
-        to: String,
-    }
-    let (Wish { to }, state) = (request.data()?, &request.state);
+    let EmailTest { to } = request.data()?;
+    let state = &request.state;
     let mailer = Mailer::new(state.service::<Outbox>()?.clone(), state.sounds.clone());
     let sent = timeout(PATIENCE, Box::pin(mailer.test(to.trim(), &state.accounts.new_id()?))).await;
-    test_result(sent.unwrap_or(Err(Problem::TimedOut)).err())
+    let Coded { value, codes } = test_delivery(sent.unwrap_or(Err(Problem::TimedOut)).err());
+    Ok(Success::coded(Coded { value: EmailTestResult(value), codes })?.into_response())
 }
 
-/// The response to a test delivery.
-pub(super) fn test_result(problem: Option<Problem>) -> Result<Response, Failure> {
+pub(super) fn test_delivery(problem: Option<Problem>) -> Coded<TestDelivery> {
     let mut codes = Codes::default();
     let problem = problem.map(|problem| problem.message().into_part(&mut codes));
-    let value = json!({ "delivered": problem.is_none(), "problem": problem });
-    Ok(Success::coded(Coded { value, codes })?.into_response())
+    Coded { value: TestDelivery { delivered: problem.is_none(), problem }, codes }
 }

@@ -1,13 +1,15 @@
 //! Sends an example to a webhook, so that people need not make a call to try it.
 
 use axum::http::Method;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
+use fipple_base::message::Coded;
 use fipple_model::Webhook;
 use fipple_pbx::webhook_events::{NOTICE, sample};
+use fipple_rest::console::WebhookTest;
 
 use crate::runtime::accounts::documents::kind;
 use crate::runtime::accounts::request::AccountRequest;
-use crate::runtime::http::outcome::Failure;
+use crate::runtime::http::outcome::{Failure, Success};
 use crate::runtime::http::route::Access::AccountAdmin;
 use crate::runtime::http::route::Content::Data;
 use crate::runtime::http::route::{Route, account_route};
@@ -34,5 +36,6 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let client = WebClient::new(state.service::<Outbox>()?.clone());
     let id = state.accounts.new_id()?;
     let problem = client.send(place.account, (place.id, &webhook), &id, &event).await.err();
-    super::email::test_result(problem)
+    let Coded { value, codes } = super::email::test_delivery(problem);
+    Ok(Success::coded(Coded { value: WebhookTest(value), codes })?.into_response())
 }

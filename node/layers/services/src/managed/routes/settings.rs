@@ -9,9 +9,8 @@ use fipple_base::message::{Coded, Codes};
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::catalog::{Listed, Switches};
 use fipple_protocol::inert;
-use fipple_rest::operator::ManagedSwitch;
+use fipple_rest::operator::{ManagedSwitch, SwitchMove, SwitchSettings};
 use futures_util::future::try_join_all;
-use serde::Deserialize;
 use serde_json::json;
 use tokio::time::sleep;
 
@@ -99,11 +98,6 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::coded(Coded::<Vec<_>>::from_iter(all))?.into_response())
 }
 
-fn name(request: &AccountRequest) -> &str {
-    let mut after = request.path.iter().skip_while(|segment| *segment != "managed_switches");
-    after.nth(1).map_or("", String::as_str)
-}
-
 /// The local switch with this name, if it has no settings yet. They depend on the other switches.
 async fn first_start<'a>(
     state: &'a ApiState,
@@ -118,27 +112,25 @@ async fn first_start<'a>(
 }
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    first_start(&request.state, name(&request)).await?;
-    Ok(Success::coded(read(&request.state, name(&request)).await?)?.into_response())
-}
-
-#[derive(Deserialize)]
-struct Move {
-    #[serde(default)]
-    force: bool,
+    let name = request.param("name")?;
+    first_start(&request.state, name).await?;
+    Ok(Success::coded(read(&request.state, name).await?)?.into_response())
 }
 
 async fn move_calls(request: AccountRequest) -> Result<Response, Failure> {
-    let (state, name) = (&request.state, name(&request));
+    let state = &request.state;
+    let name = request.param("name")?;
     place(state, &*state.catalog.known().await?, name)?;
-    let force = !request.optional_fields()?.is_empty() && request.data::<Move>()?.force;
+    let force = !request.optional_fields()?.is_empty() && request.data::<SwitchMove>()?.force;
     let is_tested = super::moving::to_standby(state, name, force).await?;
     let moved = Success::coded(read(state, name).await?)?;
     Ok(if is_tested || force { moved } else { moved.with("untested", true) }.into_response())
 }
 
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
-    let (state, switch, mut changes) = (&request.state, name(&request), request.fields()?);
+    let state = &request.state;
+    let switch = request.param("name")?;
+    let SwitchSettings(mut changes) = request.data()?;
     let first_start = first_start(state, switch).await?;
     let all = state.catalog.known().await?;
     let place = place(state, &all, switch)?;

@@ -12,6 +12,7 @@ use axum::http::StatusCode;
 use fipple_base::encoding::decode;
 use fipple_pbx::accounts::zones::ZoneChange;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
+use fipple_rest::operator::NewSwitch;
 use futures_util::TryStreamExt;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
@@ -185,6 +186,11 @@ fn parse<T: RequestData>(body: &[u8]) -> Result<T, Failure> {
         let message = format!("{problem}: {error}. Example: {}", T::EXAMPLE);
         Failure::new(StatusCode::BAD_REQUEST, code, message)
     })
+}
+
+impl RequestData for NewSwitch {
+    const EXAMPLE: &'static str =
+        r#"{"data":{"name":"fs2","address":"10.0.0.9:8021","password":"secret"}}"#;
 }
 
 impl RequestData for ZoneChange {

@@ -12,8 +12,8 @@ use fipple_callflow::language::language_tag;
 use fipple_callflow::{SPEECH_MAX, Utterance, sample_utterance};
 use fipple_model::{Account, Engine};
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
+use fipple_rest::speech::{SpeechPreview, SpeechStatus, SpeechTestResult};
 use serde::Deserialize;
-use serde_json::json;
 
 use super::{Audio, Progress, Synthesizer, TranscriptionTrial};
 use crate::runtime::accounts::request::AccountRequest;
@@ -60,14 +60,20 @@ async fn language_of(request: &AccountRequest) -> Result<Option<String>, Failure
     Ok(Account::new(id, &fields).settings().language().and_then(language_tag))
 }
 
+/// A text to render.
+#[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct SpeechText {
+    #[cfg_attr(test, schemars(length(min = 1, max = SPEECH_MAX)))]
+    text: String,
+    /// `female` or `male`.
+    voice: Option<String>,
+    /// Such as de-de. By default the account's.
+    language: Option<String>,
+}
+
 /// `POST /v2/accounts/{account_id}/speech/preview`
 async fn preview(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct SpeechText {
-        text: String,
-        voice: Option<String>,
-        language: Option<String>,
-    }
     let SpeechText { text, voice, language } = request.data()?;
     let invalid = |field, why| Rejection::Invalid(Problems::coded(field, "invalid", why));
     let language = language.filter(|it| !it.is_empty());
@@ -88,8 +94,7 @@ async fn preview(request: AccountRequest) -> Result<Response, Failure> {
     })?;
     let mut codes = Codes::default();
     let problem = problem.map(|it| it.into_part(&mut codes));
-    let value =
-        json!({ "audio": STANDARD.encode(wav), "engine": engine.word(), "problem": problem });
+    let value = SpeechPreview { audio: STANDARD.encode(wav), engine: engine.word(), problem };
     Ok(Success::coded(Coded { value, codes })?.into_response())
 }
 
@@ -100,19 +105,13 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let progress = Box::pin(speech.progress(account)).await?;
     let (Progress { engine, texts, rendered, problem }, mut codes) = (progress, Codes::default());
     let (engine, problem) = (engine.map(Engine::word), problem.map(|it| it.into_part(&mut codes)));
-    let value = json!({
-        "engine": engine,
-        "texts": texts,
-        "rendered": rendered,
-        "problem": problem,
-        "transcribes": transcribes,
-    });
+    let value = SpeechStatus { engine, texts, rendered, problem, transcribes };
     Ok(Success::coded(Coded { value, codes })?.into_response())
 }
 
 /// `POST /v2/speech/test`, and the same below an account.
 async fn test(request: AccountRequest) -> Result<Response, Failure> {
-    let is_clusters = request.path.first().is_some_and(|part| part == "speech");
+    let is_clusters = request.optional_param("account_id").is_none();
     let (account, language) =
         if is_clusters { ("", None) } else { (request.account(), language_of(&request).await?) };
     let text = language.as_deref().and_then(sample_utterance);
@@ -143,13 +142,16 @@ async fn test(request: AccountRequest) -> Result<Response, Failure> {
     let mut codes = Codes::default();
     let speech = speech.map(|took| took.map_err(|why| why.into_part(&mut codes)));
     let transcript = transcript.map(|it| it.map_err(|it| it.into_part(&mut codes)));
-    let value = json!({
-        "text": text.text,
-        "speech_ms": speech.clone().and_then(Result::ok).map(|took| took.as_millis() as u64),
-        "speech_problem": speech.and_then(Result::err),
-        "transcript": transcript.clone().and_then(Result::ok),
-        "transcription_problem": transcript.and_then(Result::err),
-        "was_silent": was_silent,
-    });
+    let value = SpeechTestResult {
+        text: text.text,
+        speech_ms: speech.clone().and_then(Result::ok).map(|took| took.as_millis() as u64),
+        speech_problem: speech.and_then(Result::err),
+        transcript: transcript.clone().and_then(Result::ok),
+        transcription_problem: transcript.and_then(Result::err),
+        was_silent,
+    };
     Ok(Success::coded(Coded { value, codes })?.into_response())
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("speech_text", reads: [SpeechText]);
