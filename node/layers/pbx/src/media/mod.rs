@@ -1,13 +1,13 @@
 //! Recordings, such as voicemail messages and greetings. The pages of faxes are kept the same way.
 //!
 //! The switch records into files. The attached node fetches them (`collecting`, `script`), and two
-//! nodes keep each on their disks (`keeping`, `disk`), in different zones if possible. The field
+//! nodes keep each on their disks (`replicas`, `disk`), in different zones if possible. The field
 //! `sound` of the document then has the recording's SHA-256. A call on another switch gets a copy
 //! there (`placing`), usually ahead of time (`prefetch`). `measuring` tells how long a file on a
 //! switch is, and `reporting` writes the documents. `bucket` moves recordings to a store that the
 //! operator may have named. `expiring` finds those that nobody needs any more. `uploading` takes
 //! files from people, and `converting` reads them. `others` has the messages between nodes.
-//! `repairing` and `spreading` replace lost copies, and `refetching` asks switches for the last
+//! `repair` and `spreading` replace lost copies, and `refetching` asks switches for the last
 //! one. `maintenance` looks after this node's files.
 
 #[cfg(feature = "server")]
@@ -20,7 +20,6 @@ mod converting;
 mod disk;
 mod erasing;
 mod expiring;
-mod keeping;
 mod maintenance;
 mod measuring;
 #[cfg(feature = "server")]
@@ -29,7 +28,8 @@ mod others;
 mod placing;
 mod prefetch;
 mod refetching;
-mod repairing;
+mod repair;
+mod replicas;
 mod reporting;
 mod script;
 mod splitting;
@@ -108,7 +108,7 @@ struct Inner {
     /// Documents that this node has written on another one, and whose recordings it has to fetch.
     reported: Mutex<BTreeMap<(String, String), Map<String, Value>>>,
     reported_more: Notify,
-    repair: Mutex<repairing::Repair>,
+    repair: Mutex<repair::Repair>,
     upkeep: Mutex<Option<AbortHandle>>,
     /// One file is converted at a time: it takes a processor, and up to 100 MB of memory.
     converting: Shares,

@@ -7,8 +7,8 @@ use fipple_cluster::net::Locked;
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 
-use super::keeping::{COPIES, ranked};
 use super::others::{Answer, Question};
+use super::replicas::{COPIES, ranked};
 use super::{SoundId, Sounds};
 
 /// A full member that may keep audio.

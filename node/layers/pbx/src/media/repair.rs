@@ -13,7 +13,7 @@ use fipple_cluster::{MemberState, REPAIR_DELAY, Role};
 use fipple_protocol::NodeId;
 use tokio::time::{Instant, sleep};
 
-use super::keeping::PAGE_SOUNDS;
+use super::replicas::PAGE_SOUNDS;
 use super::spreading::{AudioCopies, Keeper, Pass};
 use super::{SoundId, Sounds};
 
