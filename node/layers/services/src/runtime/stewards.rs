@@ -33,9 +33,9 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(10);
 /// The shortest time between two looks, so that many events make one.
 const LOOK_PAUSE: Duration = Duration::from_millis(20);
 
-/// Rings when an attached switch has work for its steward.
+/// Signals that an attached switch has work for its steward.
 #[derive(Clone, Default)]
-pub(crate) struct Bells {
+pub(crate) struct Wakeups {
     /// A pot needs a node.
     pub(crate) credit: watch::Sender<()>,
     /// A text message waits in a file.
@@ -43,7 +43,7 @@ pub(crate) struct Bells {
 }
 
 #[async_trait]
-impl SwitchService for Bells {
+impl SwitchService for Wakeups {
     fn subclasses(&self) -> &'static [&'static str] {
         &["fipple::credit", "fipple::spool"]
     }
@@ -61,7 +61,7 @@ pub(crate) struct Stewards {
     pub(crate) calls: Calls,
     pub(crate) documents: Documents,
     pub(crate) catalog: Catalog,
-    pub(crate) bells: Bells,
+    pub(crate) wakeups: Wakeups,
 }
 
 fn has_switch(member: &Member, switch: &str) -> bool {
@@ -182,15 +182,15 @@ impl Stewards {
     pub(crate) async fn wait_for_work(
         &self,
         switch: &str,
-        bell: &mut watch::Receiver<()>,
+        wakeup: &mut watch::Receiver<()>,
         interval: Duration,
     ) {
         let local = self.cluster.local();
         if self.members().attached_to(switch).any(|member| member.id == local) {
-            // Whether it rang or not, it is time to look.
-            let _ = timeout(LOOK_INTERVAL, bell.changed()).await;
+            // With or without a signal, it is time to look.
+            let _ = timeout(LOOK_INTERVAL, wakeup.changed()).await;
             sleep(LOOK_PAUSE).await;
-            bell.mark_unchanged();
+            wakeup.mark_unchanged();
         } else {
             sleep(interval).await;
         }
@@ -231,7 +231,7 @@ impl Stewards {
     }
 }
 
-impl Feature for Bells {
+impl Feature for Wakeups {
     fn listen(&self, inboxes: &mut Inboxes) {
         inboxes.pbx.calls.add_service(Arc::new(self.clone()));
     }
@@ -242,7 +242,7 @@ impl Feature for Bells {
             calls: node.pbx.calls.clone(),
             documents: node.pbx.store.documents.clone(),
             catalog: node.pbx.catalog.clone(),
-            bells: *self,
+            wakeups: *self,
         });
         Ok(())
     }

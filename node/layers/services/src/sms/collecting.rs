@@ -101,12 +101,12 @@ impl Consumer for Collector<'_> {
 
 impl Sms {
     pub(super) async fn collect(&self, switch: String) {
-        let mut bell = self.stewards.bells.spool.subscribe();
+        let mut wakeup = self.stewards.wakeups.spool.subscribe();
         loop {
             let mut collector = Collector { sms: self, switch: &switch, stuck: Vec::new() };
             match Spool::MESSAGES.drain(&mut collector).await {
                 Ok(round) if round.listed == 0 => {
-                    self.stewards.wait_for_work(&switch, &mut bell, POLL_INTERVAL).await;
+                    self.stewards.wait_for_work(&switch, &mut wakeup, POLL_INTERVAL).await;
                 }
                 Ok(round) if round.deleted == round.listed => {}
                 Ok(_) | Err(SpoolError::Unanswered(_)) => sleep(RETRY_PAUSE).await,

@@ -21,7 +21,7 @@ use crate::reachability::ReachabilityFeature;
 use crate::redundancy::SwitchCopiesFeature;
 use crate::runtime::feature::Feature;
 use crate::runtime::outbox::OutboxFeature;
-use crate::runtime::stewards::Bells;
+use crate::runtime::stewards::Wakeups;
 use crate::sms::SmsFeature;
 use crate::speech::{SpeechCommand, SpeechFeature};
 use crate::streams::{Port, StreamsFeature};
@@ -73,7 +73,7 @@ impl Prepared {
     pub(super) fn features(self) -> Vec<Box<dyn Feature>> {
         let machine = self.machine;
         vec![
-            Box::new(Bells::default()),
+            Box::new(Wakeups::default()),
             Box::new(HttpsFeature),
             Box::new(ReachabilityFeature::default()),
             #[cfg(unix)]

@@ -48,13 +48,13 @@ impl Credit {
     }
 
     async fn watch(&self, switch: String) {
-        let mut bell = self.stewards.bells.credit.subscribe();
-        let ever_rung = bell.clone();
+        let mut wakeup = self.stewards.wakeups.credit.subscribe();
+        let ever_woken = wakeup.clone();
         let (mut attending, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         loop {
             // A cluster without prepaid accounts asks its switches nothing. A call before the first
             // payment needs its answer too, or it would wait as long as for a busy node.
-            let is_used = !self.accounts().is_empty() || ever_rung.has_changed().unwrap_or(false);
+            let is_used = !self.accounts().is_empty() || ever_woken.has_changed().unwrap_or(false);
             let mut look = pin!(async {
                 if is_used { self.attention(&switch).await } else { Some(Vec::new()) }
             });
@@ -79,7 +79,7 @@ impl Credit {
                 biased;
                 Some(done) = attending.next() => drop(busy.remove(&done)),
                 () = sleep(ASK_INTERVAL), if has_failed => {}
-                () = self.stewards.wait_for_work(&switch, &mut bell, ASK_INTERVAL) => {}
+                () = self.stewards.wait_for_work(&switch, &mut wakeup, ASK_INTERVAL) => {}
             }
         }
     }
@@ -140,7 +140,7 @@ impl Credit {
             let accounts: BTreeSet<_> = accounts.map(str::to_owned).collect();
             self.accounts().extend(accounts.iter().cloned());
             if !accounts.is_empty() {
-                self.stewards.bells.credit.send_replace(());
+                self.stewards.wakeups.credit.send_replace(());
             }
             for account in accounts.iter().filter(|_| is_news) {
                 self.reconcile_if_chosen(account).await;
