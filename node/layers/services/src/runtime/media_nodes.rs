@@ -25,7 +25,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The living nodes that carry sound for a switch: those in its zone, and the others. An edge gets
 /// only the callers of its own switches.
-pub fn carriers_of(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
+pub fn media_nodes_for(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
     let own = |member: &Member| member.switches.iter().any(|fact| fact.name == switch);
     let facts = members.all.values().flat_map(|member| &member.switches);
     let zone = { facts }.find(|fact| fact.name == switch).map(|fact| &fact.zone);
@@ -41,6 +41,10 @@ pub fn carriers_of(members: &Members, switch: &str) -> [Vec<SocketAddr>; 2] {
     lists
 }
 
+/// Its name in 0.3.0, which stays a public path.
+#[doc(hidden)]
+pub use media_nodes_for as carriers_of;
+
 /// The service. Cloning is cheap.
 #[derive(Clone, Default)]
 pub(crate) struct SoundNodes(Arc<OnceLock<Cluster>>);
@@ -55,7 +59,7 @@ impl SwitchService for SoundNodes {
         loop {
             let mut list = Inert::default();
             for (addresses, end) in
-                carriers_of(&members.borrow_and_update(), switch).iter().zip([";", ""])
+                media_nodes_for(&members.borrow_and_update(), switch).iter().zip([";", ""])
             {
                 let nodes = Inert::join(addresses.iter().map(|address| inert!("{},", address)), "");
                 list = inert!("{}{}{}", list, nodes, Inert::from(end));
@@ -121,7 +125,7 @@ mod tests {
         ];
         let members = Members { all: all.into() };
         let ports = |switch| -> [Vec<u16>; 2] {
-            carriers_of(&members, switch).map(|all| all.iter().map(SocketAddr::port).collect())
+            media_nodes_for(&members, switch).map(|all| all.iter().map(SocketAddr::port).collect())
         };
         assert_eq!(ports("fs1"), [vec![1], vec![2]]);
         assert_eq!(ports("fs3"), [vec![4], vec![1, 2]]);

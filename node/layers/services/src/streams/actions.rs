@@ -11,7 +11,7 @@ use fipple_protocol::{Inert, inert};
 use serde_json::{Map, Value};
 
 use crate::runtime::http::outcome::Failure;
-use crate::runtime::media_nodes::carriers_of;
+use crate::runtime::media_nodes::media_nodes_for;
 use crate::runtime::state::ApiState;
 
 /// Whether a command is `stream` or `listen`.
@@ -76,7 +76,7 @@ async fn ask(state: &ApiState, switch: &str, command: Inert) -> Result<String, R
 /// Refuses a stream that could not begin, before the call leaves what it does.
 async fn check_switch(state: &ApiState, switch: &str) -> Result<(), Failure> {
     let refused = |message| Err(Failure::new(StatusCode::CONFLICT, "no_streams", message));
-    if carriers_of(&state.cluster.members().borrow(), switch).iter().all(Vec::is_empty) {
+    if media_nodes_for(&state.cluster.members().borrow(), switch).iter().all(Vec::is_empty) {
         return refused("No node carries sound. Set `streams` in fipple.toml.".to_owned());
     }
     let features = Features(ask(state, switch, Features::QUESTION.into()).await?);
