@@ -164,6 +164,9 @@ pub enum Error {
          documents.incomplete in this node's data directory, and run `fipple restore`"
     )]
     CatchingUp,
+    /// What was looked for may exist on a member that is running, but did not answer.
+    #[error("a node that may have it did not answer in time: try again")]
+    NoAnswer,
     /// Too many writes are waiting for the disk; this one was not done.
     #[error("too many writes are waiting for the disk: try again, more slowly")]
     StoreBusy,

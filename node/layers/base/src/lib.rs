@@ -5,6 +5,7 @@
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
 
 pub mod address;
+pub mod duty;
 pub mod email_address;
 pub mod embedded;
 pub mod encoding;
@@ -24,6 +25,7 @@ pub mod percent;
 pub mod pinned;
 pub mod problems;
 pub mod rejection;
+pub mod repair;
 #[cfg(feature = "server")]
 pub mod s3;
 pub mod stun;

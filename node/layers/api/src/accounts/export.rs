@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_model::Document;
 use fipple_pbx::accounts::export_format::{
     AudioChunk, AudioReference, EXPORT_FORMAT, Header, Trailer,
@@ -169,7 +170,8 @@ impl Rest {
             self.trailer.documents += 1;
             let Some(reference) = AudioReference::of(&document) else { return Ok(document) };
             let hash = reference.hash().unwrap_or_default().to_owned();
-            let Some(bytes) = self.read(&hash).await? else {
+            // Whether it is absent or unknown, the trailer says that the export lacks it.
+            let PeerResult::Found(bytes) = self.read(&hash).await? else {
                 self.trailer.missing_audio.add(&document["id"]);
                 return Ok(document);
             };
@@ -190,10 +192,10 @@ impl Rest {
         Ok(self.page.pop_front())
     }
 
-    async fn read(&self, hash: &str) -> Result<Option<Vec<u8>>, Error> {
+    async fn read(&self, hash: &str) -> Result<PeerResult<Vec<u8>>, Error> {
         match (&self.sounds, SoundId::new(&database_of(&self.account), hash)) {
             (Some(sounds), Some(sound)) => sounds.read(&sound).await,
-            _ => Ok(None),
+            _ => Ok(PeerResult::Absent),
         }
     }
 }

@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use fipple_base::peer_requests::{self, Questions};
+use fipple_base::peer_requests::{PeerResult, Rpc, Ticket};
 use fipple_cluster::net::{Clock, Host, Locked};
 use fipple_cluster::planted::{Bugs, Planted};
 use fipple_cluster::{Cluster, MemberState, Shared};
@@ -33,7 +33,7 @@ use listeners::Listeners;
 pub use listening::Listening;
 pub use live_event::{Filter, LiveEvent, MISSED};
 pub use message::examples;
-use message::{Details, Message};
+use message::{Details, Message, REPLAYS, Replay};
 use metrics::Metrics;
 pub use recent::EventId;
 use recent::{Page, REMEMBERED_MS, Recent};
@@ -65,7 +65,7 @@ struct Inner {
     reported: Mutex<Reported>,
     /// The number of the last event from each node.
     numbers: Mutex<BTreeMap<NodeId, u64>>,
-    questions: Mutex<Questions<Page>>,
+    replays: Rpc<Replay, Page>,
     asks: Notify,
     cluster: OnceLock<Cluster>,
     documents: Documents,
@@ -118,7 +118,7 @@ impl Events {
             groups: Mutex::default(),
             reported: Mutex::default(),
             numbers: Mutex::default(),
-            questions: Mutex::default(),
+            replays: Rpc::new(&REPLAYS),
             asks: Notify::new(),
             cluster: OnceLock::new(),
             documents,
@@ -164,20 +164,18 @@ impl Events {
         last: &EventId,
         account: Option<String>,
     ) -> Page {
-        let (mut all, mut last) = (Page::default(), last.text.clone());
+        let mut all = Page::default();
+        let mut replay = Replay { last: last.text.clone(), account };
         for _ in 0..PAGES_MAX {
-            let send = |number| {
-                let message = Message::Replay(number, last.clone(), account.clone());
-                cluster.send_document(node, &message.to_bytes()).is_ok()
-            };
-            let Some(page) = peer_requests::ask(&self.inner.questions, node, send).await else {
+            let PeerResult::Found(page) = self.inner.replays.ask(cluster, node, &replay).await
+            else {
                 all.has_gap = true;
                 break;
             };
             all.has_gap |= page.has_gap;
             all.events.extend(page.events.into_iter().filter(|event| self.believes(node, event)));
             match all.events.last() {
-                Some(event) if page.has_more => last.clone_from(&event.id),
+                Some(event) if page.has_more => replay.last.clone_from(&event.id),
                 _ => break,
             }
         }
@@ -224,6 +222,16 @@ impl Events {
 
     /// Takes a message of another node without waiting.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
+        // An edge may only see the calls of its own switches.
+        let is_full = || self.inner.cluster.get().is_some_and(|cluster| cluster.is_full(from));
+        if self.inner.replays.covers(message) {
+            if let Some((ticket, replay)) = self.inner.replays.accept(from, message)
+                && is_full()
+            {
+                self.answer(from, ticket, replay);
+            }
+            return;
+        }
         let message = match minicbor::decode(message) {
             Ok(message) => message,
             Err(error) => {
@@ -231,8 +239,6 @@ impl Events {
                 return;
             }
         };
-        // An edge may only see the calls of its own switches.
-        let is_full = || self.inner.cluster.get().is_some_and(|cluster| cluster.is_full(from));
         match message {
             Message::Subscribe(accounts, details) => {
                 if is_full() {
@@ -270,20 +276,10 @@ impl Events {
                     self.tell_here(live_event.into());
                 }
             }
-            Message::Replay(number, last, account) => {
-                if is_full()
-                    && let Some(last) = EventId::read(&last)
-                {
-                    self.answer(from, number, &last, account);
-                }
-            }
             Message::Groups(sizes) => {
                 if is_full() {
                     self.inner.groups.locked().hear(from, Instant::now() + ASKED_FOR, sizes);
                 }
-            }
-            Message::Replayed(number, page) => {
-                self.inner.questions.locked().answered(from, number, page);
             }
         }
     }
@@ -298,10 +294,11 @@ impl Events {
 
     /// Tells a node what came after an event. Everything else follows, so that nothing is missing
     /// in between.
-    fn answer(&self, to: NodeId, number: u64, last: &EventId, account: Option<String>) {
+    fn answer(&self, to: NodeId, ticket: Ticket, Replay { last, account }: Replay) {
+        let Some(last) = EventId::read(&last) else { return };
         let Some(cluster) = self.inner.cluster.get() else { return };
         let mut reported = self.inner.reported.locked();
-        let page = reported.recent.after(last, account.as_deref());
+        let page = reported.recent.after(&last, account.as_deref());
         let is_new = !reported.asked.contains_key(&to);
         let asked = reported.asked_by(to);
         match account {
@@ -312,7 +309,7 @@ impl Events {
             Some(_) => {}
         }
         // Before any other event is sent. If the connection is full, the node notices the gap.
-        let _ = cluster.send_document(to, &Message::Replayed(number, page).to_bytes());
+        self.inner.replays.respond(cluster, ticket, &page);
     }
 
     /// Publishes something that no switch reports. Repeated calls publish it again.

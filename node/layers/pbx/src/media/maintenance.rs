@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::outages::Outages;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
 use fipple_rest::operator::AudioMigration;
 use tokio::time::sleep;
@@ -65,7 +66,7 @@ impl Sounds {
             if self.is_forgotten(&sound, came_at_ms).await? {
                 self.on_disk(move |disk| disk.remove(&sound)).await?;
                 left -= 1;
-            } else if let Some(bytes) = self.read(&sound).await? {
+            } else if let PeerResult::Found(bytes) = self.read_promptly(&sound).await? {
                 self.on_disk(move |disk| disk.put_whole(&sound, &bytes, came_at_ms)).await?;
                 left -= 1;
             }

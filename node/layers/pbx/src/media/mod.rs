@@ -41,12 +41,13 @@ mod uploading;
 pub mod wav;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, OnceLock, Weak};
+use std::sync::{Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
-use fipple_base::peer_requests::{self, Questions};
+use fipple_base::peer_requests::{PeerResult, Rpc};
+use fipple_base::repair::Scheduler;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Shared};
 use fipple_control::calls::Calls;
@@ -54,13 +55,13 @@ use fipple_control::switch::service::SwitchApi;
 use fipple_protocol::NodeId;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use serde_json::{Map, Value};
-use tokio::sync::{Notify, Semaphore, oneshot};
+use tokio::sync::{Notify, oneshot};
 use tokio::task::AbortHandle;
 
 use self::disk::SoundDisk;
 pub(crate) use self::measuring::Length;
 pub use self::others::examples;
-use self::others::{Answer, Message, Question};
+use self::others::{Answer, Question};
 pub use self::reporting::may_have_recording;
 pub(crate) use self::script::{copy_of, path_of_copy};
 pub use self::spreading::AudioCopies;
@@ -71,12 +72,6 @@ use crate::catalog::Catalog;
 /// The longest recording, in bytes: half an hour of a call. The node holds it in memory while it
 /// fetches it.
 pub const SOUND_MAX_BYTES: usize = 32 * 1024 * 1024;
-
-/// Enough for one piece of a recording at 70 kbit/s.
-const SLOW_PIECE_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
-const ANSWERING_MAX: usize = 16;
 
 /// The recordings of the cluster. Cloning is cheap: clones are the same recordings.
 #[derive(Clone)]
@@ -103,12 +98,12 @@ struct Inner {
     transfers: Mutex<placing::Transfers>,
     /// See [`Sounds::missing_media`].
     missing_media: Mutex<BTreeSet<(String, String)>>,
-    questions: Mutex<Questions<Answer>>,
-    answering: Arc<Semaphore>,
+    rpc: Rpc<Question, Answer>,
     /// Documents that this node has written on another one, and whose recordings it has to fetch.
     reported: Mutex<BTreeMap<(String, String), Map<String, Value>>>,
     reported_more: Notify,
     repair: Mutex<repair::Repair>,
+    repair_scheduler: Scheduler,
     upkeep: Mutex<Option<AbortHandle>>,
     /// One file is converted at a time: it takes a processor, and up to 100 MB of memory.
     converting: Shares,
@@ -160,11 +155,11 @@ impl Sounds {
             calls: Mutex::default(),
             transfers: Mutex::default(),
             missing_media: Mutex::default(),
-            questions: Mutex::new(Questions::for_slow_links(SLOW_PIECE_TIMEOUT)),
-            answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
+            rpc: Rpc::new(&others::PROTOCOL),
             reported: Mutex::default(),
             reported_more: Notify::new(),
             repair: Mutex::default(),
+            repair_scheduler: Scheduler::default(),
             upkeep: Mutex::default(),
             converting: Shares::new("converting sound", 1, 0),
         };
@@ -197,25 +192,14 @@ impl Sounds {
 
     /// Takes a message of another node without waiting.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
-        match minicbor::decode(message) {
-            Ok(Message::Answer(number, answer)) => {
-                self.inner.questions.locked().answered(from, number, answer);
+        let Some((ticket, question)) = self.inner.rpc.accept(from, message) else { return };
+        let sounds = self.clone();
+        fipple_cluster::spawn(async move {
+            let answer = sounds.answer(from, question).await;
+            if let Some(cluster) = sounds.inner.cluster.get() {
+                sounds.inner.rpc.respond(cluster, ticket, &answer);
             }
-            Ok(Message::Question(number, question)) => {
-                // A node that gets no answer asks another one, or asks again later.
-                if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
-                    let sounds = self.clone();
-                    fipple_cluster::spawn(async move {
-                        let answer = sounds.answer(from, question).await;
-                        sounds.send(from, &Message::Answer(number, answer));
-                        drop(permit);
-                    });
-                }
-            }
-            Err(error) => {
-                tracing::warn!(%from, %error, "received a malformed message about recordings");
-            }
-        }
+        });
     }
 
     async fn answer(&self, from: NodeId, question: Question) -> Answer {
@@ -239,16 +223,18 @@ impl Sounds {
         })
     }
 
-    fn send(&self, to: NodeId, message: &Message) -> bool {
-        let cluster = self.inner.cluster.get();
-        cluster.is_some_and(|cluster| cluster.send_document(to, &message.to_bytes()).is_ok())
+    fn ask(&self, to: NodeId, question: Question) -> impl Future<Output = PeerResult<Answer>> {
+        self.ask_within(to, question, None)
     }
 
-    /// Asks another node. None if it does not answer in time, or cannot.
-    async fn ask(&self, to: NodeId, question: Question) -> Option<Answer> {
-        let send = |number| self.send(to, &Message::Question(number, question));
-        let answer = peer_requests::ask(&self.inner.questions, to, send).await;
-        answer.filter(|answer| *answer != Answer::Failed)
+    async fn ask_within(
+        &self,
+        to: NodeId,
+        question: Question,
+        patience: Option<Duration>,
+    ) -> PeerResult<Answer> {
+        let Some(cluster) = self.inner.cluster.get() else { return PeerResult::Unknown };
+        self.inner.rpc.ask_within(cluster, to, &question, patience).await
     }
 
     /// Runs a job on the audio thread.

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::outages::Kind;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
 use tokio::time::{Instant, sleep};
 
@@ -29,7 +30,7 @@ impl Sounds {
             self.inner
                 .outages
                 .note_coded(Kind::Store.of("", ""), moved.as_ref().err().map(Error::message));
-            self.inner.repair.locked().is_store_failing = moved.is_err();
+            self.note_store(moved.is_err());
             if let Err(error) = moved {
                 tracing::warn!(%error, "cannot move recordings to the store, retrying");
             }
@@ -41,6 +42,13 @@ impl Sounds {
                     tracing::warn!(%error, "cannot delete old recordings from the store");
                 }
             }
+        }
+    }
+
+    fn note_store(&self, is_failing: bool) {
+        let mut repair = self.inner.repair.locked();
+        if std::mem::replace(&mut repair.is_store_failing, is_failing) != is_failing {
+            self.inner.repair_scheduler.prompt();
         }
     }
 
@@ -61,7 +69,9 @@ impl Sounds {
             }
             for (sound, came_at_ms) in page {
                 if !self.is_forgotten(&sound, came_at_ms).await? {
-                    let Some(bytes) = self.read(&sound).await? else { continue };
+                    let PeerResult::Found(bytes) = self.read_promptly(&sound).await? else {
+                        continue;
+                    };
                     store.put(&sound, bytes).await?;
                 }
                 self.on_disk(move |disk| disk.remove(&sound)).await?;

@@ -1,17 +1,27 @@
 //! What nodes send each other about recordings.
 
+use std::time::Duration;
+
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol};
 use fipple_base::topic::Topic;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
-#[derive(Clone, Debug, PartialEq, Encode, Decode)]
-pub(super) enum Message {
-    /// An answer with the same number follows.
-    #[n(0)]
-    Question(#[n(0)] u64, #[n(1)] Question),
-    #[n(1)]
-    Answer(#[n(0)] u64, #[n(1)] Answer),
-}
+/// Enough for one piece of a recording at 70 kbit/s.
+pub(super) const SLOW_PIECE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
+const ANSWERING_MAX: usize = 16;
+
+pub(super) static PROTOCOL: Protocol<Question, Answer> = Protocol {
+    options: Options {
+        slow_timeout: SLOW_PIECE_TIMEOUT,
+        ..Options::new(Topic::Sounds, ANSWERING_MAX)
+    },
+    request: Envelope::cbor(0),
+    response: Envelope::cbor(1),
+    meaning: Answer::meaning,
+};
 
 /// Recordings are named by their database and SHA-256, with a slash between them.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -88,12 +98,13 @@ pub(super) enum Answer {
     Uncollected(#[n(0)] Vec<(String, String, String)>),
 }
 
-impl Message {
-    pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![Topic::Sounds as u8];
-        // Writing to a Vec cannot fail.
-        let _infallible = minicbor::encode(self, &mut bytes);
-        bytes
+impl Answer {
+    pub(super) fn meaning(self) -> PeerResult<Self> {
+        match self {
+            Self::Piece(None, _) => PeerResult::Absent,
+            Self::Failed => PeerResult::Unknown,
+            answer => PeerResult::Found(answer),
+        }
     }
 }
 
@@ -110,5 +121,20 @@ pub fn examples() -> Vec<Vec<u8>> {
         Question::Place { sound, switch },
         Question::Report { database, document, fields: "{}".to_owned(), is_new: true },
     ];
-    questions.map(|question| Message::Question(1, question).to_bytes()).into()
+    questions.map(|question| PROTOCOL.request_bytes(1, &question)).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        let question = Question::Read { sound: "s".to_owned(), number: 2 };
+        PROTOCOL.assert_request_bytes(&question, b"S\x82\x00\x82\x07\x82\x01\x82\x61s\x02");
+        let piece = Answer::Piece(Some(b"xy".to_vec().into()), 9);
+        PROTOCOL.assert_response_bytes(&piece, b"S\x82\x01\x82\x07\x82\x01\x82\x42xy\x09");
+        let none = Answer::Piece(None, 0);
+        PROTOCOL.assert_response_bytes(&none, b"S\x82\x01\x82\x07\x82\x01\x82\xf6\x00");
+    }
 }

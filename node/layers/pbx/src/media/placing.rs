@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_base::peer_requests::ANSWER_TIMEOUT;
+use fipple_base::peer_requests::{ANSWER_TIMEOUT, PeerResult};
 use fipple_cluster::net::Locked;
 use fipple_control::switch::scripts::{FileSet, Link, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
@@ -77,7 +77,9 @@ impl Sounds {
             let other = members.attached_to(switch).find(|member| member.id != cluster.local());
             if let Some(attached) = other {
                 let question = Question::Place { sound: sound.key(), switch: switch.to_owned() };
-                if let Some(Answer::Placed(path)) = self.ask(attached.id, question).await {
+                if let PeerResult::Found(Answer::Placed(path)) =
+                    self.ask(attached.id, question).await
+                {
                     return path;
                 }
             } else if !members.reach(switch) {
@@ -148,7 +150,8 @@ impl Sounds {
     }
 
     async fn transfer(&self, link: &dyn Link, sound: &SoundId) -> Result<Option<String>, String> {
-        let bytes = self.read(sound).await.map_err(|error| error.to_string())?;
+        let read = self.read_promptly(sound).await.and_then(PeerResult::known);
+        let bytes = read.map_err(|error| error.to_string())?;
         let bytes = wav::compressed(bytes.ok_or("no node has the recording")?);
         let mut files = SwitchFiles::new(FileSet::SOUNDS);
         files.want_missing(&script::copy_of(&sound.hash), bytes);

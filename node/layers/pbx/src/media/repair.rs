@@ -1,4 +1,4 @@
-//! Decides when the copies of audio are checked, and hands all audio over when the node leaves.
+//! Checks the copies of audio, and hands all audio over when the node leaves.
 //!
 //! All names are compared after a change of membership, and once a day. In between, each minute
 //! covers the new files and one page of the others, however many there are.
@@ -6,26 +6,28 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::repair::{Repairer, ReplicaHolder, Round, Schedule};
+use fipple_cluster::Cluster;
 use fipple_cluster::net::Locked;
 use fipple_cluster::planted::Planted;
-use fipple_cluster::{MemberState, REPAIR_DELAY, Role};
-use fipple_protocol::NodeId;
+use futures_util::future::join;
 use tokio::time::{Instant, sleep};
 
 use super::replicas::PAGE_SOUNDS;
-use super::spreading::{AudioCopies, Keeper, Pass};
+use super::spreading::{AudioCopies, Pass};
 use super::{SoundId, Sounds};
 
-/// How often the node compares the members with those of its last pass, in memory.
-const TICK: Duration = Duration::from_secs(2);
-
-const SAMPLE_INTERVAL: Duration = Duration::from_secs(60);
-const PASS_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
-
-/// The pause after a pass that has left something undone. It doubles up to the maximum.
-const RETRY_PAUSE: Duration = Duration::from_secs(10);
-const RETRY_PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
+const SCHEDULE: Schedule = Schedule {
+    subject: "audio",
+    settling: Duration::from_secs(2),
+    interval: Duration::from_secs(24 * 3_600),
+    sample_interval: Some(Duration::from_secs(58)),
+    retry_pause: Duration::from_secs(10),
+    retry_pause_max: Duration::from_secs(10 * 60),
+    error_pause: Duration::from_secs(10),
+};
 
 /// New files that are remembered for the next sample: 200 KB. More prompt a whole pass.
 const FRESH_MAX: usize = 1_000;
@@ -34,8 +36,9 @@ const FRESH_MAX: usize = 1_000;
 const SCRUBBED_BYTES: u64 = 32 * 1024 * 1024;
 const SCRUB_INTERVAL: Duration = Duration::from_secs(7 * 24 * 3_600);
 
-/// How often a handover is tried while members fail to answer.
+/// How often a handover is tried while members fail to answer, and the pause in between.
 const HANDOVER_ATTEMPTS: usize = 3;
+const HANDOVER_PAUSE: Duration = Duration::from_secs(2);
 
 /// What the task shares with the rest of the node.
 #[derive(Default)]
@@ -63,83 +66,71 @@ struct Cursors {
     scrub_ended: Option<Instant>,
 }
 
+/// The rounds of audio, for the scheduler.
+struct Upkeep<'a> {
+    sounds: &'a Sounds,
+    report: &'a (dyn Fn(&AudioCopies) + Sync),
+    /// What was last reported.
+    known: AudioCopies,
+    cursors: Cursors,
+}
+
+#[async_trait]
+impl Repairer for Upkeep<'_> {
+    async fn repair(&mut self, round: Round) -> Result<bool, Error> {
+        let pass = self.sounds.next_pass();
+        if round == Round::Full {
+            return self.check_all(pass).await;
+        }
+        let before = self.known.clone();
+        let result = self.sounds.sample(pass, &mut self.cursors, &mut self.known).await;
+        if self.known != before {
+            (self.report)(&self.known);
+        }
+        result
+    }
+}
+
+impl Upkeep<'_> {
+    async fn check_all(&mut self, mut pass: Pass) -> Result<bool, Error> {
+        let is_alone = pass.members.len() == 1;
+        self.sounds.inner.repair.locked().fresh.clear();
+        self.known.is_counting = true;
+        (self.report)(&self.known);
+        self.sounds.spread_all(&mut pass, &|_| ()).await?;
+        self.known = pass.found;
+        (self.report)(&self.known);
+        Ok(!pass.has_failed && (self.known.single == 0 || is_alone))
+    }
+}
+
 impl Sounds {
-    fn full_members(&self) -> Vec<Keeper> {
+    fn full_members(&self) -> Vec<ReplicaHolder> {
         let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
-        let members = cluster.members().borrow().clone();
-        let registry = cluster.registry().borrow().clone();
-        let full = registry.members().filter(|(_, enrolled)| enrolled.role == Role::Full);
-        let keepers = full.map(|(node, _)| {
-            let member = members.all.get(&node);
-            let state = member.map_or(MemberState::Down, |member| member.state);
-            Keeper {
-                node,
-                zone: member.map(|member| member.zone.clone()).unwrap_or_default(),
-                is_up: state != MemberState::Down,
-                takes_copies: cluster.can_store(node),
-                is_draining: state == MemberState::Leaving,
-                started_at_ms: member.map_or(0, |member| member.started_at_ms),
-            }
-        });
-        keepers.collect()
+        self.inner.repair_scheduler.holders(cluster)
     }
 
     /// A pass among the members that are up, or have not been down for long.
-    fn next_pass(&self, down: &mut BTreeMap<NodeId, Instant>) -> Pass {
-        let mut keepers = self.full_members();
-        let may_trim = keepers.iter().all(|keeper| keeper.is_up && !keeper.is_draining);
-        down.retain(|node, _| keepers.iter().any(|it| it.node == *node && !it.is_up));
-        keepers.retain(|it| {
-            it.is_up || down.entry(it.node).or_insert_with(Instant::now).elapsed() < REPAIR_DELAY
-        });
+    fn next_pass(&self) -> Pass {
+        let mut members = self.full_members();
+        let may_trim = members.iter().all(|member| member.is_up && !member.is_draining);
+        members.retain(|member| !member.is_overdue);
         if self.inner.host.bugs().has(Planted::NeverRepairs) {
-            keepers.iter_mut().for_each(|keeper| keeper.takes_copies = false);
+            members.iter_mut().for_each(|member| member.takes_copies = false);
         }
-        Pass { keepers, may_trim, ..Pass::default() }
+        Pass { members, may_trim, ..Pass::default() }
     }
 
     /// Repairs copies and reports where they are, until it is canceled.
-    pub async fn keep_repairing(&self, report: &(dyn Fn(&AudioCopies) + Sync)) {
-        let (mut down, mut among, mut cursors) = (BTreeMap::new(), Vec::new(), Cursors::default());
-        let (mut pass_due, mut sample_due) = (Instant::now(), Instant::now());
-        let (mut known, mut retry_pause) = (AudioCopies::default(), RETRY_PAUSE);
-        let mut was_store_failing = false;
-        loop {
-            sleep(TICK).await;
-            let mut pass = self.next_pass(&mut down);
-            let is_store_failing = self.inner.repair.locked().is_store_failing;
-            if std::mem::replace(&mut was_store_failing, is_store_failing) != is_store_failing
-                || pass.keepers != among
-                || Instant::now() >= pass_due
-            {
-                among.clone_from(&pass.keepers);
-                self.inner.repair.locked().fresh.clear();
-                report(&AudioCopies { is_counting: true, ..known.clone() });
-                match self.spread_all(&mut pass, &|_| ()).await {
-                    Ok(()) => known = pass.found,
-                    Err(error) => {
-                        tracing::warn!(%error, "cannot check the copies of audio, retrying");
-                        (known.is_counting, pass.has_failed) = (true, true);
-                    }
-                }
-                report(&known);
-                let is_done = !pass.has_failed && (known.single == 0 || among.len() == 1);
-                pass_due = Instant::now() + if is_done { PASS_INTERVAL } else { retry_pause };
-                retry_pause =
-                    if is_done { RETRY_PAUSE } else { RETRY_PAUSE_MAX.min(retry_pause * 2) };
-            } else if Instant::now() >= sample_due {
-                let before = known.clone();
-                if !self.sample(pass, &mut cursors, &mut known).await.unwrap_or(false) {
-                    pass_due = pass_due.min(Instant::now() + retry_pause);
-                }
-                if known != before {
-                    report(&known);
-                }
-            } else {
-                continue;
-            }
-            sample_due = Instant::now() + SAMPLE_INTERVAL;
-        }
+    pub async fn keep_repairing(&self, cluster: &Cluster, report: &(dyn Fn(&AudioCopies) + Sync)) {
+        let scheduler = &self.inner.repair_scheduler;
+        let mut upkeep = Upkeep {
+            sounds: self,
+            report,
+            known: AudioCopies::default(),
+            cursors: Cursors::default(),
+        };
+        join(scheduler.watch(cluster, &|| ()), scheduler.run(&SCHEDULE, &mut upkeep)).await;
     }
 
     /// The next page of this node's files. An empty one moves the cursor back to the start.
@@ -180,7 +171,8 @@ impl Sounds {
         for page in fresh.chunks(PAGE_SOUNDS) {
             self.spread(&mut pass, page.to_vec()).await?;
         }
-        (*known, pass.has_copied) = (std::mem::take(&mut pass.found), false);
+        *known = std::mem::take(&mut pass.found);
+        pass.has_copied = false;
         let page = self.next_page(&mut cursors.sampled).await?;
         if page.len() < PAGE_SOUNDS {
             cursors.sampled.clear();
@@ -189,7 +181,7 @@ impl Sounds {
             self.spread(&mut pass, page).await?;
         }
         self.scrub(cursors).await?;
-        let has_single = known.single + pass.found.single > 0 && pass.keepers.len() > 1;
+        let has_single = known.single + pass.found.single > 0 && pass.members.len() > 1;
         Ok(!has_single && !pass.has_copied && !pass.has_failed && fresh.len() < FRESH_MAX)
     }
 
@@ -232,16 +224,16 @@ impl Sounds {
         let total = self.count_files().await?;
         let mut left = total;
         for _ in 0..HANDOVER_ATTEMPTS {
-            let mut keepers = self.full_members();
-            keepers.retain(|it| it.is_up && !it.is_draining && !self.is_local(it.node));
-            let mut pass = Pass { keepers, ..Pass::default() };
+            let mut members = self.full_members();
+            members.retain(|it| it.is_up && !it.is_draining && !self.is_local(it.node));
+            let mut pass = Pass { members, ..Pass::default() };
             progress(0, total);
             self.spread_all(&mut pass, &|done| progress(done, total.max(done))).await?;
             left = pass.found.single;
             if !pass.has_failed {
                 break;
             }
-            sleep(TICK).await;
+            sleep(HANDOVER_PAUSE).await;
         }
         Ok(left)
     }

@@ -1,15 +1,19 @@
 //! Keeps each recording on two nodes, and finds it again.
 
+use std::time::Duration;
+
 use fipple_base::Error;
+use fipple_base::duty::{Duty, prefer};
 use fipple_base::hex::to_hex;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
-use fipple_cluster::{Cluster, MemberState, Role};
+use fipple_cluster::{Cluster, Role};
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 use ring::digest::{SHA256, digest};
 
 use super::disk::PIECE_BYTES;
-use super::others::{Answer, Question};
+use super::others::{Answer, Question, SLOW_PIECE_TIMEOUT};
 use super::{SOUND_MAX_BYTES, SoundId, Sounds};
 
 /// How many nodes keep each recording.
@@ -17,18 +21,6 @@ pub(super) const COPIES: usize = 2;
 
 /// Recordings that are checked at a time: some 10 KB of names.
 pub(super) const PAGE_SOUNDS: usize = 100;
-
-/// Sorts members, each with its zone, into the order in which they are to keep a recording. All
-/// nodes agree on it. The second is in another zone than the first, if there is one.
-pub(super) fn ranked(sound: &SoundId, mut members: Vec<(NodeId, &str)>) -> Vec<NodeId> {
-    members.sort_by_cached_key(|(node, _)| {
-        digest(&SHA256, &[sound.hash.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
-    });
-    if let Some(((_, zone), rest)) = members.split_first_mut() {
-        rest.sort_by_key(|(_, other)| other == zone);
-    }
-    members.into_iter().map(|(node, _)| node).collect()
-}
 
 impl Sounds {
     /// Stores a recording of this database on two nodes, or on one if there are no more. Returns
@@ -48,12 +40,12 @@ impl Sounds {
     }
 
     /// Sends a recording that too few nodes have to others, if they are there. Returns whether
-    /// enough have it; none if no node that works has it.
+    /// enough have it; none if it cannot be read from nodes, and the switch has to send it again.
     pub(super) async fn keep_another(&self, sound: &SoundId) -> Result<Option<bool>, Error> {
         if self.targets(sound).len() < self.copies_wanted() {
             return Ok(Some(false));
         }
-        let Some(bytes) = self.read(sound).await? else { return Ok(None) };
+        let PeerResult::Found(bytes) = self.read_promptly(sound).await? else { return Ok(None) };
         let (_, copies) = self.keep_copies(&sound.database, &bytes).await?;
         Ok(Some(copies >= self.copies_wanted()))
     }
@@ -66,8 +58,8 @@ impl Sounds {
     ) -> Result<(SoundId, usize), Error> {
         let hash = to_hex(digest(&SHA256, bytes).as_ref());
         let sound = SoundId { database: database.to_owned(), hash };
-        let keepers = self.targets(&sound);
-        let (first, others) = keepers.split_at(keepers.len().min(COPIES));
+        let targets = self.targets(&sound);
+        let (first, others) = targets.split_at(targets.len().min(COPIES));
         let first = first.iter().map(|node| self.put_on(*node, &sound, bytes));
         let mut results = join_all(first).await;
         let count =
@@ -84,24 +76,15 @@ impl Sounds {
     }
 
     /// The full members that work, those first that should have a recording.
-    fn keepers(&self, sound: &SoundId) -> Vec<NodeId> {
+    fn possible_holders(&self, sound: &SoundId) -> Vec<NodeId> {
         let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
-        let members = cluster.members().borrow().clone();
-        let able = members
-            .all
-            .values()
-            .filter(|member| member.role == Role::Full && member.state != MemberState::Down);
-        ranked(sound, able.map(|member| (member.id, &*member.zone)).collect())
+        Duty::Audio { hash: &sound.hash }.ranking(cluster, None)
     }
 
     /// Those of them that can store a new one.
     fn targets(&self, sound: &SoundId) -> Vec<NodeId> {
         let Some(cluster) = self.inner.cluster.get() else { return Vec::new() };
-        let members = cluster.members().borrow().clone();
-        let mut able = self.keepers(sound);
-        cluster.prefer_storing(&mut able, |node| *node);
-        let able = able.iter().filter_map(|node| members.all.get(node));
-        ranked(sound, able.map(|member| (member.id, &*member.zone)).collect())
+        Duty::NewAudio { hash: &sound.hash }.ranking(cluster, None)
     }
 
     /// Whether any full member could release a switch's copies, or delete them with their items.
@@ -136,12 +119,12 @@ impl Sounds {
             let length = (number == last).then_some(bytes.len() as u64);
             let (key, number) = (sound.key(), number as u32);
             let answer = if self.is_local(node) {
-                Some(self.keep_piece(key, number, piece.to_vec(), length).await?)
+                self.keep_piece(key, number, piece.to_vec(), length).await?.meaning()
             } else {
                 let bytes = piece.to_vec().into();
                 self.ask(node, Question::Keep { sound: key, number, bytes, length }).await
             };
-            if answer != Some(Answer::Kept) {
+            if answer != PeerResult::Found(Answer::Kept) {
                 return Ok(false);
             }
         }
@@ -203,15 +186,15 @@ impl Sounds {
         Ok(Answer::Lacks(lacking.iter().map(SoundId::key).collect()))
     }
 
-    /// How many running full members have a recording.
+    /// How many running full members confirm that they have a recording.
     pub async fn count_holders(&self, sound: &SoundId) -> Result<usize, Error> {
         let mut holders = 0;
-        for node in self.keepers(sound) {
+        for node in self.possible_holders(sound) {
             let answer = match self.is_local(node) {
-                true => Some(self.lacks(vec![sound.key()]).await?),
+                true => self.lacks(vec![sound.key()]).await?.meaning(),
                 false => self.ask(node, Question::Lack(vec![sound.key()])).await,
             };
-            holders += usize::from(answer == Some(Answer::Lacks(Vec::new())));
+            holders += usize::from(answer == PeerResult::Found(Answer::Lacks(Vec::new())));
             if holders == COPIES {
                 break;
             }
@@ -219,54 +202,82 @@ impl Sounds {
         Ok(holders)
     }
 
-    /// Reads a recording, wherever it is. None if no node or switch that works has it.
+    /// Reads a recording, wherever it is, also over a slow link. It is absent if no switch has it,
+    /// and all running full members say that they have none.
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
-    pub async fn read(&self, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
-        let on_nodes = self.read_on_nodes(sound).await;
-        if matches!(on_nodes, Ok(Some(_))) {
-            return on_nodes;
+    pub async fn read(&self, sound: &SoundId) -> Result<PeerResult<Vec<u8>>, Error> {
+        match self.read_promptly(sound).await? {
+            // Only now, so that one busy member does not delay what another source has.
+            PeerResult::Unknown => self.read_within(sound, Some(SLOW_PIECE_TIMEOUT)).await,
+            result => Ok(result),
         }
-        Box::pin(self.refetch(sound)).await?.map_or(on_nodes, |bytes| Ok(Some(bytes)))
     }
 
-    /// [`Sounds::read`], without asking switches.
-    pub async fn read_on_nodes(&self, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
-        let mut keepers = self.keepers(sound);
+    /// [`Sounds::read`] without waiting for a slow link, because a caller may be waiting.
+    pub(super) async fn read_promptly(
+        &self,
+        sound: &SoundId,
+    ) -> Result<PeerResult<Vec<u8>>, Error> {
+        let on_nodes = self.read_on_nodes(sound).await;
+        if matches!(on_nodes, Ok(PeerResult::Found(_))) {
+            return on_nodes;
+        }
+        let on_switch = Box::pin(self.refetch(sound)).await?;
+        on_switch.map_or(on_nodes, |bytes| Ok(PeerResult::Found(bytes)))
+    }
+
+    /// Reads a recording without asking switches, or waiting for a slow link.
+    pub async fn read_on_nodes(&self, sound: &SoundId) -> Result<PeerResult<Vec<u8>>, Error> {
+        self.read_within(sound, None).await
+    }
+
+    async fn read_within(
+        &self,
+        sound: &SoundId,
+        patience: Option<Duration>,
+    ) -> Result<PeerResult<Vec<u8>>, Error> {
+        let mut nodes = self.possible_holders(sound);
         // This node's own disk is the nearest.
-        keepers.sort_by_key(|node| !self.is_local(*node));
-        let mut result = Ok(None);
-        for node in keepers {
-            match self.read_from(node, sound).await {
-                Ok(Some(bytes)) => return Ok(Some(bytes)),
-                Ok(None) => {}
-                Err(error) => result = Err(error),
-            }
+        prefer(&mut nodes, &|node| self.is_local(node));
+        let mut result = Ok(PeerResult::Absent);
+        for node in nodes {
+            result = match self.read_from(node, sound, patience).await {
+                Ok(PeerResult::Found(bytes)) => return Ok(PeerResult::Found(bytes)),
+                Ok(missing) => result.map(|earlier| earlier.or(missing)),
+                Err(error) => Err(error),
+            };
         }
         result
     }
 
+    /// `patience` replaces the timeout for each piece.
     pub(super) async fn read_from(
         &self,
         node: NodeId,
         sound: &SoundId,
-    ) -> Result<Option<Vec<u8>>, Error> {
+        patience: Option<Duration>,
+    ) -> Result<PeerResult<Vec<u8>>, Error> {
         let mut bytes = Vec::new();
         for number in 0.. {
             let answer = if self.is_local(node) {
-                Some(self.read_piece(sound.key(), number).await?)
+                self.read_piece(sound.key(), number).await?.meaning()
             } else {
-                self.ask(node, Question::Read { sound: sound.key(), number }).await
+                self.ask_within(node, Question::Read { sound: sound.key(), number }, patience).await
             };
-            let Some(Answer::Piece(Some(piece), length)) = answer else { return Ok(None) };
+            let (piece, length) = match answer {
+                PeerResult::Found(Answer::Piece(Some(piece), length)) => (piece, length),
+                PeerResult::Absent => return Ok(PeerResult::Absent),
+                PeerResult::Found(_) | PeerResult::Unknown => return Ok(PeerResult::Unknown),
+            };
             bytes.extend_from_slice(&piece);
             if piece.is_empty() || bytes.len() as u64 >= length || bytes.len() > SOUND_MAX_BYTES {
                 break;
             }
         }
-        // Another node may be wrong, or lie.
+        // Another node may be wrong, or lie. Then it does not have this recording.
         let is_right = to_hex(digest(&SHA256, &bytes).as_ref()) == sound.hash;
-        Ok(is_right.then_some(bytes))
+        Ok(if is_right { PeerResult::Found(bytes) } else { PeerResult::Absent })
     }
 }

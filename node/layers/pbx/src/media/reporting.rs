@@ -5,6 +5,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::is_late;
 use fipple_cluster::net::Locked;
 use fipple_crdt::{Edit, Write};
@@ -63,7 +64,7 @@ impl Sounds {
                 fields: text.clone(),
                 is_new,
             };
-            if self.ask(node, question).await == Some(Answer::Reported) {
+            if self.ask(node, question).await == PeerResult::Found(Answer::Reported) {
                 let mut reported = self.inner.reported.locked();
                 let place = (database, document);
                 if is_new && fields.contains_key(UNCOLLECTED_INDEX) && reported.len() < REPORTED_MAX
@@ -103,8 +104,8 @@ impl Sounds {
         for node in members.all.keys().copied().filter(is_asked) {
             let answer = self.ask(node, Question::Uncollected(switch.to_owned())).await;
             // A member of the previous release does not answer this, but still takes copies.
-            self.inner.questions.locked().excuse(node);
-            let Some(Answer::Uncollected(waiting)) = answer else {
+            self.inner.rpc.excuse(node);
+            let PeerResult::Found(Answer::Uncollected(waiting)) = answer else {
                 is_settled = false;
                 continue;
             };

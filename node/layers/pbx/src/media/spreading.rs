@@ -3,25 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::duty::rank_across_zones;
+use fipple_base::peer_requests::PeerResult;
+use fipple_base::repair::ReplicaHolder;
 use fipple_cluster::net::Locked;
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 
 use super::others::{Answer, Question};
-use super::replicas::{COPIES, ranked};
+use super::replicas::COPIES;
 use super::{SoundId, Sounds};
-
-/// A full member that may keep audio.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Keeper {
-    pub(super) node: NodeId,
-    pub(super) zone: String,
-    pub(super) is_up: bool,
-    pub(super) takes_copies: bool,
-    pub(super) is_draining: bool,
-    /// A member that has restarted may have lost files.
-    pub(super) started_at_ms: u64,
-}
 
 /// Where the other copies of this node's audio are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,13 +26,24 @@ pub struct AudioCopies {
 #[derive(Default)]
 pub(super) struct Pass {
     /// Those that are down are expected back. This node is not among them if it leaves.
-    pub(super) keepers: Vec<Keeper>,
+    pub(super) members: Vec<ReplicaHolder>,
     /// Whether all members are up and stay, so that they agree on which copies are surplus.
     pub(super) may_trim: bool,
     pub(super) found: AudioCopies,
     pub(super) has_copied: bool,
     /// Whether a member did not answer, or did not store a copy.
     pub(super) has_failed: bool,
+}
+
+impl Pass {
+    fn zone_of(&self, node: NodeId) -> &str {
+        self.members.iter().find(|member| member.node == node).map_or("", |member| &member.zone)
+    }
+
+    fn note_failure(&mut self) {
+        self.has_failed = true;
+        self.may_trim = false;
+    }
 }
 
 impl Sounds {
@@ -57,16 +59,16 @@ impl Sounds {
             return Ok(());
         }
         let keys: Vec<_> = page.iter().map(|(sound, _)| sound.key()).collect();
-        let others = pass.keepers.iter().filter(|it| it.is_up && !self.is_local(it.node));
-        let others: Vec<_> = others.map(|keeper| keeper.node).collect();
+        let others = pass.members.iter().filter(|it| it.is_up && !self.is_local(it.node));
+        let others: Vec<_> = others.map(|member| member.node).collect();
         let asked = others.clone().into_iter().map(|it| self.ask(it, Question::Lack(keys.clone())));
         let mut lacking = BTreeMap::new();
         for (answer, node) in join_all(asked).await.into_iter().zip(others) {
-            if let Some(Answer::Lacks(keys)) = answer {
+            if let PeerResult::Found(Answer::Lacks(keys)) = answer {
                 lacking.insert(node, BTreeSet::from_iter(keys));
             } else {
-                pass.keepers.retain(|keeper| keeper.node != node);
-                (pass.has_failed, pass.may_trim) = (true, false);
+                pass.members.retain(|member| member.node != node);
+                pass.note_failure();
             }
         }
         for ((sound, came_at_ms), key) in page.into_iter().zip(&keys) {
@@ -86,12 +88,13 @@ impl Sounds {
         mut holders: BTreeSet<NodeId>,
     ) -> Result<(), Error> {
         let is_away =
-            |pass: &Pass, node| pass.keepers.iter().any(|it| it.node == node && !it.is_up);
+            |pass: &Pass, node| pass.members.iter().any(|it| it.node == node && !it.is_up);
         let homes = loop {
             let has = |node: NodeId| self.is_local(node) || holders.contains(&node);
             let able =
-                pass.keepers.iter().filter(|it| it.takes_copies || !it.is_up || has(it.node));
-            let mut order = ranked(&sound, able.map(|it| (it.node, &*it.zone)).collect());
+                pass.members.iter().filter(|it| it.takes_copies || !it.is_up || has(it.node));
+            let mut order: Vec<_> = able.map(|member| member.node).collect();
+            rank_across_zones(&mut order, &sound.hash, &|node| pass.zone_of(node));
             // Only one holder sends: the last, whose own copy may be surplus afterward.
             let later = order.iter().skip_while(|node| !self.is_local(**node));
             let is_sender = later.copied().all(|node| !holders.contains(&node));
@@ -101,13 +104,20 @@ impl Sounds {
             if self.is_forgotten(&sound, came_at_ms).await? {
                 return self.on_disk(move |disk| disk.remove(&sound)).await;
             }
-            // A file that is damaged everywhere has a notice of its own.
-            let Some(bytes) = self.read(&sound).await? else { return Ok(()) };
+            let bytes = match self.read_promptly(&sound).await? {
+                PeerResult::Found(bytes) => bytes,
+                // A file that is damaged everywhere has a notice of its own.
+                PeerResult::Absent => return Ok(()),
+                PeerResult::Unknown => {
+                    pass.note_failure();
+                    return Ok(());
+                }
+            };
             if self.put_on(target, &sound, &bytes).await? {
                 pass.has_copied = holders.insert(target);
             } else {
-                pass.keepers.iter_mut().for_each(|it| it.takes_copies &= it.node != target);
-                (pass.has_failed, pass.may_trim) = (true, false);
+                pass.members.iter_mut().for_each(|it| it.takes_copies &= it.node != target);
+                pass.note_failure();
             }
         };
         let is_surplus = homes.len() == COPIES && homes.iter().all(|node| holders.contains(node));
@@ -125,7 +135,7 @@ impl Sounds {
 
     async fn are_intact(&self, sound: &SoundId, nodes: &[NodeId]) -> Result<bool, Error> {
         for node in nodes {
-            if self.read_from(*node, sound).await?.is_none() {
+            if !self.read_from(*node, sound, None).await?.is_found() {
                 return Ok(false);
             }
         }

@@ -1,11 +1,16 @@
 //! The recordings on one node's disk.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::hex::to_hex;
+use fipple_base::peer_requests::PeerResult;
 use fipple_base::testing::TestDirectory;
-use fipple_cluster::{Cluster, ClusterConfig, Handler, Identity, found};
+use fipple_base::topic::Topic;
+use fipple_cluster::net::Host;
+use fipple_cluster::{Cluster, ClusterConfig, Handler, Identity, Role, found, let_in};
 use fipple_crdt::{Edit, Write};
 use fipple_protocol::NodeId;
 use fipple_protocol::peer::{CallEvent, Request, Response};
@@ -48,6 +53,65 @@ async fn join(sounds: &Sounds, identity: Identity) {
     let cluster = Cluster::start(host, config, identity, Arc::new(Alone)).await.unwrap();
     sounds.inner.documents.run(cluster.clone());
     assert!(sounds.inner.cluster.set(cluster).is_ok());
+}
+
+/// Passes on the messages about audio, except for the next few.
+struct Lossy {
+    sounds: Sounds,
+    to_lose: AtomicUsize,
+}
+
+#[async_trait]
+impl Handler for Lossy {
+    async fn request(&self, _from: NodeId, _request: Request) -> Response {
+        Response::Done
+    }
+
+    fn event(&self, _from: NodeId, _event: CallEvent) {}
+
+    fn document(&self, from: NodeId, message: &[u8]) {
+        let Some((Topic::Sounds, message)) = Topic::split(message) else { return };
+        match self.to_lose.load(Ordering::Relaxed) {
+            0 => self.sounds.receive(from, message),
+            count => self.to_lose.store(count - 1, Ordering::Relaxed),
+        }
+    }
+}
+
+async fn start(host: Host, identity: Identity, seeds: Vec<String>) -> (Arc<Lossy>, Cluster) {
+    let documents = Documents::open(&host, &identity).unwrap();
+    let catalog = Catalog::new(documents.clone(), Vec::new());
+    let sounds = Sounds::new(host.clone(), documents, catalog);
+    let node = Arc::new(Lossy { sounds, to_lose: AtomicUsize::new(0) });
+    let listen = "127.0.0.1:0".parse().unwrap();
+    let name = format!("node-{}", seeds.len());
+    let config = ClusterConfig { name, listen, seeds, ..ClusterConfig::default() };
+    let cluster = Cluster::start(host, config, identity, node.clone()).await.unwrap();
+    assert!(node.sounds.inner.cluster.set(cluster.clone()).is_ok());
+    (node, cluster)
+}
+
+#[tokio::test]
+async fn audio_is_not_absent_while_its_holder_does_not_answer() {
+    let directories = ["sounds-holder", "sounds-reader"].map(TestDirectory::new);
+    let [first, second] = directories.each_ref().map(TestDirectory::host);
+    let founder = found(&first, "lab", "node-0").unwrap();
+    let newcomer = let_in(&first, &second, Role::Full, "node-1").unwrap();
+    let (holder, holders_cluster) = start(first, founder, Vec::new()).await;
+    let kept = holder.sounds.keep("account.a", b"greeting").await.unwrap();
+    let (reader, cluster) =
+        start(second, newcomer, vec![holders_cluster.address().to_string()]).await;
+    cluster.members().wait_for(|all| all.is_alive(holders_cluster.local())).await.unwrap();
+    let reader = &reader.sounds;
+
+    reader.inner.rpc.set_timeout(Duration::from_millis(50));
+    holder.to_lose.store(2, Ordering::Relaxed);
+    assert_eq!(reader.read_on_nodes(&kept).await.unwrap(), PeerResult::Unknown);
+    let second_attempt = reader.read(&kept).await.unwrap();
+    assert_eq!(second_attempt, PeerResult::Found(b"greeting".to_vec()));
+
+    reader.inner.rpc.set_timeout(Duration::from_secs(600));
+    assert_eq!(reader.read_on_nodes(&sound(b"other")).await.unwrap(), PeerResult::Absent);
 }
 
 #[tokio::test]
@@ -131,6 +195,6 @@ async fn recordings_move_to_the_store_that_the_operator_names() {
     create("cluster", "recordings", settings).await;
     sounds.move_to_store().await.unwrap();
     assert_eq!(on_disk().await, 0);
-    assert_eq!(sounds.read(&kept).await.unwrap(), Some(bytes));
+    assert_eq!(sounds.read(&kept).await.unwrap().known().unwrap(), Some(bytes));
     sounds.store().await.unwrap().unwrap().remove(&kept).await.unwrap();
 }

@@ -1,23 +1,20 @@
 //! Lets a router's calls reach their pivots. A router's build has no client for applications, so a
 //! full member sends each request, and returns the steps.
 
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use fipple_base::duty::Duty;
 use fipple_base::message;
 use fipple_base::message::{Codes, Message};
-use fipple_base::peer_requests::{Questions, ask};
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol, Rpc};
 use fipple_base::topic::Topic;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::{Compiler, Fields, Node};
-use fipple_cluster::net::Locked;
-use fipple_cluster::{APPLICATIONS_FORMAT, Cluster, MemberState, Members, Role};
+use fipple_cluster::{Cluster, Members};
 use fipple_protocol::NodeId;
 use fipple_store::documents::database_of;
-use futures_util::StreamExt;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use tokio::sync::mpsc;
 
 use super::Router;
 use super::pivot::Reply;
@@ -32,9 +29,20 @@ const MEMBERS_MAX: usize = 3;
 /// dozen calls.
 const RELAYED_MAX: usize = 256;
 
+static PROTOCOL: Protocol<Question, Answer> = Protocol {
+    options: Options {
+        is_urgent: true,
+        timeout: ANSWER_TIMEOUT,
+        waiting_max: RELAYED_MAX,
+        ..Options::new(Topic::Pivots, RELAYED_MAX)
+    },
+    request: Envelope::json_fields("Question"),
+    response: Envelope::json("Answer"),
+    meaning: PeerResult::Found,
+};
+
 #[derive(Serialize, Deserialize)]
 struct Question {
-    number: u64,
     account: String,
     id: String,
     request: Request,
@@ -51,48 +59,26 @@ struct Relayed {
 
 type Answer = Result<Relayed, (String, Codes)>;
 
-#[derive(Serialize, Deserialize)]
-enum Sent {
-    Question(Box<Question>),
-    Answer(u64, Answer),
-}
-
 /// Takes other members' messages.
-#[derive(Default)]
 pub struct Relay {
     cluster: OnceLock<Cluster>,
-    questions: Mutex<Questions<Answer>>,
-    asked: Mutex<Option<mpsc::Sender<(NodeId, Question)>>>,
+    rpc: Rpc<Question, Answer>,
+}
+
+impl Default for Relay {
+    fn default() -> Self {
+        Self { cluster: OnceLock::new(), rpc: Rpc::new(&PROTOCOL) }
+    }
 }
 
 impl Relay {
     pub fn receive(&self, from: NodeId, bytes: &[u8]) {
-        match serde_json::from_slice(bytes) {
-            Ok(Sent::Question(question)) => {
-                if let Some(asked) = &*self.asked.locked() {
-                    let _dropped = asked.try_send((from, *question));
-                }
-            }
-            Ok(Sent::Answer(number, answer)) => {
-                self.questions.locked().answered(from, number, answer)
-            }
-            Err(error) => tracing::debug!(%from, %error, "cannot read a relayed pivot"),
-        }
+        self.rpc.receive(from, bytes);
     }
 }
 
-fn send(cluster: &Cluster, to: NodeId, message: &Sent) -> bool {
-    let text = format!("{}{}", char::from(Topic::Pivots as u8), json!(message));
-    cluster.send_urgent(to, text.into_bytes()).is_ok()
-}
-
 fn can_relay(members: &Members, node: NodeId) -> bool {
-    members.all.get(&node).is_some_and(|member| {
-        member.role == Role::Full
-            && member.is_sender
-            && member.state != MemberState::Down
-            && member.document_format >= APPLICATIONS_FORMAT
-    })
+    members.all.get(&node).is_some_and(|member| Duty::Pivots.admits(member))
 }
 
 impl Router {
@@ -106,27 +92,16 @@ impl Router {
         let cluster = self.relay().cluster.get().ok_or_else(nobody)?;
         let keepers = self.documents.keepers(&database_of(account));
         let mut members = cluster.members();
-        let mut able = Vec::from_iter(members.borrow().all.keys().copied());
-        able.retain(|node| can_relay(&members.borrow(), *node));
-        able.retain(|node| keepers.as_ref().is_none_or(|all| all.contains(node)));
-        for node in able.into_iter().take(MEMBERS_MAX) {
-            let question = |number| {
-                let (account, id, request) = (account.to_owned(), id.to_owned(), request.clone());
-                send(
-                    cluster,
-                    node,
-                    &Sent::Question(Box::new(Question { number, account, id, request })),
-                )
-            };
+        let question =
+            Question { account: account.to_owned(), id: id.to_owned(), request: request.clone() };
+        for node in Duty::Pivots.ranking(cluster, keepers.as_ref()).into_iter().take(MEMBERS_MAX) {
             let answer = tokio::select! {
                 biased;
-                answer = ask(&self.relay().questions, node, question) => answer,
-                _ = members.wait_for(|all| !can_relay(all, node)) => None,
+                answer = self.relay().rpc.ask(cluster, node, &question) => answer,
+                _ = members.wait_for(|all| !can_relay(all, node)) => PeerResult::Unknown,
             };
-            match answer {
-                Some(Ok(relayed)) => return Ok(relayed.into()),
-                Some(Err((value, codes))) => return Err(Message { value, codes }),
-                None => {}
+            if let PeerResult::Found(answer) = answer {
+                return answer.map(Reply::from).map_err(|(value, codes)| Message { value, codes });
             }
         }
         Err(nobody())
@@ -134,26 +109,25 @@ impl Router {
 
     /// Answers routers until it is canceled.
     pub(crate) async fn serve_relay(self: Arc<Self>, cluster: Cluster) {
-        let relay = self.relay();
-        let _started_before = relay.cluster.set(cluster.clone());
-        relay.questions.locked().timeout = ANSWER_TIMEOUT;
-        let (sender, mut asked) = mpsc::channel(RELAYED_MAX);
-        *relay.asked.locked() = Some(sender);
-        let asked = futures_util::stream::poll_fn(|context| asked.poll_recv(context));
-        let answer =
-            async |(from, Question { number, account, id, request }): (NodeId, Question)| {
-                // A stolen edge must not get requests signed for the accounts of other sites.
-                let keepers = self.documents.keepers(&database_of(&account));
-                let reply = match keepers.is_none_or(|all| all.contains(&from)) {
-                    true => self.pivots.ask(&account, &id, &request).await,
-                    false => Err(message!(
-                        "this router reaches no full member that could send the request"
-                    )),
-                };
-                let answer = reply.map(Relayed::from).map_err(|why| (why.value, why.codes));
-                send(&cluster, from, &Sent::Answer(number, answer));
-            };
-        asked.for_each_concurrent(RELAYED_MAX, answer).await;
+        let router = &*self;
+        let _started_before = router.relay().cluster.set(cluster.clone());
+        let serving = router.relay().rpc.serve(&cluster, |from, question| {
+            Box::pin(async move { Some(router.answer_router(from, question).await) })
+        });
+        serving.await;
+    }
+
+    async fn answer_router(&self, from: NodeId, question: Question) -> Answer {
+        let Question { account, id, request } = question;
+        // A stolen edge must not get requests signed for the accounts of other sites.
+        let keepers = self.documents.keepers(&database_of(&account));
+        let reply = match keepers.is_none_or(|all| all.contains(&from)) {
+            true => self.pivots.ask(&account, &id, &request).await,
+            false => {
+                Err(message!("this router reaches no full member that could send the request"))
+            }
+        };
+        reply.map(Relayed::from).map_err(|why| (why.value, why.codes))
     }
 }
 
@@ -190,7 +164,27 @@ impl From<Relayed> for Reply {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        let request = Request { uri: "u".to_owned(), ..Request::default() };
+        let question = Question { account: "a".to_owned(), id: "i".to_owned(), request };
+        let expected = concat!(
+            r#"P{"Question":{"account":"a","id":"i","number":7,"request":"#,
+            r#"{"fields":{},"format":"","http_verb":"","timeout_ms":0,"uri":"u"}}}"#,
+        );
+        PROTOCOL.assert_request_bytes(&question, expected.as_bytes());
+        let relayed = Relayed { status: 200, bytes: 2, nodes: Vec::new(), warnings: Vec::new() };
+        PROTOCOL.assert_response_bytes(
+            &Ok(relayed),
+            br#"P{"Answer":[7,{"Ok":{"bytes":2,"nodes":[],"status":200,"warnings":[]}}]}"#,
+        );
+        let refused = Err(("no".to_owned(), Codes::default()));
+        PROTOCOL.assert_response_bytes(&refused, br#"P{"Answer":[7,{"Err":["no",[]]}]}"#);
+    }
 
     #[test]
     fn steps_arrive_whole_however_deep_they_nest() {

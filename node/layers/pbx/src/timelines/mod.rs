@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
 use fipple_base::message::Coded;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::Cluster;
 use fipple_model::Document;
 use fipple_rest::account::Story;
@@ -44,7 +45,12 @@ impl Stories<'_> {
         let mut all = BTreeMap::new();
         for leg in legs.take(LEGS_WITH_STEPS_MAX) {
             let entry = self.log.get(&leg.account, Kind::Story, &leg.key().to_string()).await?;
-            all.insert(leg.uuid.clone(), entry.map(steps::of_entry).unwrap_or_default());
+            let steps = match entry {
+                PeerResult::Found(entry) => steps::of_entry(entry),
+                // The call is still shown. Its lookup names the members that do not answer.
+                PeerResult::Absent | PeerResult::Unknown => Steps::default(),
+            };
+            all.insert(leg.uuid.clone(), steps);
         }
         Ok(telling::tell(call, &all, &self.names(call, &all).await))
     }

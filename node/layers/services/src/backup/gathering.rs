@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::media::SoundId;
 use fipple_protocol::NodeId;
@@ -81,9 +82,9 @@ impl Engine {
     pub async fn audio(&self, database: &str, hash: &str) -> Result<Option<Vec<u8>>, Error> {
         let Some(sound) = SoundId::new(database, hash) else { return Ok(None) };
         match retrying(|| self.sounds.read(&sound)).await? {
-            // A busy node drops questions.
-            None => self.sounds.read(&sound).await,
-            found => Ok(found),
+            PeerResult::Found(bytes) => Ok(Some(bytes)),
+            // The backup names the file as an omission, which is better than no backup.
+            PeerResult::Absent | PeerResult::Unknown => Ok(None),
         }
     }
 

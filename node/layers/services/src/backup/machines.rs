@@ -2,19 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_base::peer_requests::{Questions, ask};
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol, Rpc};
 use fipple_base::topic::Topic;
-use fipple_cluster::Cluster;
-use fipple_cluster::net::{DataDirectory, Disk, Locked};
+use fipple_cluster::net::{DataDirectory, Disk};
+use fipple_cluster::{Cluster, Member, MemberState};
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::{Engine, Item, Machine, retrying};
@@ -27,6 +25,13 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Questions that may wait for their answer: one for each running backup. More are dropped.
 const QUEUE: usize = 8;
+
+static PROTOCOL: Protocol<(), Report> = Protocol {
+    options: Options { waiting_max: QUEUE, ..Options::new(Topic::Backup, 1) },
+    request: Envelope::json_without_body("Ask"),
+    response: Envelope::json("Answer"),
+    meaning: PeerResult::Found,
+};
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Files {
@@ -44,12 +49,6 @@ struct Report {
     unreadable: Vec<String>,
 }
 
-#[derive(Serialize, Deserialize)]
-enum Message {
-    Ask(u64),
-    Answer(u64, Report),
-}
-
 /// Where a node's files are.
 #[derive(Clone, Default)]
 pub struct Paths {
@@ -58,45 +57,29 @@ pub struct Paths {
     pub switch: Option<crate::managed::folder::Folder>,
 }
 
-type Asked = (NodeId, u64);
-
 /// Cloning is cheap: clones share their state.
 #[derive(Clone)]
 pub struct Machines {
     paths: Paths,
     record_days: u16,
-    questions: Arc<Mutex<Questions<Report>>>,
-    asked: Arc<Mutex<Option<mpsc::Sender<Asked>>>>,
+    rpc: Rpc<(), Report>,
 }
 
 impl Machines {
     pub fn new(paths: Paths, record_days: u16) -> Self {
-        Self { paths, record_days, questions: Arc::default(), asked: Arc::default() }
+        Self { paths, record_days, rpc: Rpc::new(&PROTOCOL) }
     }
 
     pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) {
-        match serde_json::from_slice(bytes) {
-            Ok(Message::Ask(number)) => {
-                if let Some(asked) = &*self.asked.locked() {
-                    let _dropped = asked.try_send((from, number));
-                }
-            }
-            Ok(Message::Answer(number, report)) => {
-                self.questions.locked().answered(from, number, report);
-            }
-            Err(error) => tracing::debug!(%from, %error, "cannot read a message about a backup"),
-        }
+        self.rpc.receive(from, bytes);
     }
 
     /// Answers full members until it is canceled.
     pub(crate) async fn serve(self, cluster: Cluster) {
-        let (sender, mut asked) = mpsc::channel(QUEUE);
-        *self.asked.locked() = Some(sender);
-        while let Some((from, number)) = asked.recv().await {
-            if cluster.is_full(from) {
-                send(&cluster, from, &Message::Answer(number, self.own()));
-            }
-        }
+        let serving = self.rpc.serve(&cluster, |from, ()| {
+            Box::pin(std::future::ready(cluster.is_full(from).then(|| self.own())))
+        });
+        serving.await;
     }
 
     fn own(&self) -> Report {
@@ -123,14 +106,15 @@ impl Machines {
         BTreeMap::new()
     }
 
-    async fn report_of(&self, cluster: &Cluster, node: NodeId) -> Option<Report> {
+    async fn report_of(&self, cluster: &Cluster, node: NodeId) -> PeerResult<Report> {
         if node == cluster.local() {
-            return Some(self.own());
+            return PeerResult::Found(self.own());
         }
         // Earlier releases know neither that nor this question.
-        let question =
-            |number| cluster.announces_switches(node) && send(cluster, node, &Message::Ask(number));
-        ask(&self.questions, node, question).await
+        if !cluster.announces_switches(node) {
+            return PeerResult::Absent;
+        }
+        self.rpc.ask(cluster, node, &()).await
     }
 }
 
@@ -140,9 +124,13 @@ fn read_text(path: &Path) -> Option<String> {
     fipple_base::encoding::decode(&bytes.ok()??).ok()
 }
 
-fn send(cluster: &Cluster, to: NodeId, message: &Message) -> bool {
-    let text = format!("{}{}", char::from(Topic::Backup as u8), json!(message));
-    cluster.send_document(to, text.as_bytes()).is_ok()
+/// Whether a member would have sent its files, had the question and its answer arrived in time.
+/// Routers have no backup service, and nobody answers an edge.
+fn was_missed(report: &PeerResult<Report>, member: &Member, is_asker_full: bool) -> bool {
+    matches!(report, PeerResult::Unknown)
+        && member.state == MemberState::Alive
+        && member.is_steward == Some(true)
+        && is_asker_full
 }
 
 impl Engine {
@@ -183,7 +171,15 @@ impl Engine {
             machine.pair = switch.pair.as_ref().map(|pair| pair.active.address.into());
         }
         let mut items = Vec::new();
-        if let Some(report) = self.machines.report_of(&self.cluster, node).await {
+        // Branches are often switched off, and full members have copies of their data.
+        let gap = if self.cluster.is_full(node) { Item::Omission } else { Item::Note };
+        let is_full = self.cluster.is_full(self.cluster.local());
+        let report = self.machines.report_of(&self.cluster, node).await;
+        if members.all.get(&node).is_some_and(|member| was_missed(&report, member, is_full)) {
+            items.push(gap(format!(
+                "node {name} did not answer, so its configuration files are missing. Try again"
+            )));
+        } else if let PeerResult::Found(report) = report {
             machine.record_days = Some(report.record_days);
             let sealed = retrying(|| self.documents.seal_for_backup(json!(report.files))).await;
             let failed = |error| format!("the files of {name} cannot be encrypted: {error}");
@@ -203,8 +199,6 @@ impl Engine {
                 )));
             }
         } else {
-            // Branches are often switched off, and full members have copies of their data.
-            let gap = if self.cluster.is_full(node) { Item::Omission } else { Item::Note };
             items.push(gap(format!(
                 "node {name} is down, so its configuration files and whatever only it has are \
                  missing. Start or remove it"
@@ -212,5 +206,32 @@ impl Engine {
         }
         items.push(Item::Machine(Box::new(machine)));
         Ok(items)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        PROTOCOL.assert_request_bytes(&(), br#"B{"Ask":7}"#);
+        let report = Report { record_days: 30, files: Files::default(), unreadable: Vec::new() };
+        let expected = concat!(
+            r#"B{"Answer":[7,{"files":{"config":null,"switch":{}},"#,
+            r#""record_days":30,"unreadable":[]}]}"#,
+        );
+        PROTOCOL.assert_response_bytes(&report, expected.as_bytes());
+    }
+
+    #[test]
+    fn a_server_that_does_not_answer_is_not_taken_for_a_router() {
+        let router =
+            Member { is_steward: Some(false), ..Member::example(NodeId::from_bytes([1; 16])) };
+        let server = Member { is_steward: Some(true), ..router.clone() };
+        assert!(was_missed(&PeerResult::Unknown, &server, true));
+        assert!(!was_missed(&PeerResult::Unknown, &router, true));
+        assert!(!was_missed(&PeerResult::Unknown, &server, false), "an edge has asked");
+        assert!(!was_missed(&PeerResult::Absent, &server, true), "it runs an earlier release");
     }
 }

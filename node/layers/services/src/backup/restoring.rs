@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_pbx::media::SoundId;
 use fipple_rest::operator::RestoredLog;
 use fipple_store::documents::SOUND_INDEX;
@@ -43,7 +44,7 @@ impl Engine {
         if entry.kind != Kind::Sms || !Message::abandon(&mut entry) {
             return Ok(Some(line));
         }
-        let is_new = self.log.get(&entry.account, Kind::Sms, &entry.id).await?.is_none();
+        let is_new = self.log.get(&entry.account, Kind::Sms, &entry.id).await?.known()?.is_none();
         Ok(serde_json::to_string(&entry).ok().filter(|_| is_new))
     }
 
@@ -51,7 +52,8 @@ impl Engine {
     pub async fn wants_audio(&self, database: &str, hash: &str) -> Result<bool, Error> {
         let Some(sound) = SoundId::new(database, hash) else { return Ok(false) };
         let copy = timeout(LOOKUP_TIMEOUT, self.sounds.read_on_nodes(&sound));
-        Ok(self.is_named(database, hash).await? && !matches!(copy.await, Ok(Ok(Some(_)))))
+        Ok(self.is_named(database, hash).await?
+            && !matches!(copy.await, Ok(Ok(PeerResult::Found(_)))))
     }
 
     pub async fn is_named(&self, database: &str, hash: &str) -> Result<bool, Error> {

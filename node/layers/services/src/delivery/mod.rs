@@ -21,10 +21,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 pub(crate) use feature::DeliveryFeature;
+use fipple_base::duty::can_deliver;
 use fipple_base::external::Problem;
 use fipple_base::message::{CODES, Message};
+use fipple_cluster::Member;
 use fipple_cluster::planted::Planted;
-use fipple_cluster::{Member, Role};
 use fipple_model::QueuedEvent;
 use fipple_pbx::webhook_events::failure_word;
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
@@ -112,11 +113,8 @@ impl Deliveries {
         let keeps_all = |node| {
             outbox.documents.keepers(ACCOUNT_DATABASE).is_some_and(|all| all.contains(&node))
         };
-        let is_able = |it: &Member| {
-            it.role == Role::Full
-                && it.is_sender
-                && cluster.storage(it.id).is_some()
-                && keeps_all(it.id)
+        let is_able = |member: &Member| {
+            can_deliver(member) && cluster.storage(member.id).is_some() && keeps_all(member.id)
         };
         let mut sending = None;
         loop {

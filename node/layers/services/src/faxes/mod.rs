@@ -18,6 +18,7 @@ pub(crate) use feature::FaxesFeature;
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
 use fipple_base::message::Message;
+use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Audio, Fields};
@@ -134,13 +135,14 @@ impl Faxes {
         Ok(id)
     }
 
-    /// The pages of a fax as a PDF; none if no node that works has them.
+    /// The pages of a fax as a PDF; none if they cannot be fetched at the moment.
     ///
     /// # Errors
     /// If the disk cannot be read.
     pub async fn pdf(&self, account: &str, fax: &Fields) -> Result<Option<Vec<u8>>, Error> {
         let Some(pages) = pages_of(account, fax) else { return Ok(None) };
-        Ok(self.sounds.read(&pages).await?.and_then(|tiff| fipple_fax::to_pdf(&tiff)))
+        let PeerResult::Found(tiff) = self.sounds.read(&pages).await? else { return Ok(None) };
+        Ok(fipple_fax::to_pdf(&tiff))
     }
 }
 

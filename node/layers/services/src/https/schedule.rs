@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::duty::Duty;
 use fipple_base::message::Message;
-use fipple_cluster::Role;
 use rustls::pki_types::CertificateDer;
 use tokio::time::{sleep, timeout};
 
@@ -89,10 +89,7 @@ impl Https {
 
     /// How many living full members come before this node.
     fn rank(&self) -> u64 {
-        let members = self.cluster.members().borrow().clone();
-        let full = members.all.values().filter(|it| it.role == Role::Full);
-        let mut able: Vec<_> = full.map(|it| it.id).filter(|it| members.is_alive(*it)).collect();
-        self.cluster.prefer_storing(&mut able, |node| *node);
+        let able = Duty::Certificate.ranking(&self.cluster, None);
         able.iter().take_while(|node| **node != self.cluster.local()).count() as u64
     }
 

@@ -1,43 +1,71 @@
 //! Asks other members about their managed switches, and answers them.
 
-use std::sync::{Arc, Mutex};
-
-use fipple_base::peer_requests::{Questions, ask};
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol, Rpc};
 use fipple_base::topic::Topic;
 use fipple_cluster::Cluster;
-use fipple_cluster::net::{Host, Locked};
+use fipple_cluster::net::Host;
 use fipple_protocol::NodeId;
 use fipple_rest::operator::SipGapReason;
-use futures_util::{StreamExt, stream};
+use futures_util::future::join;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use tokio::sync::mpsc;
 
 use super::LocalSwitch;
 use super::diagnostics::{Answer, Query};
 use super::report::Status;
 use super::settings::Settings;
 
-/// Questions that may wait for their answer: one for each open Switch page. More are dropped.
-const QUEUE: usize = 32;
+/// Requests that are answered at a time, and that wait: one for each open Switch page.
+const REQUESTS_MAX: usize = 32;
+
+const OPTIONS: Options =
+    Options { waiting_max: REQUESTS_MAX, ..Options::new(Topic::Managed, REQUESTS_MAX) };
+
+static STATUS: Protocol<StatusRequest, StatusResponse> = Protocol {
+    options: OPTIONS,
+    request: Envelope::json_fields("Ask"),
+    response: Envelope::json_fields("Answer"),
+    meaning: PeerResult::Found,
+};
+
+static DIAGNOSIS: Protocol<DiagnosisRequest, DiagnosisResponse> = Protocol {
+    options: OPTIONS,
+    request: Envelope::json_fields("Query"),
+    response: Envelope::json_fields("Found"),
+    meaning: PeerResult::Found,
+};
 
 #[derive(Serialize, Deserialize)]
-enum Message {
-    Ask { number: u64, settings: Box<Settings> },
-    Answer { number: u64, status: Status, is_applying: bool },
-    Query { number: u64, query: Query },
-    Found { number: u64, answer: Answer },
+struct StatusRequest {
+    settings: Box<Settings>,
 }
 
-type Asked = (NodeId, Message);
+#[derive(Serialize, Deserialize)]
+struct StatusResponse {
+    status: Status,
+    is_applying: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct DiagnosisRequest {
+    query: Query,
+}
+
+#[derive(Serialize, Deserialize)]
+struct DiagnosisResponse {
+    answer: Answer,
+}
 
 /// Cloning is cheap: clones share their state.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct RemoteSwitches {
-    questions: Arc<Mutex<Questions<(Status, bool)>>>,
-    queries: Arc<Mutex<Questions<Answer>>>,
-    /// None unless this node has a switch to answer for.
-    asked: Arc<Mutex<Option<mpsc::Sender<Asked>>>>,
+    statuses: Rpc<StatusRequest, StatusResponse>,
+    diagnoses: Rpc<DiagnosisRequest, DiagnosisResponse>,
+}
+
+impl Default for RemoteSwitches {
+    fn default() -> Self {
+        Self { statuses: Rpc::new(&STATUS), diagnoses: Rpc::new(&DIAGNOSIS) }
+    }
 }
 
 impl RemoteSwitches {
@@ -49,66 +77,79 @@ impl RemoteSwitches {
         home: NodeId,
         settings: &Settings,
     ) -> Option<(Status, bool)> {
-        let settings = Box::new(settings.clone());
-        let question = |number| {
-            cluster.is_full(cluster.local())
-                && send(cluster, home, &Message::Ask { number, settings })
+        if !cluster.is_full(cluster.local()) {
+            return None;
+        }
+        let request = StatusRequest { settings: Box::new(settings.clone()) };
+        let PeerResult::Found(response) = self.statuses.ask(cluster, home, &request).await else {
+            return None;
         };
-        ask(&self.questions, home, question).await
+        Some((response.status, response.is_applying))
     }
 
     /// Has a member ask its keeper. None does that for an edge.
     pub(crate) async fn diagnose(&self, cluster: &Cluster, node: NodeId, query: Query) -> Answer {
-        let question = |number| {
-            cluster.is_full(cluster.local())
-                && send(cluster, node, &Message::Query { number, query })
-        };
-        ask(&self.queries, node, question).await.unwrap_or(Err(SipGapReason::NoAnswer))
+        if !cluster.is_full(cluster.local()) {
+            return Err(SipGapReason::NoAnswer);
+        }
+        match self.diagnoses.ask(cluster, node, &DiagnosisRequest { query }).await {
+            PeerResult::Found(response) => response.answer,
+            PeerResult::Absent | PeerResult::Unknown => Err(SipGapReason::NoAnswer),
+        }
     }
 
     pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) {
-        match serde_json::from_slice(bytes) {
-            Ok(question @ (Message::Ask { .. } | Message::Query { .. })) => {
-                if let Some(asked) = &*self.asked.locked() {
-                    let _dropped = asked.try_send((from, question));
-                }
-            }
-            Ok(Message::Answer { number, status, is_applying }) => {
-                self.questions.locked().answered(from, number, (status, is_applying));
-            }
-            Ok(Message::Found { number, answer }) => {
-                self.queries.locked().answered(from, number, answer);
-            }
-            Err(error) => tracing::debug!(%from, %error, "cannot read a message about a switch"),
-        }
+        self.statuses.receive(from, bytes);
+        self.diagnoses.receive(from, bytes);
     }
 
     /// Answers until it is canceled. It reads files, so it stays off the thread of the calls.
     pub(crate) async fn serve(self, host: Host, cluster: Cluster, local: LocalSwitch) {
-        let (sender, mut asked) = mpsc::channel(QUEUE);
-        *self.asked.locked() = Some(sender);
-        let (host, cluster, local) = (&host, &cluster, &local);
-        let answer = |(from, question)| async move {
-            let answer = match question {
-                _ if !cluster.is_full(from) => return,
-                Message::Ask { number, settings } => {
-                    let (is_applying, status) = (local.is_applying(&settings), local.status());
-                    Message::Answer { number, status, is_applying }
+        let host = &host;
+        let cluster = &cluster;
+        let local = &local;
+        let statuses = self.statuses.serve(cluster, |from, StatusRequest { settings }| {
+            Box::pin(async move {
+                cluster.is_full(from).then(|| {
+                    // First, so that a finished change never comes with the status before it.
+                    let is_applying = local.is_applying(&settings);
+                    StatusResponse { status: local.status(), is_applying }
+                })
+            })
+        });
+        let diagnoses = self.diagnoses.serve(cluster, |from, DiagnosisRequest { query }| {
+            Box::pin(async move {
+                match cluster.is_full(from) {
+                    true => Some(DiagnosisResponse { answer: local.ask(host, &query).await }),
+                    false => None,
                 }
-                Message::Query { number, query } => {
-                    Message::Found { number, answer: local.ask(host, &query).await }
-                }
-                Message::Answer { .. } | Message::Found { .. } => return,
-            };
-            send(cluster, from, &answer);
-        };
-        stream::poll_fn(|context| asked.poll_recv(context))
-            .for_each_concurrent(QUEUE, answer)
-            .await;
+            })
+        });
+        join(statuses, diagnoses).await;
     }
 }
 
-fn send(cluster: &Cluster, to: NodeId, message: &Message) -> bool {
-    let text = format!("{}{}", char::from(Topic::Managed as u8), json!(message));
-    cluster.send_document(to, text.as_bytes()).is_ok()
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        let settings = Box::<Settings>::default();
+        let expected = format!(r#"M{{"Ask":{{"number":7,"settings":{}}}}}"#, json!(settings));
+        STATUS.assert_request_bytes(&StatusRequest { settings }, expected.as_bytes());
+        let response = StatusResponse { status: Status::default(), is_applying: true };
+        let status = json!(response.status);
+        let expected =
+            format!(r#"M{{"Answer":{{"is_applying":true,"number":7,"status":{status}}}}}"#);
+        STATUS.assert_response_bytes(&response, expected.as_bytes());
+        let request = DiagnosisRequest { query: Query::Log };
+        DIAGNOSIS.assert_request_bytes(&request, br#"M{"Query":{"number":7,"query":"Log"}}"#);
+        DIAGNOSIS.assert_response_bytes(
+            &DiagnosisResponse { answer: Err(SipGapReason::Off) },
+            br#"M{"Found":{"answer":{"Err":"off"},"number":7}}"#,
+        );
+    }
 }

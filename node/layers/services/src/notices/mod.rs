@@ -50,9 +50,10 @@ use std::time::Duration;
 use board::{Board, RENEWAL_MS, Update};
 pub(crate) use feature::{NoticesFeature, SelfTestFeature};
 use fipple_base::Error;
+use fipple_base::duty::Duty;
 use fipple_base::message::Coded;
 use fipple_cluster::net::Host;
-use fipple_cluster::{Cluster, LOG_FORMAT, Member, MemberState, Role, is_off};
+use fipple_cluster::{Cluster, is_off};
 use fipple_control::calls::Calls;
 use fipple_model::Fields;
 use fipple_pbx::accounts::Accounts;
@@ -303,20 +304,8 @@ impl Notices {
     /// Whether this node looks at the cluster: the first living full member that has a log, and
     /// that can store and keeps all accounts if any does.
     fn is_lead(&self) -> bool {
-        let members = self.cluster.members().borrow().clone();
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
-        let able = members.all.values().filter(|member| {
-            member.role == Role::Full
-                && member.state != MemberState::Down
-                && member.log_format >= LOG_FORMAT
-        });
-        // Older releases choose without regard to stewards, and all have to agree.
-        let all_know = able.clone().all(|member| member.is_steward.is_some());
-        let is_small = |member: &Member| all_know && member.is_steward == Some(false);
-        let mut ranking: Vec<_> = able.collect();
-        ranking.sort_by_key(|it| (!keep_all.contains(&it.id), is_small(it), it.id));
-        let ranking: Vec<_> = ranking.iter().map(|member| member.id).collect();
-        self.cluster.elect(&ranking) == Some(self.cluster.local())
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        Duty::Notices.elect(&self.cluster, keep_all.as_ref()) == Some(self.cluster.local())
     }
 
     /// A document's fields; empty if this node does not have it.

@@ -14,9 +14,7 @@ pub(crate) struct ReachabilityFeature {
 
 impl Feature for ReachabilityFeature {
     fn listen(&self, inboxes: &mut Inboxes) {
-        inboxes.subscribe(Topic::Managed, &self.inbox, |inbox, from, bytes| {
-            _ = inbox.receive(from, bytes)
-        });
+        inboxes.subscribe(Topic::Managed, &self.inbox, Inbox::receive);
     }
 
     fn start(self: Box<Self>, node: &mut Startup<'_>) -> Result<(), Error> {

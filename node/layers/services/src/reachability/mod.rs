@@ -13,24 +13,22 @@ mod own;
 mod packets;
 
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 pub(crate) use feature::ReachabilityFeature;
 pub use finding::Finding;
 use finding::{Port, Traffic};
-use fipple_base::peer_requests::{ANSWER_TIMEOUT, Questions, ask};
+use fipple_base::peer_requests::{ANSWER_TIMEOUT, Envelope, Options, PeerResult, Protocol, Rpc};
 use fipple_base::topic::Topic;
 use fipple_cluster::Cluster;
-use fipple_cluster::net::{Host, Locked};
+use fipple_cluster::net::Host;
 use fipple_pbx::catalog::{Catalog, Listed, Switches};
 use fipple_protocol::NodeId;
-use futures_util::{StreamExt, stream};
 #[cfg(unix)]
 pub(crate) use own::OwnSwitch;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use tokio::sync::{Notify, mpsc, watch};
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
 /// Marks these messages within [`Topic::Managed`]. Older members would warn of a new topic.
@@ -48,11 +46,17 @@ const LATEST_TIMEOUT: Duration = Duration::from_secs(1);
 /// Enough for the check in progress, and another one.
 const FRESH_TIMEOUT: Duration = Duration::from_secs(15);
 
-#[derive(Serialize, Deserialize)]
-enum Message {
-    Question(u64, Question),
-    Answer(u64, Option<Finding>),
-}
+/// A finding is absent if the member makes no such check.
+static PROTOCOL: Protocol<Question, Option<Finding>, Finding> = Protocol {
+    options: Options {
+        mark: MARK,
+        waiting_max: QUESTIONS_MAX,
+        ..Options::new(Topic::Managed, QUESTIONS_MAX)
+    },
+    request: Envelope::json("Question"),
+    response: Envelope::json("Answer"),
+    meaning: PeerResult::from_answer,
+};
 
 #[derive(Serialize, Deserialize)]
 enum Question {
@@ -64,31 +68,19 @@ enum Question {
     Fresh,
 }
 
-type Asked = (NodeId, u64, Question);
-
 /// Takes the messages of peers. Clones share their state.
-#[derive(Clone, Default)]
-pub(crate) struct Inbox {
-    questions: Arc<Mutex<Questions<Option<Finding>>>>,
-    asked: Arc<Mutex<Option<mpsc::Sender<Asked>>>>,
+#[derive(Clone)]
+pub(crate) struct Inbox(Rpc<Question, Option<Finding>, Finding>);
+
+impl Default for Inbox {
+    fn default() -> Self {
+        Self(Rpc::new(&PROTOCOL))
+    }
 }
 
 impl Inbox {
-    /// False if the message is for somebody else.
-    pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) -> bool {
-        let Some(bytes) = bytes.strip_prefix(MARK.as_bytes()) else { return false };
-        match serde_json::from_slice(bytes) {
-            Ok(Message::Question(number, question)) => {
-                if let Some(asked) = &*self.asked.locked() {
-                    let _dropped = asked.try_send((from, number, question));
-                }
-            }
-            Ok(Message::Answer(number, finding)) => {
-                self.questions.locked().answered(from, number, finding);
-            }
-            Err(error) => tracing::debug!(%from, %error, "cannot read a message about ports"),
-        }
-        true
+    pub(crate) fn receive(&self, from: NodeId, bytes: &[u8]) {
+        self.0.receive(from, bytes);
     }
 }
 
@@ -116,7 +108,6 @@ pub struct Reachability {
 
 impl Reachability {
     pub(crate) fn new(host: Host, cluster: Cluster, catalog: Catalog, inbox: Inbox) -> Self {
-        inbox.questions.locked().timeout = FRESH_TIMEOUT;
         let (latest, wanted) = Default::default();
         Self { host, cluster, catalog, inbox, latest, wanted }
     }
@@ -141,22 +132,22 @@ impl Reachability {
 
     /// Answers other members until it is canceled.
     pub(crate) async fn serve(self) {
-        let (sender, mut asked) = mpsc::channel(QUESTIONS_MAX);
-        *self.inbox.asked.locked() = Some(sender);
-        let asked = stream::poll_fn(move |context| asked.poll_recv(context));
-        asked.for_each_concurrent(QUESTIONS_MAX, |asked| self.answer(asked)).await;
+        let service = &self;
+        let serving = self.inbox.0.serve(&self.cluster, |from, question| {
+            Box::pin(async move { Some(service.answer(from, question).await) })
+        });
+        serving.await;
     }
 
-    async fn answer(&self, (from, number, question): Asked) {
-        let finding = match question {
+    async fn answer(&self, from: NodeId, question: Question) -> Option<Finding> {
+        match question {
             Question::Latest => self.latest.borrow().finding.clone(),
             // An edge must not make headquarters send packets for it.
             _ if !self.cluster.is_full(from) && !self.is_neighbor(from) => None,
             Question::Try { ports, .. } if ports.len() > PORTS_MAX => None,
             Question::Try { address, ports, token } => self.try_ports(address, ports, token).await,
             Question::Fresh => self.check_again().await,
-        };
-        self.send(from, &Message::Answer(number, finding));
+        }
     }
 
     async fn try_ports(&self, address: IpAddr, ports: Vec<Port>, token: u64) -> Option<Finding> {
@@ -186,14 +177,12 @@ impl Reachability {
         self.host.random.fill(&mut random).ok().map(|()| u64::from_be_bytes(random))
     }
 
+    /// None if the ports stay untested. A finding is needed to call them open, as well as blocked.
     async fn ask(&self, to: NodeId, question: Question, patience: Duration) -> Option<Finding> {
-        let send = |number| self.send(to, &Message::Question(number, question));
-        timeout(patience, ask(&self.inbox.questions, to, send)).await.ok()??
-    }
-
-    fn send(&self, to: NodeId, message: &Message) -> bool {
-        let text = format!("{}{MARK}{}", char::from(Topic::Managed as u8), json!(message));
-        self.cluster.send_document(to, text.as_bytes()).is_ok()
+        match self.inbox.0.ask_within(&self.cluster, to, &question, Some(patience)).await {
+            PeerResult::Found(finding) => Some(finding),
+            PeerResult::Absent | PeerResult::Unknown => None,
+        }
     }
 }
 
@@ -207,4 +196,20 @@ fn address_of(Listed { sip, .. }: &Listed, from: Option<&Listed>) -> Option<IpAd
     let is_public = sip.phone_host.as_ref().is_some_and(|host| *host != local.to_string())
         && from.is_none_or(|other| other.sip.public != sip.public);
     Some(sip.public.filter(|_| is_public).unwrap_or(local))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        PROTOCOL.assert_request_bytes(&Question::Latest, br#"MP{"Question":[7,"Latest"]}"#);
+        let address = IpAddr::from([192, 0, 2, 1]);
+        PROTOCOL.assert_request_bytes(
+            &Question::Try { address, ports: Vec::new(), token: 9 },
+            br#"MP{"Question":[7,{"Try":{"address":"192.0.2.1","ports":[],"token":9}}]}"#,
+        );
+        PROTOCOL.assert_response_bytes(&None, br#"MP{"Answer":[7,null]}"#);
+    }
 }

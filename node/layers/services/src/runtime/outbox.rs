@@ -9,17 +9,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::duty::Duty;
 use fipple_base::external::Problem;
 use fipple_base::{Error, message};
 use fipple_callflow::GREGORIAN_1970_S;
+use fipple_cluster::Cluster;
 use fipple_cluster::net::Host;
-use fipple_cluster::{Cluster, MemberState, Role};
 use fipple_model::{Audio, Document, Fields, SendRequest, SigningKey};
 use fipple_pbx::accounts::types::API_KEY;
-use fipple_protocol::NodeId;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, NOTIFY_INDEX, database_of};
 use fipple_store::journal::{Entry, Kind, Log};
-use ring::digest::{SHA256, digest};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
@@ -28,8 +27,7 @@ use super::feature::{Feature, Startup};
 /// How often a node looks again at documents that are not ready, or that are another node's turn.
 const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 
-/// How long it is one node's turn. A node may be unable to: programs for routers cannot send
-/// anything, and older releases know no queue.
+/// How long it is one node's turn. A node may be unable to: older releases know no queue.
 const TURN_S: u64 = 600;
 
 /// A database and one of its documents.
@@ -112,31 +110,14 @@ impl Outbox {
         }
     }
 
-    /// The full members that live and keep a database, in an order on which all nodes agree.
-    pub(crate) fn order_for(&self, database: &str, document: &str) -> Vec<NodeId> {
-        let keepers = self.documents.keepers(database);
-        let members = self.cluster.members().borrow().clone();
-        let able = members.all.values().filter(|member| {
-            member.role == Role::Full
-                && member.state != MemberState::Down
-                && keepers.as_ref().is_none_or(|keepers| keepers.contains(&member.id))
-        });
-        let mut able: Vec<_> = able.map(|member| member.id).collect();
-        able.sort_by_cached_key(|node| {
-            digest(&SHA256, &[document.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
-        });
-        able
-    }
-
     /// Whether it is this node's turn.
     fn is_mine(&self, (database, document): &DocumentId, fields: &Fields) -> bool {
-        let mut able = self.order_for(database, document);
         let left_s = SendRequest(fields).timestamp();
         let now_s = self.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
         let turn = (now_s.saturating_sub(left_s) / TURN_S) as usize;
-        let first = turn % able.len().max(1);
-        able.rotate_left(first);
-        self.cluster.elect(&able) == Some(self.cluster.local())
+        let keepers = self.documents.keepers(database);
+        let elected = Duty::Outbox { document, turn }.elect(&self.cluster, keepers.as_ref());
+        elected == Some(self.cluster.local())
     }
 
     /// Puts into the queue what documents ask for, until it is canceled.

@@ -4,14 +4,14 @@
 //! or an older release, another full member does the work through it, and polls instead of hearing
 //! events. Nodes can disagree for a while, so everything that a steward does is safe to repeat.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
-use fipple_cluster::{Cluster, Member, MemberState, Members, Role};
+use fipple_base::duty::{Duty, prefer};
+use fipple_cluster::{Cluster, Member, Members, Role};
 use fipple_control::calls::Calls;
 use fipple_control::switch::service::SwitchService;
 use fipple_pbx::catalog::Catalog;
@@ -21,7 +21,6 @@ use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, abortable};
 use futures_util::stream::FuturesUnordered;
-use ring::digest::{SHA256, digest};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
@@ -102,33 +101,15 @@ impl Stewards {
         self.catalog.may_serve(switch, account)
     }
 
-    /// The living members that can be stewards: those that keep all accounts, if any do.
-    fn able(&self, members: &Members) -> Vec<NodeId> {
-        let able = members.all.values().filter(|member| {
-            member.role == Role::Full
-                && member.state != MemberState::Down
-                && member.is_steward == Some(true)
-        });
-        let mut able: Vec<_> = able.map(|member| member.id).collect();
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
-        if able.iter().any(|node| keep_all.contains(node)) {
-            able.retain(|node| keep_all.contains(node));
-        }
-        able
-    }
-
-    /// The order in which they would do some work.
-    fn ranking(&self, members: &Members, work: &str) -> Vec<NodeId> {
-        let mut able = self.able(members);
-        able.sort_by_cached_key(|node| {
-            digest(&SHA256, &[work.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
-        });
-        able
+    /// The order in which members would do some work: those that keep all accounts, if any do.
+    fn ranking(&self, work: &str) -> Vec<NodeId> {
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        Duty::Steward { work }.ranking(&self.cluster, keep_all.as_ref())
     }
 
     /// The node for some work that one node should do, such as binding to an SMSC.
     pub(crate) fn chosen_for(&self, work: &str) -> Option<NodeId> {
-        self.cluster.elect(&self.ranking(&self.members(), work))
+        self.cluster.elect(&self.ranking(work))
     }
 
     /// Whether that is this node.
@@ -151,9 +132,10 @@ impl Stewards {
     pub(crate) fn is_steward(&self, switch: &str) -> bool {
         let (members, local) = (self.members(), self.cluster.local());
         let attached: Vec<_> = members.attached_to(switch).map(|member| member.id).collect();
-        let mut ranking = self.ranking(&members, switch);
+        let mut ranking = self.ranking(switch);
+        prefer(&mut ranking, &|node| attached.contains(&node));
         // During a takeover two are attached, and each puts itself first.
-        ranking.sort_by_key(|node| Reverse(attached.contains(node).then_some(*node == local)));
+        prefer(&mut ranking, &|node| node == local && attached.contains(&node));
         !attached.is_empty() && self.cluster.elect(&ranking) == Some(local)
     }
 

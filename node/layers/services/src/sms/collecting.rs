@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::hex::from_hex;
+use fipple_base::peer_requests::PeerResult;
 use fipple_control::switch::scripts::{Consumer, Fate, Link, Spool, SpoolError};
 use fipple_pbx::accounts::is_id;
 use fipple_pbx::media::switch_copies::{Content, SwitchCopies, SwitchCopy};
@@ -118,7 +119,8 @@ impl Sms {
     /// Stores a message, unless a node has done so and died before it could delete the file.
     async fn take(&self, draft: &Draft) -> Result<Message, Refused> {
         self.outbox.documents.check_kept(&database_of(&draft.account))?;
-        if let Some(stored) = self.get(&draft.account, &draft.id).await? {
+        // One silent member must not stop all messages, so one that is unknown counts as new.
+        if let PeerResult::Found(stored) = self.get(&draft.account, &draft.id).await? {
             self.hand_over(&stored);
             return Ok(stored);
         }

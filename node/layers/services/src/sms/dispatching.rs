@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_base::topic::Topic;
 use fipple_cluster::net::Locked;
 use fipple_cluster::{MemberState, is_dated};
@@ -379,7 +380,11 @@ impl Dispatcher<'_> {
         let latest = self.sms.get(&message.account, &message.id).await?;
         // Two nodes can have accepted it, each with its own time.
         let is_later = |it: &Message| (it.at_ms, it.revision) > (message.at_ms, message.revision);
-        let Some(later) = latest.filter(is_later) else { return Ok(true) };
+        let later = match latest {
+            PeerResult::Found(latest) if is_later(&latest) => latest,
+            // One silent member must not stop all messages, although one may be sent twice.
+            PeerResult::Found(_) | PeerResult::Absent | PeerResult::Unknown => return Ok(true),
+        };
         if later.at_ms != message.at_ms {
             self.open.locked().remove(&key_of(message));
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::webhook_events::{Announcement, INBOUND_SMS, SMS_STATE};
 use fipple_rates::Money;
@@ -231,7 +232,8 @@ impl Sms {
     ///
     /// # Errors
     /// If the log cannot be read.
-    pub async fn get(&self, account: &str, id: &str) -> Result<Option<Message>, Error> {
-        Ok(self.outbox.log.get(account, Kind::Sms, id).await?.and_then(Message::read))
+    pub async fn get(&self, account: &str, id: &str) -> Result<PeerResult<Message>, Error> {
+        let entry = self.outbox.log.get(account, Kind::Sms, id).await?;
+        Ok(entry.and_then(|entry| PeerResult::from_answer(Message::read(entry))))
     }
 }

@@ -75,7 +75,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
     let id = request.param("id")?;
-    let message = request.state.service::<Sms>()?.get(request.account(), id).await?;
+    let message = request.state.service::<Sms>()?.get(request.account(), id).await?.known()?;
     let message = message.ok_or_else(|| Rejection::Unknown(format!("text message {id:?}")))?;
     Ok(Success::ok(&message.shown())?.into_response())
 }

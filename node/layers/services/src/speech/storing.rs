@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::duty::Duty;
 use fipple_base::message::Message;
 use fipple_base::outages::Kind;
 use fipple_callflow::{FixedTexts, Utterance};
@@ -181,7 +182,8 @@ impl Synthesizer {
 
     /// How many members are ahead of this one for an account. None if it takes no part.
     fn rank(&self, account: &str) -> Option<u32> {
-        let order = self.outbox.order_for(&database_of(account), account);
+        let keepers = self.outbox.documents.keepers(&database_of(account));
+        let order = Duty::Speech { account }.ranking(&self.outbox.cluster, keepers.as_ref());
         let local = self.outbox.cluster.local();
         (0..).zip(order).find(|(_, node)| *node == local).map(|(rank, _)| rank)
     }

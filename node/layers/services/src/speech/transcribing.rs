@@ -13,6 +13,7 @@ use fipple_base::address::without_credentials;
 use fipple_base::external::Problem;
 use fipple_base::fair_share::{Shares, Who};
 use fipple_base::outages::Kind;
+use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::{GREGORIAN_1970_S, is_url};
 use fipple_cluster::net::Locked;
 use fipple_model::{Audio, Fields, Folder, Mailbox, Message, SendRequest};
@@ -234,7 +235,8 @@ impl Transcriber {
         let _share = self.shares.turn(Who::Account(account.to_owned())).await;
         let id = Audio(message).hash().and_then(|hash| SoundId::new(database, hash));
         let id = id.ok_or_else(|| Problem::Final("the recording is missing".into()))?;
-        let file = self.sounds.read(&id).await.map_err(Problem::from)?;
+        let file =
+            self.sounds.read(&id).await.and_then(PeerResult::known).map_err(Problem::from)?;
         let file =
             file.ok_or_else(|| Problem::Later("no reachable node has the recording".into()))?;
         match recognizer {

@@ -50,6 +50,7 @@ pub use backup::{BACKUP_FORMAT, Backup, BackupKeys, Restored, SavedDocument};
 pub use compat::FormatState;
 use completeness::{Cause, Completeness};
 use fipple_base::Error;
+use fipple_base::peer_requests::Rpc;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, EARLIEST_UNIX_MS, Identity, Shared};
 use fipple_crdt::{ChangeId, Edit, Origin, SignedChange, Store, Write, Written};
@@ -62,6 +63,7 @@ pub use partial_replica::Pulled;
 pub use per_account::PerAccount;
 use replication::Incoming;
 pub use replication::examples;
+use reservations::Claim;
 pub use schema::{
     ACCOUNT_DATABASE, BROWSER_DEVICE, CLUSTER_DATABASE, MAIL_SERVER, MAILBOX_INDEX, NOTIFY_INDEX,
     OPERATORS_DATABASE, PAYMENT_DOCUMENT, SCHEMA, SOUND_INDEX, SPEECH_SERVICE, TYPE_INDEX,
@@ -118,6 +120,7 @@ struct Inner {
     lately: Mutex<lately::Lately>,
     running: Mutex<Option<Running>>,
     reservations: Mutex<reservations::Reservations>,
+    reserving: Rpc<Vec<Claim>, Option<Claim>, Claim>,
     /// Which databases this node is to keep.
     kept: Mutex<Kept>,
     /// Copies of others that are being fetched.
@@ -210,6 +213,7 @@ impl Documents {
             lately: Mutex::default(),
             running: Mutex::default(),
             reservations: Mutex::default(),
+            reserving: Rpc::new(&reservations::PROTOCOL),
             kept: Mutex::default(),
             pulls: Mutex::default(),
             said: Mutex::default(),

@@ -6,28 +6,34 @@ use fipple_crdt::{Cursor, Received, SignedChange, SyncMessage};
 use fipple_protocol::NodeId;
 
 use super::Documents;
-use super::replication::{Incoming, Message, read};
+use super::replication::{Incoming, Message};
 
 impl Documents {
     /// Queues a replication message from another member without waiting. If the queue is full, it
     /// is dropped, and the next round of replication makes up for it.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
-        let incoming = match read(message).map_err(|error| error.to_string()) {
+        if self.inner.reserving.covers(message) {
+            if let Some((ticket, claims)) = self.inner.reserving.accept(from, message) {
+                self.enqueue(from, Ok(Incoming::Ask { ticket, claims }));
+            }
+            return;
+        }
+        let incoming = match minicbor::decode(message).map_err(|error| error.to_string()) {
             Ok(Message::Sync(message, cause)) => SyncMessage::from_bytes(&message)
                 .map(|message| Incoming::Sync(message, cause))
                 .map_err(|error| error.to_string()),
-            Ok(Message::Ask { number, claims }) => Ok(Incoming::Ask { number, claims }),
             Ok(Message::Pull { database, message }) => {
                 let message = message.map(|message| SyncMessage::from_bytes(&message)).transpose();
                 message
                     .map(|message| Incoming::Pull { database, message })
                     .map_err(|error| error.to_string())
             }
-            Ok(Message::Answer { number, taken }) => {
-                return self.reservations().answered(from, number, taken);
-            }
             Err(error) => Err(error),
         };
+        self.enqueue(from, incoming);
+    }
+
+    fn enqueue(&self, from: NodeId, incoming: Result<Incoming, String>) {
         let queued = match incoming {
             Ok(incoming) => self
                 .running()

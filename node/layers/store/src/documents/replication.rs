@@ -6,6 +6,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::Ticket;
 use fipple_cluster::{Cluster, Member, MemberState, Members};
 use fipple_crdt::{SignedChange, SyncMessage};
 use fipple_protocol::NodeId;
@@ -17,7 +18,8 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use super::acknowledgements;
 use super::completeness::{Cause, Listing};
 use super::fetching::Fetching;
-use super::reservations::Claim;
+pub use super::reservations::RESERVATION_MESSAGE_BYTES;
+use super::reservations::{self, Claim};
 use super::scope::Extent;
 use super::{CLUSTER_DATABASE, Documents, Scope};
 use crate::documents::{PUSHED_CHANGES, REPLICATION_QUEUE_MESSAGES};
@@ -35,38 +37,19 @@ const KEYS_DELAY: Duration = Duration::from_millis(200);
 /// The pause doubles up to [`REPLICATION_INTERVAL`], because all members may be incomplete.
 const RECHECK_PAUSE: Duration = Duration::from_millis(100);
 
-/// The longest message about values, in bytes: some hundred numbers that are written at once.
-pub const RESERVATION_MESSAGE_BYTES: usize = 64 * 1024;
-
 /// Up to this many members, the author of a change pushes it to all of them directly.
 pub const PUSH_DIRECT_MEMBERS: usize = 64;
 
 /// In larger clusters, the fan-out of each member: 128 are reached in three hops.
 pub const PUSH_BRANCHES: usize = 8;
 
-/// What members send each other about documents.
+/// What members send each other about documents. Reservations have the numbers 1 and 2.
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
 pub(super) enum Message {
     /// Part of an exchange of documents. A reply says if the sender's replica is incomplete, which
     /// older releases skip.
     #[n(0)]
     Sync(#[n(0)] ByteVec, #[n(1)] Option<Cause>),
-    /// Asks whether unique values are free.
-    #[n(1)]
-    Ask {
-        #[n(0)]
-        number: u64,
-        #[n(1)]
-        claims: Vec<Claim>,
-    },
-    /// The holder of one of the values, if any.
-    #[n(2)]
-    Answer {
-        #[n(0)]
-        number: u64,
-        #[n(1)]
-        taken: Option<Claim>,
-    },
     /// Part of fetching a copy of one database. Without a message, it marks the end.
     #[n(3)]
     Pull {
@@ -80,19 +63,8 @@ pub(super) enum Message {
 /// An item in the store's queue.
 pub(super) enum Incoming {
     Sync(SyncMessage, Option<Cause>),
-    Ask { number: u64, claims: Vec<Claim> },
+    Ask { ticket: Ticket, claims: Vec<Claim> },
     Pull { database: String, message: Option<SyncMessage> },
-}
-
-/// Reads a message of another member.
-pub(super) fn read(bytes: &[u8]) -> Result<Message, minicbor::decode::Error> {
-    let message = minicbor::decode(bytes)?;
-    if matches!(message, Message::Ask { .. } | Message::Answer { .. })
-        && bytes.len() > RESERVATION_MESSAGE_BYTES
-    {
-        return Err(minicbor::decode::Error::message("the message is too long"));
-    }
-    Ok(message)
 }
 
 /// Answers other members, and compares documents with each member that comes up, and then with all
@@ -201,8 +173,8 @@ async fn take(
                 if !claims
                     .iter()
                     .all(|claim| claim.may_come_from(from, &documents.scope(cluster))) => {}
-            Incoming::Ask { number, claims } => match documents.promise(claims).await {
-                Ok(taken) => send(cluster, from, &Message::Answer { number, taken }),
+            Incoming::Ask { ticket, claims } => match documents.promise(claims).await {
+                Ok(taken) => documents.inner.reserving.respond(cluster, ticket, &taken),
                 Err(error) => {
                     tracing::warn!(%error, "cannot tell another member whether a value is free")
                 }
@@ -393,11 +365,11 @@ pub fn examples() -> Vec<Vec<u8>> {
     let overview = || ByteVec::from(SyncMessage::Overview { digest: 7 }.to_bytes());
     let messages = [
         Message::Sync(overview(), None),
-        Message::Ask { number: 1, claims: Vec::new() },
-        Message::Answer { number: 1, taken: None },
         Message::Pull { database: "account.a".to_owned(), message: Some(overview()) },
     ];
-    messages.iter().map(|message| minicbor::to_vec(message).unwrap_or_default()).collect()
+    let messages = messages.iter().map(|message| minicbor::to_vec(message).unwrap_or_default());
+    let request = reservations::PROTOCOL.request_bytes(1, &Vec::new());
+    messages.chain([request, reservations::PROTOCOL.response_bytes(1, &None)]).collect()
 }
 
 #[cfg(test)]
@@ -415,7 +387,7 @@ mod tests {
         let new = minicbor::to_vec(Message::Sync(bytes(), Some(Cause::Damaged))).unwrap();
         assert_eq!(minicbor::decode::<Previous>(&new).unwrap(), Previous::Sync(bytes()));
         let old = minicbor::to_vec(Previous::Sync(bytes())).unwrap();
-        assert_eq!(read(&old).unwrap(), Message::Sync(bytes(), None));
+        assert_eq!(minicbor::decode::<Message>(&old).unwrap(), Message::Sync(bytes(), None));
     }
 
     #[test]

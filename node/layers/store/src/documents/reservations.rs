@@ -11,17 +11,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_cluster::{Cluster, Role};
+use fipple_base::duty::Duty;
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol};
+use fipple_cluster::Cluster;
 use fipple_crdt::{Edit, Revision, Store, Write};
 use fipple_protocol::NodeId;
 use fipple_protocol::ownership::{Candidate, owner};
 use minicbor::{Decode, Encode};
 use serde_json::json;
-use tokio::sync::oneshot;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::schema::{SCHEMA, TYPE_INDEX};
-use super::{Documents, Kept, Scope, replication};
+use super::{Documents, Kept, REPLICATION_QUEUE_MESSAGES, Scope};
 
 /// How long a unique value stays reserved for a document. The write reaches all other members
 /// sooner.
@@ -35,6 +36,23 @@ pub const RESERVATIONS_MAX: usize = 4_096;
 
 /// How many of a document's changes a home is expected to lack. Each costs a read of its history.
 const LAGGING_CHANGES: usize = 4;
+
+/// The longest message about values, in bytes: some hundred numbers that are written at once.
+pub const RESERVATION_MESSAGE_BYTES: usize = 64 * 1024;
+
+/// Asks whether unique values are free, and finds the holder of one that is not. The requests wait
+/// in the queue of replication, behind the changes that were sent before them.
+pub(super) static PROTOCOL: Protocol<Vec<Claim>, Option<Claim>, Claim> = Protocol {
+    options: Options {
+        timeout: RESERVATION_TIMEOUT,
+        request_max_bytes: RESERVATION_MESSAGE_BYTES,
+        response_max_bytes: RESERVATION_MESSAGE_BYTES,
+        ..Options::without_topic(REPLICATION_QUEUE_MESSAGES)
+    },
+    request: Envelope::cbor(1),
+    response: Envelope::cbor(2),
+    meaning: PeerResult::from_answer,
+};
 
 /// A document that wants a value.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
@@ -50,13 +68,9 @@ pub(super) struct Claim {
     document: String,
 }
 
-/// Pending questions, and reservations that were granted.
+/// Reservations that were granted.
 #[derive(Default)]
 pub(super) struct Reservations {
-    /// The number of the last question.
-    last: u64,
-    /// The tasks that wait for answers, by the node that was asked and the number of the question.
-    waiting: BTreeMap<(NodeId, u64), oneshot::Sender<Option<Claim>>>,
     /// Values that were promised lately, by index and value.
     promised: BTreeMap<(String, String), Promise>,
     /// What this node has asked for lately, and until when a home may hold it.
@@ -92,13 +106,6 @@ impl Promise {
 }
 
 impl Reservations {
-    /// Handles an answer, which names the holder of one of the values, if any. Only the node that
-    /// was asked counts: otherwise a stolen edge could declare everything taken.
-    pub(super) fn answered(&mut self, from: NodeId, number: u64, taken: Option<Claim>) {
-        // The writer may have continued without the answer.
-        let _too_late = self.waiting.remove(&(from, number)).map(|waiting| waiting.send(taken));
-    }
-
     fn note_own(&mut self, claims: &[Claim], now: Instant) {
         self.own.retain(|_, until| *until > now);
         // A slow home begins to count later.
@@ -279,20 +286,11 @@ impl Documents {
         if home == cluster.local() {
             return self.promise(claims).await;
         }
-        let (sender, answer) = oneshot::channel();
-        let number = {
-            let mut reservations = self.reservations();
-            reservations.last = reservations.last.wrapping_add(1);
-            let number = reservations.last;
-            // Drop the questions of canceled writes.
-            reservations.waiting.retain(|_, waiting| !waiting.is_closed());
-            reservations.waiting.insert((home, number), sender);
-            number
-        };
-        replication::send(cluster, home, &replication::Message::Ask { number, claims });
-        let answered = timeout(RESERVATION_TIMEOUT, answer).await;
-        self.reservations().waiting.remove(&(home, number));
-        Ok(answered.ok().and_then(Result::ok).flatten())
+        match self.inner.reserving.ask(cluster, home, &claims).await {
+            PeerResult::Found(holder) => Ok(Some(holder)),
+            // No write waits for another node. If the value is taken, that becomes a conflict.
+            PeerResult::Absent | PeerResult::Unknown => Ok(None),
+        }
     }
 
     /// Reserves values whose home is this node, unless one is taken, which is returned.
@@ -326,13 +324,9 @@ fn home_of(cluster: &Cluster, scope: &Scope, claim: &Claim) -> NodeId {
         true => *scope.kept_by(member) == Kept::All,
         false => scope.keeps_all(member, &claim.database),
     };
-    let full = members.all.values().filter(|member| {
-        member.role == Role::Full && members.is_alive(member.id) && knows(member.id)
-    });
-    let mut full: Vec<_> = full.collect();
-    cluster.prefer_storing(&mut full, |member| member.id);
-    let candidates =
-        full.iter().map(|member| Candidate { node: member.id, weight: 1, in_zone: true });
+    let replicas = members.all.keys().copied().filter(|member| knows(*member)).collect();
+    let able = Duty::UniqueValues.ranking(cluster, Some(&replicas));
+    let candidates = able.into_iter().map(|node| Candidate { node, weight: 1, in_zone: true });
     let (index, value) = claim.key();
     owner(format!("{index}\0{value}").as_bytes(), candidates).unwrap_or_else(|| cluster.local())
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use fipple_base::testing::TestDirectory;
-use fipple_cluster::{Members, Registry, node_id};
+use fipple_cluster::{Members, Registry, Role, node_id};
 
 use super::*;
 use crate::documents::tests::{create, open, signer, write};
@@ -20,14 +20,13 @@ fn an_edge_asks_for_its_own_zone_only() {
 }
 
 #[test]
-fn only_the_node_that_was_asked_answers() {
-    let [home, thief] = [[1; 32], [2; 32]].map(|key| node_id(&key));
-    let (mut reservations, (sender, mut answer)) = (Reservations::default(), oneshot::channel());
-    reservations.waiting.insert((home, 1), sender);
-    let [index, value, database, document] = ["realm", "a", "b", "c"].map(str::to_owned);
-    reservations.answered(thief, 1, Some(Claim { index, value, database, document }));
-    reservations.answered(home, 1, None);
-    assert_eq!(answer.try_recv(), Ok(None));
+fn the_bytes_are_those_of_0_3_0() {
+    let [index, value, database, document] = ["i", "v", "a", "d"].map(str::to_owned);
+    let claim = Claim { index, value, database, document };
+    let request = b"\x82\x01\x82\x07\x81\x84\x61i\x61v\x61a\x61d";
+    PROTOCOL.assert_request_bytes(&vec![claim.clone()], request);
+    PROTOCOL.assert_response_bytes(&Some(claim), b"\x82\x02\x82\x07\x84\x61i\x61v\x61a\x61d");
+    PROTOCOL.assert_response_bytes(&None, b"\x82\x02\x81\x07");
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_cluster::net::Locked;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::planted::Planted;
 pub(super) use fipple_model::Fields;
 use fipple_protocol::NodeId;
@@ -15,7 +15,7 @@ use super::calendar::day_of;
 use super::days::{Appended, COPIED_BYTES};
 use super::entry::{Entry, Kind};
 use super::head::Head;
-use super::nodes::{Answer, Question, ask};
+use super::nodes::{Answer, Question};
 use super::series::{QUEUE_KEPT_DAYS, Series};
 use super::{Log, provenance};
 
@@ -173,7 +173,7 @@ impl Log {
             other.is_full
                 && other.can_store
                 && (other.has_log || series == Series::Calls)
-                && !self.inner.questions.locked().is_silent(other.node)
+                && !self.inner.rpc.is_silent(other.node)
         });
         // Each node starts with the next one, so that the copies are spread over all of them. Older
         // releases lose fields that they do not know.
@@ -188,14 +188,12 @@ impl Log {
 
     /// Copies lines to a node. Returns whether it has them.
     pub(super) async fn copy_to(&self, node: NodeId, series: Series, lines: &[String]) -> bool {
-        let Some(others) = self.others() else { return false };
         for part in parts(lines) {
             let question = match series {
                 Series::Calls => Question::Keep(part.to_vec()),
                 _ => Question::Store(series, part.to_vec()),
             };
-            let answer = ask(&*others, &self.inner.questions, node, question).await;
-            if answer != Some(Answer::Kept) {
+            if self.ask(node, question).await != PeerResult::Found(Answer::Kept) {
                 return false;
             }
         }

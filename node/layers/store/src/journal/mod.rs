@@ -55,6 +55,8 @@ pub use entry::{Entry, Kind};
 pub use feed::FeedPosition;
 use fipple_base::Error;
 use fipple_base::fair_share::{Shares, Who};
+use fipple_base::peer_requests::{PeerResult, Rpc};
+use fipple_base::repair::Scheduler;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Shared};
 use fipple_protocol::NodeId;
@@ -63,7 +65,7 @@ use follow::{Heard, Listening};
 use futures_util::future::{join, join_all};
 pub use head::DAMAGED;
 pub(crate) use nodes::Custody;
-use nodes::{Answer, Message, Others, Question, Questions, ask};
+use nodes::{Answer, Others, Question};
 pub use nodes::{Holder, Leg, examples};
 use positions::Positions;
 pub use positions::{MAIL, Progress, receiver_of};
@@ -76,11 +78,8 @@ pub use sieve::Sieve;
 pub use stamps::Stamp;
 pub(crate) use terms::CallTerms;
 pub use terms::Term;
-use tokio::sync::{Notify, Semaphore, oneshot, watch};
+use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::AbortHandle;
-
-/// Questions of other nodes that are answered at a time. Each can hold a megabyte.
-const ANSWERING_MAX: usize = 16;
 
 /// Searches that run at a time, one of them for the operator alone. They share one thread with
 /// what is stored, so more would only make that wait.
@@ -112,11 +111,10 @@ struct Inner {
     orphans_due: Notify,
     census: Mutex<census::Census>,
     repair: tokio::sync::Mutex<repair::Repair>,
-    repair_due: Notify,
+    repair_scheduler: Scheduler,
     /// See [`Log::set_closed`].
     is_closed: AtomicBool,
-    questions: Mutex<Questions>,
-    answering: Arc<Semaphore>,
+    rpc: Rpc<Question, Answer>,
     searching: Shares,
     tasks: Mutex<Vec<AbortHandle>>,
 }
@@ -160,10 +158,9 @@ impl Log {
             orphans_due: Notify::new(),
             census: Mutex::default(),
             repair: tokio::sync::Mutex::default(),
-            repair_due: Notify::new(),
+            repair_scheduler: Scheduler::default(),
             is_closed: AtomicBool::new(false),
-            questions: Mutex::default(),
-            answering: Arc::new(Semaphore::new(ANSWERING_MAX)),
+            rpc: Rpc::new(&nodes::PROTOCOL),
             searching: Shares::new("searches", SEARCHES_MAX, 1),
             tasks: Mutex::default(),
             host,
@@ -188,10 +185,8 @@ impl Log {
         let repairing = cluster.watchdog().restarting("log repair", move || {
             let (log, cluster) = (log.clone(), cluster.clone());
             async move {
-                let prompting = nodes::on_each_change(cluster, || {
-                    log.repair_soon();
-                    log.inner.orphans_due.notify_one();
-                });
+                let find_orphans = || log.inner.orphans_due.notify_one();
+                let prompting = log.inner.repair_scheduler.watch(&cluster, &find_orphans);
                 let orphans = log.clone().keep_finding_orphans();
                 join(prompting, join(orphans, log.clone().keep_repairing())).await;
             }
@@ -283,18 +278,30 @@ impl Log {
         Ok(Page { lines, next, unanswered })
     }
 
-    /// The latest revision of an entry, from whatever node has it.
+    /// The latest revision of an entry, from whatever node has it. It is absent if no running node
+    /// has it, and all running full members have said so.
     ///
     /// # Errors
     /// As for [`Log::page`].
-    pub async fn get(&self, account: &str, kind: Kind, id: &str) -> Result<Option<Entry>, Error> {
+    pub async fn get(
+        &self,
+        account: &str,
+        kind: Kind,
+        id: &str,
+    ) -> Result<PeerResult<Entry>, Error> {
         let search = Search {
             kind: Some(kind.name().to_owned()),
             terms: vec![vec![Term::of_id(id)]],
             limit: 1,
             ..Search::all(Some(account.to_owned()))
         };
-        Ok(self.page(search).await?.entries().next())
+        let page = self.page(search).await?;
+        let is_silent = |member: &Holder| member.is_up && page.unanswered.contains(&member.node);
+        let entry = page.entries().next();
+        Ok(match entry {
+            None if self.other_full_members().iter().any(is_silent) => PeerResult::Unknown,
+            entry => PeerResult::from_answer(entry),
+        })
     }
 
     /// The call records that any node has stored after a time: begin with the present, or with the
@@ -341,9 +348,9 @@ impl Log {
         Ok(known)
     }
 
-    /// Asks another node. None if it does not answer in time.
-    async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
-        ask(&*self.others()?, &self.inner.questions, node, question).await
+    async fn ask(&self, node: NodeId, question: Question) -> PeerResult<Answer> {
+        let Some(others) = self.others() else { return PeerResult::Unknown };
+        self.inner.rpc.ask(&*others, node, &question).await
     }
 
     /// Asks all other nodes that can answer. Returns their answers, and who did not answer.
@@ -365,19 +372,19 @@ impl Log {
         let questions = able.map(|other| (question(other.node), other));
         let wanted =
             questions.filter(|(question, other)| other.is_full || !question.is_for_full_members());
-        let asked = wanted.map(|(question, other)| {
-            let others = others.clone();
-            async move {
-                let is_silent = self.inner.questions.locked().is_silent(other.node);
-                let ask = ask(&*others, &self.inner.questions, other.node, question);
-                (other.node, if is_silent { None } else { ask.await })
+        let asked = wanted.map(|(question, other)| async move {
+            match self.inner.rpc.is_silent(other.node) {
+                true => (other.node, PeerResult::Unknown),
+                false => (other.node, self.ask(other.node, question).await),
             }
         });
-        let (mut answers, mut unanswered) = (Vec::new(), Vec::new());
+        let mut answers = Vec::new();
+        let mut unanswered = Vec::new();
         for (node, answer) in join_all(asked).await {
             match answer {
-                Some(answer) => answers.push((node, answer)),
-                None => unanswered.push(node),
+                PeerResult::Found(answer) => answers.push((node, answer)),
+                PeerResult::Absent => {}
+                PeerResult::Unknown => unanswered.push(node),
             }
         }
         (answers, unanswered)
@@ -385,27 +392,14 @@ impl Log {
 
     /// Takes a message of another node without waiting.
     pub fn receive(&self, from: NodeId, message: &[u8]) {
-        match minicbor::decode(message) {
-            Ok(Message::Answer(number, answer)) => {
-                self.inner.questions.locked().answered(from, number, answer);
+        let Some((ticket, question)) = self.inner.rpc.accept(from, message) else { return };
+        let log = self.clone();
+        fipple_cluster::spawn(async move {
+            let answer = log.answer(from, question).await;
+            if let Some(others) = log.others() {
+                log.inner.rpc.respond(&*others, ticket, &answer);
             }
-            Ok(Message::Question(number, question)) => {
-                // A node that gets no answer asks another one, or asks again later.
-                if let Ok(permit) = self.inner.answering.clone().try_acquire_owned() {
-                    let log = self.clone();
-                    fipple_cluster::spawn(async move {
-                        let answer = log.answer(from, question).await;
-                        if let Some(others) = log.others() {
-                            others.send(from, &Message::Answer(number, answer).to_bytes());
-                        }
-                        drop(permit);
-                    });
-                }
-            }
-            Err(error) => {
-                tracing::warn!(%from, %error, "received a malformed message about the log");
-            }
-        }
+        });
     }
 
     async fn answer(&self, from: NodeId, question: Question) -> Answer {

@@ -1,9 +1,9 @@
 //! The other nodes: which of them keep copies, and how they are asked.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
 
-use fipple_base::peer_requests;
+use fipple_base::duty::{Duty, can_deliver};
+use fipple_base::peer_requests::{Envelope, Options, PeerResult, Protocol, Transport};
 use fipple_base::topic::Topic;
 use fipple_cluster::{Cluster, LOG_FORMAT, Member, MemberState, REPAIR_FORMAT, Role, Standing};
 use fipple_protocol::NodeId;
@@ -19,6 +19,20 @@ use super::queue::Position;
 use super::search::{Found, Search};
 use super::series::Series;
 use super::transfer::{DayFile, Fingerprint, Held};
+
+/// Questions of other nodes that are answered at a time. Each can hold a megabyte.
+const ANSWERING_MAX: usize = 16;
+
+/// What nodes ask each other about the log.
+pub(super) static PROTOCOL: Protocol<Question, Answer> = Protocol {
+    options: Options::new(Topic::Log, ANSWERING_MAX),
+    request: Envelope::cbor(0),
+    response: Envelope::cbor(1),
+    meaning: |answer| match answer {
+        Answer::Failed => PeerResult::Unknown,
+        answer => PeerResult::Found(answer),
+    },
+};
 
 /// A node that may keep copies, or have entries of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,29 +67,6 @@ pub struct Holder {
     pub(super) may_have_switch: bool,
 }
 
-/// Calls a function whenever a full member comes, goes, restarts, or changes what it can take.
-pub(super) async fn on_each_change(cluster: Cluster, changed: impl Fn()) {
-    let (mut members, mut registry) = (cluster.members(), cluster.registry());
-    let mut known = Vec::new();
-    loop {
-        let all = members.borrow_and_update().clone();
-        registry.mark_unchanged();
-        let full = cluster.holders().into_iter().filter(|holder| holder.is_full);
-        let view: Vec<_> =
-            full.map(|it| (all.all.get(&it.node).map(|member| member.started_at_ms), it)).collect();
-        if view != known {
-            known = view;
-            changed();
-        }
-        tokio::select! {
-            biased;
-            Ok(()) = members.changed() => {}
-            Ok(()) = registry.changed() => {}
-            else => return,
-        }
-    }
-}
-
 /// Knows which members have to do with an account.
 pub(crate) trait Custody: Send + Sync {
     /// The members that keep the documents of an account; none if all full members do.
@@ -85,7 +76,7 @@ pub(crate) trait Custody: Send + Sync {
 }
 
 /// The part of the cluster that the log needs.
-pub(super) trait Others: Send + Sync {
+pub(super) trait Others: Transport {
     /// This node.
     fn local(&self) -> NodeId;
     /// All other nodes that are alive.
@@ -102,16 +93,12 @@ pub(super) trait Others: Send + Sync {
     fn can_store(&self, _node: NodeId) -> bool {
         true
     }
-    /// Sends a message without waiting. Returns whether it is on its way.
-    fn send(&self, to: NodeId, message: &[u8]) -> bool;
+    /// See [`Duty::ranking`].
+    fn ranking(&self, duty: Duty<'_>, replicas: Option<&BTreeSet<NodeId>>) -> Vec<NodeId>;
     /// See [`Cluster::confirmed_ms`].
     fn confirmed_ms(&self) -> Option<u64>;
     /// How far the clocks of most nodes are ahead of this one, in milliseconds.
     fn ahead_ms(&self) -> i64;
-}
-
-fn is_sender(member: &Member) -> bool {
-    member.role == Role::Full && member.log_format >= LOG_FORMAT && member.is_sender
 }
 
 impl Others for Cluster {
@@ -138,7 +125,7 @@ impl Others for Cluster {
             is_full: member.role == Role::Full,
             is_near: Some(&member.zone) == zone.as_ref(),
             has_log: member.log_format >= LOG_FORMAT,
-            is_sender: is_sender(member),
+            is_sender: can_deliver(member),
             can_store: Cluster::can_store(self, member.id),
         };
         others.map(other).collect()
@@ -177,15 +164,22 @@ impl Others for Cluster {
     }
 
     fn is_sender(&self) -> bool {
-        self.members().borrow().all.get(&Cluster::local(self)).is_some_and(is_sender)
+        self.members().borrow().all.get(&Cluster::local(self)).is_some_and(can_deliver)
     }
 
     fn is_full(&self, node: NodeId) -> bool {
         Cluster::is_full(self, node)
     }
 
-    fn send(&self, to: NodeId, message: &[u8]) -> bool {
-        self.send_document(to, message).is_ok()
+    fn ranking(&self, duty: Duty<'_>, replicas: Option<&BTreeSet<NodeId>>) -> Vec<NodeId> {
+        let mut ranking = duty.ranking(self, replicas);
+        // The registry knows a moment earlier who has left.
+        let registry = self.registry().borrow().clone();
+        ranking.retain(|node| {
+            *node == Cluster::local(self)
+                || !matches!(registry.standing(*node), Standing::Excluded(_))
+        });
+        ranking
     }
 
     fn confirmed_ms(&self) -> Option<u64> {
@@ -195,16 +189,6 @@ impl Others for Cluster {
     fn ahead_ms(&self) -> i64 {
         self.clock_correction_ms()
     }
-}
-
-/// What nodes send each other about the log.
-#[derive(Clone, Debug, PartialEq, Encode, Decode)]
-pub(super) enum Message {
-    /// An answer with the same number follows.
-    #[n(0)]
-    Question(#[n(0)] u64, #[n(1)] Question),
-    #[n(1)]
-    Answer(#[n(0)] u64, #[n(1)] Answer),
 }
 
 #[derive(Clone, Debug, PartialEq, Encode, Decode)]
@@ -308,28 +292,6 @@ pub(super) enum Answer {
     Queued(#[n(0)] Vec<String>, #[n(1)] Option<Position>),
 }
 
-impl Message {
-    pub(super) fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = vec![Topic::Log as u8];
-        // Writing to a Vec cannot fail.
-        let _infallible = minicbor::encode(self, &mut bytes);
-        bytes
-    }
-}
-
-pub(super) type Questions = peer_requests::Questions<Answer>;
-
-/// Asks another node. None if it does not answer in time.
-pub(super) async fn ask(
-    others: &dyn Others,
-    questions: &Mutex<Questions>,
-    to: NodeId,
-    question: Question,
-) -> Option<Answer> {
-    let send = |number| others.send(to, &Message::Question(number, question).to_bytes());
-    peer_requests::ask(questions, to, send).await.filter(|answer| *answer != Answer::Failed)
-}
-
 /// A question of each kind.
 pub fn examples() -> Vec<Vec<u8>> {
     let account = Some("account".to_owned());
@@ -351,5 +313,18 @@ pub fn examples() -> Vec<Vec<u8>> {
         Question::Orphans(BTreeSet::new(), String::new()),
         Question::Queued(Wanted::default()),
     ];
-    questions.map(|question| Message::Question(1, question).to_bytes()).into()
+    questions.map(|question| PROTOCOL.request_bytes(1, &question)).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_are_those_of_0_3_0() {
+        let question = Question::Keep(vec!["{}".to_owned()]);
+        PROTOCOL.assert_request_bytes(&question, b"R\x82\x00\x82\x07\x82\x00\x81\x81\x62{}");
+        PROTOCOL.assert_response_bytes(&Answer::Kept, b"R\x82\x01\x82\x07\x82\x00\x80");
+        PROTOCOL.assert_response_bytes(&Answer::Failed, b"R\x82\x01\x82\x07\x82\x04\x80");
+    }
 }

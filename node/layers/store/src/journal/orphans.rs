@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
@@ -124,8 +125,8 @@ impl Log {
     async fn orphan_ends_of(&self, node: NodeId, among: &BTreeSet<String>) -> Option<Ends> {
         let (mut all, mut next) = (Ends::new(), Some(String::new()));
         while let Some(first) = next {
-            let answer = self.ask(node, Question::Orphans(among.clone(), first)).await?;
-            let Answer::Orphans(ends, rest) = answer else { return None };
+            let answer = self.ask(node, Question::Orphans(among.clone(), first)).await;
+            let PeerResult::Found(Answer::Orphans(ends, rest)) = answer else { return None };
             all.extend(ends);
             next = rest;
         }

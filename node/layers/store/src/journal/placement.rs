@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_protocol::NodeId;
 
 use super::audit::{Coverage, Partner};
@@ -195,7 +196,7 @@ impl Log {
 
     async fn ask_held(&self, node: NodeId, question: Question) -> Option<Held> {
         for _ in 0..ATTEMPTS {
-            if let Some(Answer::Held(held)) = self.ask(node, question.clone()).await {
+            if let PeerResult::Found(Answer::Held(held)) = self.ask(node, question.clone()).await {
                 return Some(held);
             }
         }
@@ -216,7 +217,9 @@ impl Log {
                 ended_at_ms: item.head.key.at_ms,
             });
             let question = Question::Know(legs.collect());
-            let Answer::Known(uuids) = self.ask(node, question).await? else { return None };
+            let PeerResult::Found(Answer::Known(uuids)) = self.ask(node, question).await else {
+                return None;
+            };
             let flags = items.iter().map(|item| uuids.contains(&item.head.key.id)).collect();
             return Some(Held { flags, generation: 0 });
         }

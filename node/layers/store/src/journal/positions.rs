@@ -6,6 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::{Disk, Locked};
 use fipple_crdt::Backend;
 use minicbor::{Decode, Encode};
@@ -14,7 +15,7 @@ use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
 use super::Log;
 use super::days::Days;
 use super::index::failed;
-use super::nodes::{Answer, Question, ask};
+use super::nodes::{Answer, Question};
 use super::queue::Position;
 use super::series::{QUEUE_KEPT_DAYS, Series};
 
@@ -239,7 +240,7 @@ impl Log {
             for part in report.chunks(PER_MESSAGE) {
                 let question = Question::Settle(part.to_vec());
                 // Who does not hear it asks when it starts.
-                let _answer = ask(&*others, &self.inner.questions, other.node, question).await;
+                let _answer = self.ask(other.node, question).await;
             }
         }
     }
@@ -290,8 +291,8 @@ impl Log {
             let mut after = String::new();
             loop {
                 let question = Question::Report(after.clone());
-                let answer = ask(&*others, &self.inner.questions, other.node, question).await;
-                let Some(Answer::Progress(report)) = answer else { break };
+                let answer = self.ask(other.node, question).await;
+                let PeerResult::Found(Answer::Progress(report)) = answer else { break };
                 let is_last = report.len() < PER_MESSAGE;
                 if let Some((receiver, _)) = report.last() {
                     after = format!("{receiver}\0");

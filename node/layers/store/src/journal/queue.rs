@@ -7,16 +7,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::duty::Duty;
+use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
 use fipple_protocol::NodeId;
-use ring::digest::{SHA256, digest};
 use tokio::sync::watch;
 
 use super::copies::{Fields, account_of, parts, read_fields, stored_by};
 use super::entry::Entry;
 use super::head::Head;
 use super::index::{EVERYBODY, scope_of};
-use super::nodes::{Answer, Question, ask};
+use super::nodes::{Answer, Question};
 use super::orphans::Wanted;
 use super::search::{ANSWER_BYTES, PAGE_MAX};
 use super::series::Series;
@@ -35,15 +36,7 @@ impl Log {
     pub(super) fn senders(&self, account: &str) -> Vec<NodeId> {
         let Some(others) = self.others() else { return vec![self.inner.node] };
         let keepers = self.custody().and_then(|custody| custody.keepers(account));
-        let keeps = |node: &NodeId| keepers.as_ref().is_none_or(|keepers| keepers.contains(node));
-        let able = others.alive().into_iter().filter(|other| other.is_sender);
-        let own = Some(self.inner.node).filter(|_| others.is_sender());
-        let mut able: Vec<_> = able.map(|other| other.node).chain(own).filter(keeps).collect();
-        able.sort_by_cached_key(|node| {
-            digest(&SHA256, &[account.as_bytes(), node.as_bytes()].concat()).as_ref().to_vec()
-        });
-        able.sort_by_key(|node| !others.can_store(*node));
-        able
+        others.ranking(Duty::Delivery { account }, keepers.as_ref())
     }
 
     /// Whether this node sends for an account.
@@ -91,16 +84,14 @@ impl Log {
 
     /// Asks another node to send entries. Returns whether it will.
     async fn let_send(&self, node: NodeId, entries: &[Fields]) -> bool {
-        let Some(others) = self.others() else { return false };
-        if self.inner.questions.locked().is_silent(node) {
+        if self.inner.rpc.is_silent(node) {
             return false;
         }
         let line = |fields: &Fields| serde_json::Value::Object(fields.clone()).to_string();
         let lines: Vec<_> = entries.iter().map(line).collect();
         for part in parts(&lines) {
             let question = Question::Take(part.to_vec());
-            let answer = ask(&*others, &self.inner.questions, node, question).await;
-            if answer != Some(Answer::Kept) {
+            if self.ask(node, question).await != PeerResult::Found(Answer::Kept) {
                 return false;
             }
         }
@@ -241,11 +232,13 @@ impl Log {
         let mut found = Vec::new();
         while wanted.limit > 0 {
             let answer = if node == self.inner.node {
-                Some(self.own_queued(wanted.clone()).await?)
+                PeerResult::Found(self.own_queued(wanted.clone()).await?)
             } else {
                 self.ask(node, Question::Queued(wanted.clone())).await
             };
-            let Some(Answer::Queued(lines, next)) = answer else { return Err(Error::StoreBusy) };
+            let PeerResult::Found(Answer::Queued(lines, next)) = answer else {
+                return Err(Error::StoreBusy);
+            };
             for entry in
                 self.sift_all(lines).iter().filter_map(|line| Entry::read(line)).take(wanted.limit)
             {

@@ -8,13 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
+use fipple_base::repair::{Absences, Repairer, Round, Schedule};
 use fipple_cluster::REPAIR_DELAY;
 use fipple_cluster::net::Locked;
 use fipple_cluster::planted::Planted;
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::Log;
 use super::audit::{Checksum, Coverage, Partner};
@@ -24,11 +27,16 @@ use super::placement::Peers;
 use super::series::Series;
 use super::transfer::DayFile;
 
-/// The time between rounds unless something prompts one.
-const ROUND_INTERVAL: Duration = Duration::from_secs(60);
-
-/// Changes of membership come in bursts, which one round should cover.
-const SETTLING: Duration = Duration::from_secs(1);
+/// A round that finds nothing new costs one small question for each member, so all are full.
+const SCHEDULE: Schedule = Schedule {
+    subject: "the log",
+    settling: Duration::from_secs(1),
+    interval: Duration::from_secs(60),
+    sample_interval: None,
+    retry_pause: RETRY_PAUSE,
+    retry_pause_max: RETRY_PAUSE,
+    error_pause: Duration::from_secs(60),
+};
 
 /// The pause after a round that a member has held up.
 const RETRY_PAUSE: Duration = Duration::from_secs(3);
@@ -50,7 +58,7 @@ pub(super) struct Repair {
     /// The other members' files.
     files: BTreeMap<NodeId, Vec<DayFile>>,
     /// Since when members have been down, or have failed to answer.
-    absent: BTreeMap<NodeId, Instant>,
+    absent: Absences,
     /// To which members entries without a copy were last offered, and when.
     offered: Option<(Vec<Holder>, Instant)>,
     /// The files that are left to verify, the next one last.
@@ -67,10 +75,6 @@ pub(super) enum Purpose<'a> {
 }
 
 impl Repair {
-    fn has_been_absent(&self, node: NodeId, time: Duration) -> bool {
-        self.absent.get(&node).is_some_and(|since| since.elapsed() >= time)
-    }
-
     /// Whether a member can still be taken to have its copies of a file's entries.
     fn trusts(&self, peers: &Peers, file: DayFile, node: NodeId, partner: Partner) -> bool {
         if !peers.present.iter().any(|peer| peer.node == node) {
@@ -94,26 +98,25 @@ impl Repair {
     }
 }
 
+/// The log's rounds, for the scheduler.
+struct Upkeep(Log);
+
+#[async_trait]
+impl Repairer for Upkeep {
+    async fn repair(&mut self, _round: Round) -> Result<bool, Error> {
+        Ok(self.0.repair(Purpose::Upkeep).await?.is_some())
+    }
+}
+
 impl Log {
     pub(super) fn repair_soon(&self) {
-        self.inner.repair_due.notify_one();
+        self.inner.repair_scheduler.prompt();
     }
 
     /// Repairs until the task is aborted.
     pub(super) async fn keep_repairing(self) {
         self.load_census().await;
-        loop {
-            sleep(SETTLING).await;
-            let pause = match self.repair(Purpose::Upkeep).await {
-                Ok(Some(_)) => ROUND_INTERVAL,
-                Ok(None) => RETRY_PAUSE,
-                Err(error) => {
-                    tracing::warn!(%error, "cannot check the copies of the log, retrying");
-                    ROUND_INTERVAL
-                }
-            };
-            let _elapsed = timeout(pause, self.inner.repair_due.notified()).await;
-        }
+        self.inner.repair_scheduler.run(&SCHEDULE, &mut Upkeep(self.clone())).await;
     }
 
     /// Copies everything to the members that stay, and returns what none of them took. If it is
@@ -158,9 +161,9 @@ impl Log {
         let answered = self.survey(repair, &files).await;
         let Some(mut peers) = self.peers(repair, &answered, purpose) else { return Ok(None) };
         let checked = self.check_files(repair, &mut peers, &files, purpose).await;
-        repair.absent.retain(|node, _| !answered.contains(node) || peers.failed.contains(node));
+        repair.absent.retain(&|node| !answered.contains(&node) || peers.failed.contains(&node));
         for node in &peers.failed {
-            repair.absent.entry(*node).or_insert_with(Instant::now);
+            repair.absent.note(*node);
         }
         if self.copy_report(self.inner.node) != told {
             self.survey(repair, &files).await;
@@ -197,7 +200,7 @@ impl Log {
         let answers = join_all(asked).await;
         let mut answered: BTreeSet<_> = older.iter().map(|holder| holder.node).collect();
         for (holder, answer) in able.iter().zip(answers) {
-            if let Some(Answer::Surveyed(report, files)) = answer {
+            if let PeerResult::Found(Answer::Surveyed(report, files)) = answer {
                 self.note_report(holder.node, report);
                 repair.files.extend(files.map(|files| (holder.node, files)));
                 answered.insert(holder.node);
@@ -215,15 +218,15 @@ impl Log {
     ) -> Option<Peers> {
         let is_handover = matches!(purpose, Purpose::Handover(_));
         let mut all = self.other_full_members();
-        repair.absent.retain(|node, _| all.iter().any(|holder| holder.node == *node));
+        repair.absent.retain(&|node| all.iter().any(|holder| holder.node == node));
         // Two members that leave together must not rely on each other.
         all.retain(|holder| !(is_handover && holder.is_draining));
         let (mut present, absent): (Vec<_>, Vec<_>) =
             all.into_iter().partition(|holder| answered.contains(&holder.node));
         for holder in &absent {
-            repair.absent.entry(holder.node).or_insert_with(Instant::now);
+            repair.absent.note(holder.node);
         }
-        if absent.iter().any(|it| it.is_up && !repair.has_been_absent(it.node, PATIENCE)) {
+        if absent.iter().any(|it| it.is_up && !repair.absent.has_lasted(it.node, PATIENCE)) {
             return None;
         }
         present.sort_by_key(|it| {
@@ -231,9 +234,9 @@ impl Log {
         });
         let awaited = absent.iter().map(|holder| holder.node);
         let awaited =
-            awaited.filter(|it| !is_handover && !repair.has_been_absent(*it, REPAIR_DELAY));
+            awaited.filter(|it| !is_handover && !repair.absent.has_lasted(*it, REPAIR_DELAY));
         let unreliable =
-            answered.iter().copied().filter(|it| repair.has_been_absent(*it, PATIENCE));
+            answered.iter().copied().filter(|it| repair.absent.has_lasted(*it, PATIENCE));
         let is_full = self.others()?.is_full(self.inner.node);
         let bugs = self.inner.host.bugs();
         let is_planted = bugs.has(Planted::NeverRepairs) || bugs.has(Planted::ForgetsUncopied);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::PeerResult;
 use futures_util::future::join_all;
 
 use super::Log;
@@ -41,7 +42,8 @@ impl Log {
         Ok(has_records && has_stories && self.is_on_full_member())
     }
 
-    /// How many running full members have the rarest of these lines, or a later revision of it.
+    /// How many running full members confirm that they have the rarest of these lines, or a later
+    /// revision of it.
     ///
     /// # Errors
     /// If this node's disk cannot be read.
@@ -55,13 +57,14 @@ impl Log {
             let prints: Vec<_> = lines.iter().map(|(head, _)| Fingerprint::of(head)).collect();
             let question = Question::Have(series, day, prints.clone());
             let asked = others.iter().map(|other| self.ask(other.node, question.clone()));
-            let mut answers: Vec<_> = join_all(asked).await.into_iter().flatten().collect();
+            let mut answers = join_all(asked).await;
             if self.is_on_full_member() {
-                answers.push(self.held(series, day, prints).await?);
+                answers.push(PeerResult::Found(self.held(series, day, prints).await?));
             }
             for index in 0..lines.len() {
                 let holders = answers.iter().filter(|answer| {
-                    matches!(answer, Answer::Held(held) if held.flags.get(index) == Some(&true))
+                    let PeerResult::Found(Answer::Held(held)) = answer else { return false };
+                    held.flags.get(index) == Some(&true)
                 });
                 fewest = fewest.min(holders.count());
             }

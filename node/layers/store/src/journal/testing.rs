@@ -6,9 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use fipple_base::duty::{Candidates, Duty};
+use fipple_base::peer_requests::Transport;
 use fipple_base::testing::TestDirectory;
 use fipple_base::topic::Topic;
 use fipple_cluster::net::{Host, Locked};
+use fipple_cluster::{LOG_FORMAT, Member, Members};
 use fipple_protocol::NodeId;
 
 use super::nodes::{Holder, Other, Others};
@@ -24,6 +27,8 @@ pub struct Wires {
     /// All that are enrolled, with their zones.
     zones: Mutex<BTreeMap<NodeId, &'static str>>,
     full_disks: Mutex<BTreeSet<NodeId>>,
+    /// Those that are up, but get no messages.
+    unreachable: Mutex<BTreeSet<NodeId>>,
 }
 
 struct Endpoint {
@@ -34,6 +39,18 @@ struct Endpoint {
 /// The ID of a node.
 pub fn id(number: u8) -> NodeId {
     NodeId::from_bytes([number; 16])
+}
+
+impl Transport for Endpoint {
+    fn transmit(&self, to: NodeId, message: Vec<u8>, _is_urgent: bool) -> bool {
+        if self.wires.unreachable.locked().contains(&to) {
+            return false;
+        }
+        let log = self.wires.logs.locked().get(&to).cloned();
+        let Some((log, (Topic::Log, rest))) = log.zip(Topic::split(&message)) else { return false };
+        log.receive(self.node, rest);
+        true
+    }
 }
 
 impl Others for Endpoint {
@@ -85,11 +102,12 @@ impl Others for Endpoint {
         !self.wires.edges.locked().contains(&node)
     }
 
-    fn send(&self, to: NodeId, message: &[u8]) -> bool {
-        let log = self.wires.logs.locked().get(&to).cloned();
-        let Some((log, (Topic::Log, rest))) = log.zip(Topic::split(message)) else { return false };
-        log.receive(self.node, rest);
-        true
+    fn ranking(&self, duty: Duty<'_>, replicas: Option<&BTreeSet<NodeId>>) -> Vec<NodeId> {
+        let senders = self.alive().into_iter().filter(|other| other.is_sender);
+        let member =
+            |id| (id, Member { log_format: LOG_FORMAT, is_sender: true, ..Member::example(id) });
+        let all = senders.map(|other| other.node).chain([self.node]).map(member).collect();
+        duty.rank(&Candidates { members: &Members { all }, replicas, storage: &|_| None })
     }
 
     fn confirmed_ms(&self) -> Option<u64> {
@@ -107,7 +125,7 @@ impl Wires {
         let node = id(number);
         let log = Log::new(host, node, call_terms);
         log.keep_indexes();
-        log.inner.questions.locked().timeout = Duration::from_secs(600);
+        log.inner.rpc.set_timeout(Duration::from_secs(600));
         *log.inner.others.locked() = Some(Arc::new(Endpoint { wires: self.clone(), node }));
         self.zones.locked().entry(node).or_default();
         self.logs.locked().insert(node, log.clone());
@@ -129,6 +147,10 @@ impl Wires {
 
     pub fn fill_disk(&self, number: u8) {
         self.full_disks.locked().insert(id(number));
+    }
+
+    pub fn make_unreachable(&self, number: u8) {
+        self.unreachable.locked().insert(id(number));
     }
 
     pub fn make_edge(&self, number: u8) {

@@ -41,13 +41,30 @@ async fn an_entry_is_stored_once_and_the_latest_revision_counts() {
     for log in [&first, &second] {
         let page = log.page(changes()).await.unwrap();
         assert_eq!(ids(page.entries()), ["state", "other"]);
-        let latest = log.get("acme", Kind::Change, "state").await.unwrap().unwrap();
+        let latest = log.get("acme", Kind::Change, "state").await.unwrap();
+        let PeerResult::Found(latest) = latest else { panic!("{latest:?}") };
         assert_eq!((latest.revision, &latest.content["text"]), (1, &json!("new")));
-        assert_eq!(log.get("other", Kind::Change, "state").await.unwrap(), None);
+        assert_eq!(log.get("other", Kind::Change, "state").await.unwrap(), PeerResult::Absent);
         assert!(log.page(Search::all(None)).await.unwrap().lines.is_empty());
     }
     wires.kill(1);
     assert_eq!(ids(second.page(changes()).await.unwrap().entries()), ["state", "other"]);
+}
+
+#[tokio::test]
+async fn an_entry_is_not_absent_while_a_running_member_does_not_answer() {
+    let directories = ["one", "two"].map(TestDirectory::new);
+    let wires = Arc::new(Wires::default());
+    let holder = wires.join(host_at(&directories[0], NOW_MS), 1, no_words);
+    holder.append(&[entry(Kind::Change, "single")]).await.unwrap();
+    let asker = wires.join(host_at(&directories[1], NOW_MS), 2, no_words);
+    asker.append(&[entry(Kind::Change, "own")]).await.unwrap();
+    let get = async |id| asker.get("acme", Kind::Change, id).await.unwrap();
+    assert!(get("single").await.is_found());
+    assert_eq!(get("none").await, PeerResult::Absent);
+    wires.make_unreachable(1);
+    assert_eq!(get("single").await, PeerResult::Unknown);
+    assert!(get("own").await.is_found());
 }
 
 #[tokio::test]

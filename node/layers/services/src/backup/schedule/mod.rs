@@ -19,8 +19,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::duty::Duty;
+use fipple_cluster::Cluster;
 use fipple_cluster::net::Host;
-use fipple_cluster::{Cluster, Role};
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents};
 use tokio::time::{Instant, sleep};
 
@@ -109,14 +110,9 @@ impl Scheduler {
 
     /// The live full members, best first. The preferred one is known to reach the target.
     fn candidates(&self, preferred: &str) -> Vec<String> {
-        let members = self.cluster.members().borrow().clone();
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE).unwrap_or_default();
-        let full = members.all.values().filter(|member| member.role == Role::Full);
-        let mut live: Vec<_> = full.map(|it| it.id).filter(|id| members.is_alive(*id)).collect();
-        live.sort_by_cached_key(|id| {
-            (!keep_all.contains(id), !self.cluster.can_store(*id), id.to_string() != preferred)
-        });
-        live.iter().map(ToString::to_string).collect()
+        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        let ranking = Duty::Backup { preferred }.ranking(&self.cluster, keep_all.as_ref());
+        ranking.iter().map(ToString::to_string).collect()
     }
 
     /// The cluster's ID and when it was founded, both from its first certificate authority.

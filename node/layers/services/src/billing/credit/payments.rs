@@ -161,9 +161,9 @@ impl Credit {
         pot.booking(message).map(drop).ok_or(Refused::NoCredit)
     }
 
-    /// What the ledger has under an ID.
+    /// What the ledger has under an ID. Fails if that is unknown, so that nothing is debited twice.
     pub(crate) async fn booked(&self, account: &str, id: &str) -> Result<Option<Money>, Error> {
-        let entry = self.log.get(account, Kind::Booking, id).await?;
+        let entry = self.log.get(account, Kind::Booking, id).await?.known()?;
         Ok(entry.and_then(|entry| CreditEntry(&entry.content).amount()?.parse().ok()))
     }
 

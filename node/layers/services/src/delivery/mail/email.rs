@@ -39,7 +39,7 @@ pub(super) async fn letters(
     }
     let sound = match audio.hash().and_then(|hash| SoundId::new(database, hash)) {
         // If no reachable node has it, it may be back later.
-        Some(id) => Some(sounds.read(&id).await?.ok_or_else(no_sound)?),
+        Some(id) => Some(sounds.read(&id).await?.known()?.ok_or_else(no_sound)?),
         None => None,
     };
     let language = language_of(&account, &owner);

@@ -50,7 +50,8 @@ pub(super) async fn letters(
     let pages = sounds
         .read(&file.hash().and_then(|it| SoundId::new(database, it)).ok_or_else(lost)?)
         .await?;
-    let pages = pages.ok_or_else(|| Problem::Later("no reachable node has the fax".into()))?;
+    let pages =
+        pages.known()?.ok_or_else(|| Problem::Later("no reachable node has the fax".into()))?;
     let pdf = fipple_fax::to_pdf(&pages).ok_or_else(lost)?;
     let [subject, text] = words(fax, language_of(&account, &owner), Account::new("", &account));
     let file = Some(File { name: "fax.pdf", content_type: "application/pdf", bytes: pdf });

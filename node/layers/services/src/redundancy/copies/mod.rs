@@ -84,7 +84,7 @@ impl Copies {
                 ..CopyReport::default()
             });
         };
-        self.sounds.keep_repairing(&report).await;
+        self.sounds.keep_repairing(&self.cluster, &report).await;
     }
 
     /// None if a handover is in progress.

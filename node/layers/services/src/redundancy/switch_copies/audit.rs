@@ -212,7 +212,7 @@ impl Audit<'_> {
             return self.without_audio(copy, document, kept, &fields).await;
         };
         let mut holders = sounds.count_holders(&sound).await?;
-        if holders == 0 && sounds.read(&sound).await?.is_some() {
+        if holders == 0 && sounds.read(&sound).await?.is_found() {
             holders = sounds.count_holders(&sound).await?;
         }
         if holders >= HOLDERS_WANTED && documents.is_replicated(&database, document).await? {
@@ -296,7 +296,7 @@ impl Audit<'_> {
         let mut fields = kept.clone();
         let sound = audio.hash().and_then(|hash| SoundId::new(&database, hash));
         if let Some(sound) = sound
-            && sounds.read(&sound).await?.is_some()
+            && sounds.read(&sound).await?.is_found()
         {
             fields.retain(|name, _| name != UNCOLLECTED_INDEX && name != "path");
         } else if audio.uncollected_on() == Some(self.switch)

@@ -282,6 +282,7 @@ impl From<Error> for Failure {
             }
             Error::Leaving => try_again("not_ready", message),
             Error::CatchingUp => try_again("catching_up", message),
+            Error::NoAnswer => try_again("node_unreachable", message),
             Error::SecretsLocked => try_again("secrets_locked", message),
             Error::NotKept { .. } | Error::NotAllKept { .. } => {
                 not_found("database_elsewhere", message)

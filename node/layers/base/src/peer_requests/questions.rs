@@ -1,4 +1,4 @@
-//! Questions to other nodes, each answered by a message of its own.
+//! Matches responses to the requests that wait for them, and remembers who is slow or silent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
@@ -87,6 +87,16 @@ pub async fn ask<Answer>(
     to: NodeId,
     send: impl FnOnce(u64) -> bool,
 ) -> Option<Answer> {
+    ask_within(questions, to, None, send).await
+}
+
+/// [`ask`], with a timeout for this question alone.
+pub(super) async fn ask_within<Answer>(
+    questions: &Mutex<Questions<Answer>>,
+    to: NodeId,
+    patience: Option<Duration>,
+    send: impl FnOnce(u64) -> bool,
+) -> Option<Answer> {
     let (sender, answer) = oneshot::channel();
     let (number, patience) = {
         let mut questions = questions.locked();
@@ -97,7 +107,8 @@ pub async fn ask<Answer>(
         let number = questions.last;
         questions.waiting.insert((to, number), sender);
         let is_slow = questions.slow.contains(&to);
-        (number, if is_slow { questions.slow_timeout } else { questions.timeout })
+        let usual = if is_slow { questions.slow_timeout } else { questions.timeout };
+        (number, patience.unwrap_or(usual))
     };
     let _waiting = Waiting { questions, asked: (to, number) };
     if !send(number) {
