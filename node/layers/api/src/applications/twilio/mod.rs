@@ -117,9 +117,9 @@ async fn read(
     names: &RawPathParams,
     request: Request,
 ) -> Result<Asked, Failure> {
-    let mut names = names.iter().map(|(_, name)| name);
-    let account = names.next().and_then(sid::account_of).unwrap_or_default().to_owned();
-    let file = names.next().unwrap_or_default();
+    let param = |wanted| names.iter().find(|(name, _)| *name == wanted).map(|(_, value)| value);
+    let account = param("account_sid").and_then(sid::account_of).unwrap_or_default().to_owned();
+    let file = param("call_sid").or(param("recording_sid")).unwrap_or_default();
     let (sid, extension) = file.rsplit_once('.').unwrap_or((file, ""));
     let (headers, extensions) = (request.headers().clone(), request.extensions());
     let address =
