@@ -8,12 +8,16 @@
 //! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`: see `node/schemas`.
 
 pub mod account;
+pub mod computed;
 pub mod console;
 mod envelope;
+pub mod events;
+pub mod hooks;
 pub mod operator;
 mod reader;
 #[cfg(test)]
 mod schemas;
+pub mod sms;
 pub mod speech;
 
 pub use envelope::{Envelope, UnansweredNode, entries, read_data};

@@ -9,14 +9,17 @@
 #![expect(clippy::disallowed_methods, reason = "it runs in a test, not in a node")]
 
 mod tidy;
+mod variants;
 
 use std::path::Path;
 use std::{env, fs};
 
-use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value};
+
+use self::variants::name_variants;
 
 /// Schemas by their names.
 pub type Schemas = Map<String, Value>;
@@ -88,6 +91,7 @@ macro_rules! elsewhere {
 pub fn of_types(written: Describe, read: Describe) -> Schemas {
     let mut schemas = of_responses(written);
     schemas.extend(definitions(SchemaSettings::draft2020_12().for_deserialize(), read));
+    name_variants(&mut schemas);
     schemas.values_mut().for_each(tidy::remove_optional_nulls);
     schemas
 }
@@ -95,6 +99,18 @@ pub fn of_types(written: Describe, read: Describe) -> Schemas {
 /// The schemas of types that the node writes, in which every `Option` is nullable.
 pub fn of_responses(describe: Describe) -> Schemas {
     definitions(SchemaSettings::draft2020_12().for_serialize(), describe)
+}
+
+/// The schema of one written type, for a `schemars(transform = ...)` that needs its properties.
+pub fn of_type<T: JsonSchema>() -> Value {
+    T::json_schema(&mut SchemaSettings::draft2020_12().for_serialize().into_generator()).to_value()
+}
+
+/// For `schemars(untagged, transform = one_of)`: no value fits two variants.
+pub fn one_of(schema: &mut Schema) {
+    if let Some(variants) = schema.remove("anyOf") {
+        schema.insert("oneOf".into(), variants);
+    }
 }
 
 fn definitions(settings: SchemaSettings, describe: Describe) -> Schemas {

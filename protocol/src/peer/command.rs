@@ -2,10 +2,18 @@
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+#[cfg(test)]
+use serde_json::json;
 
 /// A command for one channel. In JSON the field `action` names it:
 /// `{"action":"play","file":"..."}`.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(extend("x-variants" = "Command")))]
+#[cfg_attr(
+    test,
+    schemars(example = json!({ "action": "play", "file": "tone_stream://%(500,0,440)" }))
+)]
 #[serde(tag = "action", rename_all = "snake_case", deny_unknown_fields)]
 pub enum ChannelCommand {
     /// Answer the channel.
@@ -94,11 +102,12 @@ pub enum ChannelCommand {
     /// Let the party on this channel be heard again.
     #[n(13)]
     Unmute,
-    /// Send digits to the party on this channel, as if somebody pressed keys.
+    /// Send DTMF to the party on this channel.
     #[n(14)]
     Dtmf {
-        /// The keys: `0` to `9`, `*`, `#`, `A` to `D`, and `W` for a pause of one second.
+        /// The digits: `0` to `9`, `*`, `#`, `A` to `D`, and `W` for a pause of one second.
         #[n(0)]
+        #[cfg_attr(test, schemars(pattern("^[0-9*#A-Da-dWw]{1,64}$")))]
         digits: String,
     },
     /// Record both parties until the recording is stopped or the call ends.
@@ -110,6 +119,7 @@ pub enum ChannelCommand {
         /// The longest recording, in seconds.
         #[n(1)]
         #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         limit_seconds: Option<u32>,
     },
     /// Stop recording.
@@ -127,27 +137,32 @@ pub enum ChannelCommand {
 
 /// How to ask for digits, as in a step of a flow.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DigitsWanted {
     /// What to play first. The first digit stops it.
     #[n(0)]
     pub prompt: String,
-    /// The fewest digits that are valid.
+    /// The fewest digits that are valid. Default: 1
     #[n(1)]
     #[serde(default = "one")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub min: u32,
     /// The most digits. With the last one the command ends.
     #[n(2)]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub max: u32,
-    /// How often to ask.
+    /// How often to ask. Default: 1
     #[n(3)]
     #[serde(default = "one")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub tries: u32,
-    /// How long to wait for the next digit, in milliseconds.
+    /// How long to wait for the next digit, in milliseconds. Default: 5000
     #[n(4)]
     #[serde(default = "five_seconds")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub timeout_ms: u32,
-    /// The keys that end the input early.
+    /// The digits that end the input early. Default: "#"
     #[n(5)]
     #[serde(default = "pound")]
     pub terminators: String,
@@ -175,6 +190,8 @@ fn pound() -> String {
 
 /// A new call.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "Originate"))]
+#[cfg_attr(test, schemars(example = json!({ "endpoint": "user/1001", "flow": "welcome" })))]
 #[serde(deny_unknown_fields)]
 pub struct OriginateCommand {
     /// The switch to call from; any attached one if left out.
@@ -199,6 +216,7 @@ pub struct OriginateCommand {
     /// How long it may ring, in seconds; the switch's own limit (60) if left out.
     #[n(5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub timeout_seconds: Option<u32>,
     /// The phone of an account that dials a number once it is answered. Only nodes say this.
     #[n(6)]
@@ -223,3 +241,6 @@ pub struct PhoneDials {
     #[cbor(default)]
     pub variables: Vec<(String, String)>,
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("channel_commands", reads: [ChannelCommand, OriginateCommand]);

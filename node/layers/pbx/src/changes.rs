@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_rest::events::DocumentEvent;
 use fipple_store::documents::{ACCOUNT_DATABASE, Action, Change, Documents};
 use fipple_store::journal::{Entry, Kind, Log};
 use serde_json::{Map, json};
@@ -67,7 +68,7 @@ impl Changes {
             let told_account = self.told_account(account, &change).await?;
             // Programs hear of each change once, even if the log takes it later.
             if number > *told {
-                let content = json!({ "type": object.0, "document_id": object.1 });
+                let content = json!(DocumentEvent { kind: object.0, document_id: object.1 });
                 self.events.publish(action, &told_account, object.1, content);
                 *told = number;
             }

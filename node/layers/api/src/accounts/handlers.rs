@@ -7,6 +7,7 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
 use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
+use fipple_rest::computed::{ListedRegistration, add_fields};
 use fipple_services::runtime::accounts::reach::Reach;
 use serde_json::{Map, json};
 
@@ -262,8 +263,9 @@ pub(crate) async fn list(
             let (is_registered, kind) =
                 (registered.contains(shown.id()), Device::new("", shown.0).device_type());
             let can_register = !["cellphone", "landline", "sip_uri"].contains(&kind);
-            device["registered"] = is_registered.into();
-            device["registrable"] = can_register.into();
+            let status =
+                ListedRegistration { registered: is_registered, registrable: can_register };
+            add_fields(device, json!(status));
         }
     }
     // A client may send whole documents back.

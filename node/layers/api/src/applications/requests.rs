@@ -29,7 +29,7 @@ use crate::state::ApiState;
 
 /// How long a call rings by default, and at most, in seconds, as at Twilio.
 pub(super) const RING_S: u64 = 60;
-const RING_MAX_S: u64 = 600;
+pub(super) const RING_MAX_S: u64 = 600;
 
 /// How much longer the first half of the loopback waits, so that the second reports the cause.
 const SETUP_S: u64 = 30;

@@ -60,27 +60,44 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// A call to place.
+/// A call to place. Give either `flow` or `url`.
 #[derive(Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(extend("required" = ["to"])))]
 #[serde(default, deny_unknown_fields)]
-struct Body {
+struct CallToPlace {
+    /// The first step after the answer, as in a callflow.
     flow: Option<Fields>,
+    /// A pivot, which gets a POST with JSON.
     url: Option<String>,
+    /// The key that signs requests. By default the caller's.
     api_key_id: Option<String>,
+    /// A PSTN number or an extension.
+    #[cfg_attr(test, schemars(with = "String"))]
     to: Option<String>,
+    /// The caller ID. By default the account's.
     from: Option<String>,
+    /// How long it rings, in seconds. By default 60.
+    #[cfg_attr(test, schemars(range(min = 1, max = super::requests::RING_MAX_S)))]
     timeout: Option<u64>,
+    /// Your own data, for pivots, events and CDRs.
     custom_application_vars: Option<Fields>,
+    /// Gets a POST with JSON for each of `status_events`.
     status_url: Option<String>,
+    /// By default only `completed`.
+    #[cfg_attr(test, schemars(extend("items" = { "enum": status_events() })))]
     status_events: Option<Vec<String>>,
 }
 
-/// What a call that is up does next.
+/// What a call that is up does next. Give either `flow` or `url`.
 #[derive(Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
-struct Steps {
+struct CallSteps {
+    /// The first step, as in a callflow.
     flow: Option<Fields>,
+    /// A pivot, which gets a POST with JSON.
     url: Option<String>,
+    /// The key that signs requests. By default the caller's.
     api_key_id: Option<String>,
 }
 
@@ -112,7 +129,7 @@ async fn steps(
 }
 
 async fn create(request: AccountRequest) -> Result<Response, Failure> {
-    let body: Body = request.data()?;
+    let body: CallToPlace = request.data()?;
     let tenant = tenant(&request, body.api_key_id.as_deref()).await?;
     let events = body.status_events.iter().flatten().map(String::as_str);
     let status = match body.status_url {
@@ -144,7 +161,7 @@ async fn create(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn call(request: &AccountRequest) -> Result<state::CallState, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("uuid")?;
     state::get(&request.state, request.account(), id).await
 }
 
@@ -153,7 +170,7 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn redirect(request: AccountRequest) -> Result<Response, Failure> {
-    let Steps { flow, url, api_key_id } = request.data()?;
+    let CallSteps { flow, url, api_key_id } = request.data()?;
     let tenant = tenant(&request, api_key_id.as_deref()).await?;
     tenant.check_members()?;
     let (steps, key) = (steps(&tenant, flow, url).await?, key_in(&request.headers)?);
@@ -170,3 +187,12 @@ async fn end(request: AccountRequest) -> Result<Response, Failure> {
     steering::end(&request.state, &call(&request).await?).await?;
     status(request).await
 }
+
+#[cfg(test)]
+fn status_events() -> [&'static str; 4] {
+    use fipple_callflow::application::Occasion;
+    Occasion::OF_STATUS.map(Occasion::word)
+}
+
+#[cfg(test)]
+fipple_schemas::generate!("call_api", reads: [CallToPlace, CallSteps]);

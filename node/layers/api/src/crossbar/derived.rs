@@ -7,6 +7,7 @@ use fipple_callflow::schema::references_in_flow;
 use fipple_model::{Callflow, Document, Fields, Folder, Message, Step, User};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Place, Rights};
+use fipple_rest::computed::{CallflowExtras, ListedMailbox, add_fields};
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
@@ -32,7 +33,7 @@ pub(crate) async fn add(
         "callflow" if !has("metadata") && *request.rights()? == Rights::All => {
             let names =
                 names_in(request, Callflow(fields).first_step().unwrap_or_default()).await?;
-            fields.insert("metadata".to_owned(), names.into());
+            add_fields(document, json!(CallflowExtras { metadata: names.into() }));
         }
         "directory" if !has("users") => {
             let users = users_in(request, &id).await?;
@@ -55,8 +56,8 @@ pub(crate) async fn count_messages(
     let [new, saved] = [Folder::New, Folder::Saved].map(|folder| {
         messages.iter().filter(|message| Message(&message.fields()).folder() == folder).count()
     });
-    mailbox["messages"] = (new + saved).into();
-    mailbox["folders"] = json!({ "new": new, "saved": saved });
+    let folders = json!({ "new": new, "saved": saved });
+    add_fields(mailbox, json!(ListedMailbox { messages: new + saved, folders }));
     Ok(())
 }
 

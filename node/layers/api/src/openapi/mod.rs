@@ -200,9 +200,7 @@ fn responses(route: &Route, schemas: &mut Schemas) -> Value {
 mod tests {
     use std::collections::BTreeSet;
 
-    use fipple_pbx::records::Record;
     use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
-    use serde::de::{self, Deserialize, Deserializer, Visitor};
 
     use super::super::http::body::RequestData;
     use super::super::routes;
@@ -245,41 +243,6 @@ mod tests {
         for route in routes::all() {
             assert!(ids.insert(operation_id(&route)), "{} {}", route.method, route.path);
         }
-    }
-
-    /// Fails with the names of a struct's fields.
-    struct FieldNames;
-
-    impl<'de> Deserializer<'de> for FieldNames {
-        type Error = de::value::Error;
-
-        fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Self::Error> {
-            unreachable!("not a struct")
-        }
-
-        fn deserialize_struct<V: Visitor<'de>>(
-            self,
-            _: &'static str,
-            fields: &'static [&'static str],
-            _: V,
-        ) -> Result<V::Value, Self::Error> {
-            Err(de::Error::custom(fields.join(" ")))
-        }
-
-        serde::forward_to_deserialize_any! {
-            bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
-            unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
-        }
-    }
-
-    /// No call in tests/openapi has them all.
-    #[test]
-    fn every_field_of_a_stored_cdr_is_described() {
-        let fields = Record::deserialize(FieldNames).unwrap_err().to_string();
-        let document = document();
-        let described = document["components"]["schemas"]["CallRecord"]["properties"].as_object();
-        let described: BTreeSet<_> = described.unwrap().keys().map(String::as_str).collect();
-        assert_eq!(described, fields.split(' ').chain(["sound"]).collect());
     }
 
     #[test]

@@ -12,56 +12,56 @@ const FILES: &[Packed] = &[
     packed!("openapi_accounts.json"),
     packed!("openapi_calls.json"),
     packed!("openapi_crossbar.json"),
-    packed!("openapi_events.json"),
-    packed!("openapi_records.json"),
 ];
 
-/// What the node adds to the declared fields, by the name of the schema.
-const COMPUTED: Packed = packed!("openapi_computed.json");
-
-/// Names a schema whose properties this one has too, all optional.
-const FIELDS_OF: &str = "x-fields-of";
+/// Marks fields that the node adds to a document, and names that document's schema.
+const ADDS_TO: &str = "x-adds-to";
 
 /// `components.schemas`, while it is built. Each name becomes a type in a client.
 pub(super) struct Schemas {
     named: Map<String, Value>,
-    computed: Map<String, Value>,
+    /// The schemas with [`ADDS_TO`].
+    computed: Vec<Value>,
 }
 
 impl Schemas {
     /// Starts with those of openapi.json and the other files.
     pub(super) fn new(named: Map<String, Value>) -> Self {
-        let mut schemas = Self { named, computed: parsed(COMPUTED) };
+        let mut schemas = Self { named, computed: Vec::new() };
         let mut files: Vec<Map<String, Value>> =
             serde_json::from_str(&GENERATED.text()).unwrap_or_default();
         files.extend(FILES.iter().copied().map(parsed));
         for (name, schema) in files.into_iter().flatten() {
-            schemas.define(&name, schema);
+            if schema[ADDS_TO].is_string() {
+                schemas.computed.push(schema);
+            } else {
+                schemas.define(&name, schema);
+            }
         }
         schemas
     }
 
     /// Adds a schema, and returns a reference to it.
     pub(super) fn define(&mut self, name: &str, mut schema: Value) -> Value {
-        add_properties(&mut schema, self.computed.get(name));
+        for computed in self.computed.iter().filter(|computed| computed[ADDS_TO] == name) {
+            add_properties(&mut schema, &computed["properties"]);
+        }
         debug_assert!(self.named.get(name).is_none_or(|it| *it == schema), "two are named {name}");
         self.named.insert(name.to_owned(), schema);
         named(name)
     }
 
-    pub(super) fn finish(self) -> Value {
-        let finished = self.named.iter().map(|(name, schema)| {
-            let mut schema = schema.clone();
-            if let Some(Value::String(other)) =
-                schema.as_object_mut().and_then(|it| it.remove(FIELDS_OF))
-            {
-                let other = self.named.get(&other);
-                add_properties(&mut schema, other.and_then(|it| it.get("properties")));
-            }
-            tidy(&mut schema);
-            (name.as_str(), schema)
-        });
-        finished.collect()
+    /// Adds a variant to a union.
+    pub(super) fn add_variant(&mut self, union: &str, variant: Value) {
+        if let Some(Value::Array(variants)) = self.named.get_mut(union).map(|all| &mut all["oneOf"])
+        {
+            variants.push(variant);
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Value {
+        self.named.values_mut().for_each(tidy);
+        Value::Object(self.named)
     }
 }
 
@@ -85,8 +85,8 @@ pub(super) fn type_name(words: &str) -> String {
     words.map(|(first, rest)| first.to_uppercase() + rest).collect()
 }
 
-fn add_properties(schema: &mut Value, properties: Option<&Value>) {
-    for (name, property) in properties.and_then(Value::as_object).into_iter().flatten() {
+fn add_properties(schema: &mut Value, properties: &Value) {
+    for (name, property) in properties.as_object().into_iter().flatten() {
         schema["properties"][name] = property.clone();
     }
 }

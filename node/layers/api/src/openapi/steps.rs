@@ -18,6 +18,18 @@ impl Schemas {
         let known = step_types().map(|step| self.step(step, Usage::Stored));
         let stored: Value = known.chain([named("OtherStep")]).collect();
         self.define("StoredStep", json!({ "anyOf": stored }));
+        self.stream_command();
+    }
+
+    /// The channel commands `stream` and `listen` take the settings of the step `listen`.
+    fn stream_command(&mut self) {
+        let Some(listen) = step_types().find(|step| step.name == "listen") else { return };
+        let mut schema = self.object("StreamCommand", listen.settings, Usage::Input);
+        schema["properties"]["action"] = json!({ "enum": ["stream", "listen"] });
+        schema["required"] = json!(["action", "url"]);
+        schema["additionalProperties"] = false.into();
+        let command = self.define("StreamCommand", schema);
+        self.add_variant("ChannelCommand", command);
     }
 
     fn step(&mut self, step: &StepType, usage: Usage) -> Value {

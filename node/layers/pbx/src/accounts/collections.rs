@@ -9,6 +9,7 @@ use fipple_callflow::engine::useless_step;
 pub(super) use fipple_callflow::schema::check::is_private;
 use fipple_crdt::{Entry, Revision, Write};
 use fipple_model::{Account, Callflow, Document, PhoneNumber, Step};
+use fipple_rest::computed::{AccountExtras, NewApiKey, add_fields};
 use fipple_store::documents::{
     HIDDEN, SECRET_FIELDS, TYPE_INDEX, database_of, newly_sealed, redacted,
 };
@@ -79,7 +80,7 @@ pub struct Page {
     pub next_start_key: Option<String>,
 }
 
-/// What clients of Kazoo read in an account beside its own fields.
+/// The fields of [`AccountExtras`].
 const COMPUTED_FOR_ACCOUNTS: [&str; 5] =
     ["billing_mode", "created", "is_reseller", "reseller_id", "superduper_admin"];
 
@@ -89,13 +90,19 @@ pub(super) fn show(id: &str, mut fields: Map<String, Value>) -> Value {
     let (created, modified) = (Document(&fields).created(), Document(&fields).modified());
     let times = json!({ "created": created, "modified": modified });
     let of_account = (Document(&fields).kind() == ACCOUNT).then(|| {
-        let reseller = Account::new(id, &fields).reseller_id();
-        [Value::from("manual"), created.into(), true.into(), reseller.into(), false.into()]
+        json!(AccountExtras {
+            billing_mode: "manual",
+            created,
+            is_reseller: true,
+            superduper_admin: false,
+            reseller_id: Account::new(id, &fields).reseller_id(),
+        })
     });
     let public = fields.into_iter().filter(|(name, _)| !is_private(name));
     let mut shown: Map<_, _> = public.map(|(name, value)| (name, redacted(value))).collect();
-    let computed = of_account.into_iter().flatten();
-    shown.extend(COMPUTED_FOR_ACCOUNTS.map(str::to_owned).into_iter().zip(computed));
+    if let Some(Value::Object(computed)) = of_account {
+        shown.extend(computed);
+    }
     shown.insert("id".into(), id.into());
     shown.insert("_read_only".into(), times);
     Value::Object(shown)
@@ -353,8 +360,8 @@ impl Accounts {
         let written = self.write_audited(requester, place, ("create", names), write).await;
         written.map_err(|error| refusal(error, place))?;
         let mut shown = self.read(&Rights::All, place).await?;
-        if let Some(key) = key {
-            shown.data[API_KEY] = key;
+        if let Some(api_key) = key {
+            add_fields(&mut shown.data, json!(NewApiKey { api_key }));
         }
         Ok(shown)
     }

@@ -3,6 +3,10 @@
 use std::collections::BTreeSet;
 
 use fipple_model::{Account, Callflow, Device, Group, Media, Step, Webhook, is_enabled};
+use fipple_rest::computed::{
+    ListedAccount, ListedCallflow, ListedDevice, ListedGroup, ListedMedia, ListedUser,
+    ListedWebhook,
+};
 use fipple_store::documents::redacted;
 use serde_json::{Map, Value, json};
 
@@ -25,30 +29,30 @@ pub(super) fn summary(kind: &Type, id: &str, mut fields: Map<String, Value>) -> 
 fn computed(kind: &str, fields: &Map<String, Value>) -> Value {
     let device = Device::new("", fields);
     match kind {
-        ACCOUNT => json!({ "tree": Vec::from_iter(Account::new("", fields).ancestors()) }),
-        USER => json!({ "features": features(fields) }),
-        "device" => json!({
-            "device_type": device.device_type(),
-            "mac_address": device.mac_address().unwrap_or_default(),
-            "username": device.sip_username(),
+        ACCOUNT => json!(ListedAccount { tree: Account::new("", fields).ancestors().collect() }),
+        USER => json!(ListedUser { features: features(fields) }),
+        "device" => json!(ListedDevice {
+            device_type: device.device_type(),
+            mac_address: device.mac_address().unwrap_or_default(),
+            username: device.sip_username(),
         }),
         "callflow" => {
             let (callflow, mut modules) = (Callflow(fields), BTreeSet::new());
             collect_modules(callflow.first_step().unwrap_or_default(), &mut modules);
-            json!({
-                "featurecode": callflow.feature_code().unwrap_or(&Value::Bool(false)),
-                "modules": modules,
+            json!(ListedCallflow {
+                featurecode: callflow.feature_code().unwrap_or(&Value::Bool(false)),
+                modules: modules.into_iter().collect(),
             })
         }
         "group" => {
-            let members = Group(fields).members().keys().count();
-            json!({ "endpoints": members, "features": features(fields) })
+            let endpoints = Group(fields).members().keys().count();
+            json!(ListedGroup { endpoints, features: features(fields) })
         }
-        "media" => json!({ "is_prompt": Media(fields).prompt_id().is_some() }),
-        RATEDECK => Stored::shown(fields),
+        "media" => json!(ListedMedia { is_prompt: Media(fields).prompt_id().is_some() }),
+        RATEDECK => json!(Stored::listed(fields)),
         "webhook" => {
-            let reason = Webhook(fields).last_problem().filter(|_| !is_enabled(fields));
-            json!({ "disable_reason": reason })
+            let disable_reason = Webhook(fields).last_problem().filter(|_| !is_enabled(fields));
+            json!(ListedWebhook { disable_reason })
         }
         _ => Value::Null,
     }

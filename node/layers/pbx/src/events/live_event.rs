@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use fipple_callflow::application_vars;
 use fipple_control::switch::is_trunk;
 use fipple_protocol::esl::{Event, names};
+use fipple_rest::events::{
+    ChannelEvent, EventHead, GatewayEvent, MissedEvent, RegistrationEvent, SwitchEvent,
+    SwitchLoadEvent,
+};
 use minicbor::{Decode, Encode};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
@@ -84,8 +88,7 @@ impl Filter {
 impl LiveEvent {
     /// The notice that events are missing: how many, if that is known.
     pub(super) fn missed(count: Option<u64>) -> Self {
-        let count = count.map(|count| format!(",\"count\":{count}")).unwrap_or_default();
-        let text = format!("{{\"event\":\"{MISSED}\"{count}}}");
+        let text = serde_json::to_string(&MissedEvent { event: MISSED, count }).unwrap_or_default();
         Self { name: MISSED.to_owned(), text, ..Self::default() }
     }
 
@@ -162,23 +165,22 @@ impl LiveEvent {
 
     pub(super) fn of_leg(now_ms: u64, switch: &str, event: &LegEvent) -> Self {
         let LegEvent { name, stamp, leg, identity, .. } = event;
-        let variables = application_vars::read(&identity.variables);
-        let content = json!({
-            "call_id": event.call(),
-            "leg_id": leg,
-            "other_leg_id": event.other_leg,
-            "direction": event.direction,
-            "from": event.caller_number,
-            "from_name": event.caller_name,
-            "to": event.destination,
-            "callee_id_number": event.callee_number,
-            "callee_id_name": event.callee_name,
-            "device_id": Some(&identity.device).filter(|it| !it.is_empty()),
-            "queue_id": identity.queue_id(),
-            "digit": event.digit,
-            "cause": event.cause,
-            "flow": event.flow,
-            "custom_application_vars": Some(variables).filter(|it| !it.is_empty()),
+        let content = json!(ChannelEvent {
+            call_id: event.call(),
+            leg_id: leg,
+            other_leg_id: event.other_leg.as_deref(),
+            direction: event.direction.as_deref(),
+            from: event.caller_number.as_deref(),
+            from_name: event.caller_name.as_deref(),
+            to: event.destination.as_deref(),
+            callee_id_number: &event.callee_number,
+            callee_id_name: event.callee_name.as_deref(),
+            device_id: Some(&*identity.device).filter(|device| !device.is_empty()),
+            queue_id: identity.queue_id(),
+            digit: event.digit.as_deref(),
+            cause: event.cause.as_deref(),
+            flow: event.flow.as_deref(),
+            custom_application_vars: application_vars::read(&identity.variables),
         });
         let new = Self::new(now_ms, switch, *stamp, name, identity.account.clone(), leg, content);
         Self { call: event.call().to_owned(), ..new }
@@ -187,11 +189,11 @@ impl LiveEvent {
     /// How busy a switch is.
     fn of_switch(now_ms: u64, switch: &str, event: Event<'_>) -> Self {
         let number = |name: &str| event.get(name).and_then(|value| value.parse::<f64>());
-        let content = json!({
-            "channels": number("Session-Count"),
-            "channels_max": number("Max-Sessions"),
-            "calls_per_second": number("Session-Per-Sec-Last"),
-            "idle_cpu_percent": number("Idle-CPU"),
+        let content = json!(SwitchLoadEvent {
+            channels: number("Session-Count"),
+            channels_max: number("Max-Sessions"),
+            calls_per_second: number("Session-Per-Sec-Last"),
+            idle_cpu_percent: number("Idle-CPU"),
         });
         Self::new(now_ms, switch, Stamp::of(event), "switch_load", String::new(), switch, content)
     }
@@ -206,14 +208,14 @@ impl LiveEvent {
     ) -> Self {
         let (now_ms, number) = at;
         let id = format!("{now_ms}-{number}-{}", subject.chars().take(8).collect::<String>());
-        let common = json!({
-            "event": name,
-            "id": id,
-            "time_ms": now_ms,
-            "account_id": Some(account).filter(|account| !account.is_empty()),
+        let common = json!(EventHead {
+            event: name,
+            id: &id,
+            time_ms: now_ms,
+            account_id: Some(account).filter(|account| !account.is_empty()),
         });
         let (account, name) = (account.to_owned(), name.to_owned());
-        Self { account, name, text: joined([common, content]), id, ..Self::default() }
+        Self { account, name, text: joined(vec![common, content]), id, ..Self::default() }
     }
 
     /// A phone has registered, or is no longer registered.
@@ -223,11 +225,11 @@ impl LiveEvent {
         let position = SUBCLASSES.iter().position(|own| *own == subclass)?;
         if subclass == GATEWAY_STATE {
             let gateway = header("Gateway").filter(|gateway| is_trunk(gateway))?;
-            let content = json!({
-                "gateway": gateway,
-                "state": header("State"),
-                "ping": header("Ping-Status"),
-                "reason": header("Phrase"),
+            let content = json!(GatewayEvent {
+                gateway: &gateway,
+                state: header("State"),
+                ping: header("Ping-Status"),
+                reason: header("Phrase"),
             });
             let (name, account) = ("gateway_state", String::new());
             return Some(Self::new(
@@ -244,11 +246,12 @@ impl LiveEvent {
         let login = header("from-user").or_else(|| header("user"))?;
         let (account, device) = device_of_registration(&login)?;
         let address = format!("{}:{}", header("network-ip")?, header("network-port")?);
-        let content = json!({
-            "device_id": device,
-            "address": address,
-            "user_agent": header("user-agent"),
-            "expires_s": header("expires").filter(|_| is_registered)
+        let content = json!(RegistrationEvent {
+            device_id: device,
+            address,
+            user_agent: header("user-agent"),
+            expires_s: header("expires")
+                .filter(|_| is_registered)
                 .and_then(|seconds| seconds.parse::<u64>().ok()),
         });
         let name = if is_registered { "device_registered" } else { "device_unregistered" };
@@ -267,20 +270,19 @@ impl LiveEvent {
         let mut id = format!("{now_ms}-{sequence}-");
         // The switch gives several events the same number.
         id.extend(subject.chars().take(8));
-        let common = json!({
-            "event": name,
-            "id": id,
-            "time_ms": time_us / 1_000,
-            "account_id": Some(&account).filter(|account| !account.is_empty()),
-            "switch": switch,
+        let common = json!(EventHead {
+            event: name,
+            id: &id,
+            time_ms: time_us / 1_000,
+            account_id: Some(&*account).filter(|account| !account.is_empty()),
         });
-        let text = joined([common, content]);
+        let text = joined(vec![common, json!(SwitchEvent { switch }), content]);
         Self { account, name: name.to_owned(), text, id, ..Self::default() }
     }
 }
 
-/// One JSON object with the fields of both that have a value.
-fn joined(parts: [Value; 2]) -> String {
+/// One JSON object with the fields of all parts that have a value.
+fn joined(parts: Vec<Value>) -> String {
     let mut fields = Map::new();
     for part in parts {
         if let Value::Object(part) = part {

@@ -7,9 +7,9 @@ use base64::engine::general_purpose::STANDARD;
 use fipple_base::Error;
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Fields, RateDeck, RateDeckPart};
+use fipple_rest::computed::ListedRateDeck;
 use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
 use super::Rates;
 
@@ -41,11 +41,13 @@ impl Stored {
     }
 
     /// What clients see of it.
-    pub(crate) fn shown(fields: &Fields) -> Value {
-        Self::of(fields).map_or(json!({ "prefixes": 0 }), |list| {
-            let Self { currency, prefixes, imported_at_ms, .. } = list;
-            json!({ "currency": currency, "prefixes": prefixes, "imported_at_ms": imported_at_ms })
-        })
+    pub(crate) fn listed(fields: &Fields) -> ListedRateDeck {
+        let stored = Self::of(fields);
+        ListedRateDeck {
+            prefixes: stored.as_ref().map_or(0, |stored| stored.prefixes),
+            imported_at_ms: stored.as_ref().map(|stored| stored.imported_at_ms),
+            currency: stored.map(|stored| stored.currency),
+        }
     }
 
     /// How the IDs of its parts begin.

@@ -10,10 +10,12 @@ use super::closed::{Amounts, Item, Parties};
 
 /// What one account pays to the one above it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "ResalePrice"))]
 #[serde(default)]
 pub struct Level {
     pub(super) account: String,
     /// None if no rate deck applies to the account.
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
     price: Option<Money>,
     pub(super) currency: String,
     charged_seconds: u64,

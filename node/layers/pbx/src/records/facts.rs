@@ -32,8 +32,11 @@ pub(crate) enum LegKind {
 
 /// What is settled when a leg is created.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LegFacts"))]
 #[serde(default)]
 pub struct Facts {
+    /// `phone`, `pstn`, `bot`, `link` or `other`.
+    #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) kind: LegKind,
     /// The leg for which this one was dialed.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -44,9 +47,10 @@ pub struct Facts {
     /// The phone's extension at that time, which need not be its username.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) extension: String,
-    /// The carrier's STIR/SHAKEN result for an outside caller, and the attestation.
+    /// The carrier's STIR/SHAKEN result for an outside caller.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub verstat: String,
+    /// The STIR/SHAKEN attestation.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub attestation: String,
 }
@@ -81,9 +85,12 @@ pub(crate) enum EventKind {
 
 /// Something that happened to a leg.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "LegMilestone"))]
 #[serde(default)]
 pub struct Event {
     pub(crate) at_ms: u64,
+    /// Such as `bridged`, `transferred`, `voicemail` or `queued`.
+    #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) kind: EventKind,
     /// The other leg of a bridge, an agent's leg, or the consultation leg of an attended transfer.
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -44,6 +44,7 @@ impl AudioFault {
 
 /// A leg's RTP stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "RtpStream"))]
 #[serde(default)]
 pub struct Media {
     /// The last codec, such as `PCMU`.
@@ -56,8 +57,10 @@ pub struct Media {
     pub packets_in: u64,
     /// The same for those sent.
     pub packets_out: u64,
-    /// None if there was audio, or if none was due.
+    /// `private_address`, `undecryptable`, `not_sent`, `not_received` or `interrupted`. None if
+    /// there was audio, or if none was due.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub fault: Option<AudioFault>,
 }
 

@@ -30,6 +30,7 @@ mod record;
 mod script;
 mod service;
 mod shaken;
+mod shown;
 pub(crate) mod steps;
 pub mod taxes;
 #[cfg(test)]
@@ -56,6 +57,7 @@ use lost::Lost;
 pub use media::{AudioFault, Media};
 pub use record::Record;
 use serde_json::Value;
+pub use shown::{CallRecord, Cdr};
 use tokio::sync::{Notify, watch};
 use tokio::task::AbortHandle;
 

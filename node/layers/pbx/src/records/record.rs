@@ -18,8 +18,12 @@ use super::taxes::Tax;
 /// keeps of a channel too. A record has at most 16 KB then, and usually 1 KB.
 pub(crate) const RECORD_TEXT_MAX_BYTES: usize = 256;
 
+#[cfg(test)]
+fipple_schemas::elsewhere!(ApplicationVars = "ApplicationVars");
+
 /// The record of one leg. Fields that channels have too have the same names there.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(default)]
 pub struct Record {
     /// When the leg ended, in Unix milliseconds.
@@ -80,13 +84,13 @@ pub struct Record {
     /// Whether the switch dropped the leg because its 200 OK was never acknowledged.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ack_timeout: bool,
-    /// Whether a caller from outside reached only a menu, a queue or a mailbox.
+    /// Whether a caller from outside reached only an IVR, a queue or a mailbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unattended: bool,
     /// The ID of the last queue in which the caller has waited; empty if there was none.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub queue: String,
-    /// How long he waited there until an agent answered; none if nobody did.
+    /// How long they waited there until an agent answered; none if nobody did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub queue_wait_seconds: Option<u64>,
     /// Who ended the call: `caller`, `callee` or `system`; empty if the switch does not say.
@@ -95,7 +99,7 @@ pub struct Record {
     /// None if it had no RTP stream, or the switch did not report on it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub media: Option<Media>,
-    /// How much of the sound from this leg's phone or carrier got lost or came too late; none if
+    /// How much of the audio from this leg's phone or carrier got lost or came too late; none if
     /// too little came to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_percent: Option<f32>,
@@ -113,20 +117,22 @@ pub struct Record {
     pub rated_number: String,
     /// What the leg's account pays.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub price: Option<Money>,
     /// The currency of the price and of its taxes.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub currency: String,
     /// The price of a minute.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub rate: Option<Money>,
-    /// The destination in the price list.
+    /// The destination in the rate deck.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rate_name: String,
     /// The seconds for which the account pays.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub charged_seconds: Option<u64>,
-    /// The ID of the price list, or of the rate that applied instead.
+    /// The ID of the rate deck, or of the rate that applied instead.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ratedeck: String,
     /// What the resellers between the seller and the leg's account pay, the highest first.
@@ -134,6 +140,7 @@ pub struct Record {
     pub resale: Vec<Level>,
     /// What the carrier charges the seller.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(with = "String"))]
     pub cost: Option<Money>,
     /// The currency of the cost.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -143,6 +150,7 @@ pub struct Record {
     pub taxes: Option<Vec<Tax>>,
     /// The application's own data.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[cfg_attr(test, schemars(with = "ApplicationVars"))]
     pub custom_application_vars: BTreeMap<String, String>,
     /// None in records of earlier releases, and if the leg died with its switch.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -157,7 +165,7 @@ pub struct Record {
     /// A node wrote it without having seen the switch's files. The switch's own record replaces it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub provisional: bool,
-    /// Who wrote the record: see [`source`].
+    /// Who wrote the record: `switch`, `damaged` or `node`.
     pub source: String,
     /// The ID of the node that got the record from the switch.
     pub node: String,

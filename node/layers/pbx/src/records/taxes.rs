@@ -16,9 +16,11 @@ pub const TAXES: &str = "taxes";
 
 /// One tax on one leg, in the currency of its price.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Tax {
     pub name: String,
     pub jurisdiction: String,
+    #[cfg_attr(test, schemars(with = "String"))]
     pub amount: Money,
 }
 

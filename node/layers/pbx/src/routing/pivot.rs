@@ -12,6 +12,7 @@ use fipple_base::outages::{Kind, Outages};
 use fipple_callflow::application::{ARRIVED, Request, request_id};
 use fipple_callflow::engine::{Facts, Fields};
 use fipple_cluster::net::Locked;
+use fipple_rest::events::PivotFailedEvent;
 use serde_json::json;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
@@ -156,7 +157,7 @@ impl Router {
                 Err(Message { value: reason, codes }) => {
                     let call = &facts.call;
                     tracing::warn!(account, call, reason, "the server of a pivot has failed");
-                    let content = json!({ "call_id": call, "reason": reason });
+                    let content = json!(PivotFailedEvent { call_id: call, reason: &reason });
                     self.events.publish("pivot_failed", account, call, content);
                     (None, vec![Remark::PivotFailed { url, reason, codes, took_ms: Some(took_ms) }])
                 }

@@ -8,15 +8,13 @@ use async_trait::async_trait;
 use fipple_callflow::{GREGORIAN_1970_S, application_vars};
 use fipple_cluster::net::{Clock, Locked};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_rest::hooks::{CHANNEL_HOOKS, ChannelHook};
 use serde_json::{Value, json};
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use super::{Announcement, Announcer};
 use crate::events::LegEvent;
-
-/// The events that have hooks of the same name.
-const EVENTS: [&str; 3] = ["channel_create", "channel_answer", "channel_bridge"];
 
 /// Events that wait to be stored: those of ten seconds at 300 calls/s. Further ones are lost.
 const WAITING_MAX: usize = 10_000;
@@ -85,7 +83,7 @@ impl LiveCalls {
     /// Queues an event if it has a hook and an account.
     pub(crate) fn tell(&self, switch: &str, event: &LegEvent) {
         let LegEvent { name, stamp, leg, identity, a_leg, .. } = event;
-        if !EVENTS.contains(name) || identity.account.is_empty() {
+        if !CHANNEL_HOOKS.contains(name) || identity.account.is_empty() {
             return;
         }
         let announcement = Announcement {
@@ -117,27 +115,25 @@ impl LiveCalls {
 
 /// What a webhook gets about an event.
 pub(super) fn content(event: &LegEvent, now_ms: u64) -> Value {
-    let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    let mut content = json!({
-        "hook_event": event.name,
-        "account_id": event.identity.account,
-        "call_id": event.leg,
-        "other_leg_call_id": text(&event.other_leg),
-        "authorizing_id": event.identity.device,
-        "call_direction": text(&event.direction),
-        "caller_id_name": text(&event.caller_name),
-        "caller_id_number": text(&event.caller_number),
-        "callee_id_number": event.callee_number,
-        "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
-    });
-    if let Some(queue) = event.identity.queue_id() {
-        content["queue_id"] = queue.into();
-    }
-    let variables = application_vars::read(&event.identity.variables);
-    if !variables.is_empty() {
-        content["custom_application_vars"] = json!(variables);
-    }
-    content
+    json!(ChannelHook {
+        hook_event: event.name,
+        account_id: &event.identity.account,
+        call_id: &event.leg,
+        other_leg_call_id: event.other_leg.as_deref().unwrap_or_default(),
+        authorizing_id: &event.identity.device,
+        call_direction: event.direction.as_deref().unwrap_or_default(),
+        caller_id_name: event.caller_name.as_deref().unwrap_or_default(),
+        caller_id_number: event.caller_number.as_deref().unwrap_or_default(),
+        callee_id_number: &event.callee_number,
+        timestamp: now_ms / 1_000 + GREGORIAN_1970_S,
+        queue_id: event.identity.queue_id(),
+        custom_application_vars: application_vars::read(&event.identity.variables),
+        // `add_parties` fills these in.
+        owner_id: None,
+        from: None,
+        to: None,
+        request: None,
+    })
 }
 
 #[async_trait]
@@ -187,7 +183,7 @@ mod tests {
 
     #[test]
     fn every_event_has_a_hook() {
-        for hook in EVENTS {
+        for hook in CHANNEL_HOOKS {
             assert!(HOOKS.iter().any(|(id, ..)| *id == hook), "{hook}");
         }
     }

@@ -15,6 +15,10 @@ pub use callbacks::{CALLBACKS, request_in};
 use fipple_base::Error;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{HookEvent, Webhook};
+use fipple_rest::account::EmergencyCall;
+use fipple_rest::hooks::{DocumentHook, EmergencyCallHook, NoticeHook, SmsHook};
+use fipple_rest::operator::Notice;
+use fipple_rest::sms::{Direction, Sms, State};
 use fipple_store::documents::{Documents, PerAccount, TYPE_INDEX, database_of};
 use fipple_store::journal::{Entry, Kind, Log, Term};
 pub(crate) use live_calls::LiveCalls;
@@ -149,13 +153,13 @@ impl Announcer {
 }
 
 fn changed(account: &str, (kind, document): (&str, &str), action: &str, now_ms: u64) -> Value {
-    json!({
-        "hook_event": OBJECT,
-        "account_id": account,
-        "action": action,
-        "type": kind,
-        "id": document,
-        "timestamp": now_ms / 1_000 + GREGORIAN_1970_S,
+    json!(DocumentHook {
+        hook_event: OBJECT,
+        account_id: account,
+        action,
+        kind,
+        id: document,
+        timestamp: now_ms / 1_000 + GREGORIAN_1970_S,
     })
 }
 
@@ -168,50 +172,15 @@ pub fn sample(hook: &str, now_ms: u64) -> Option<Value> {
     match hook {
         ENDED => Some(of_leg(ended(&Record { ended_at_ms: now_ms, ..Record::default() }))),
         OBJECT => Some(changed("", ("device", ""), "doc_edited", now_ms)),
-        NOTICE => Some(json!({
-            "hook_event": NOTICE,
-            "key": "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
-            "severity": "warning",
-            "account_id": "",
-            "node": "",
-            "title": "Node west-2 does not answer",
-            "effect": "The other nodes have its calls.",
-            "remedy": "Start it.",
-            "since_ms": now_ms,
-            "is_cleared": false,
-        })),
-        EMERGENCY_CALL => Some(json!({
-            "hook_event": EMERGENCY_CALL,
-            "call_id": "5c1d4f0a-9b3e-47d2-a6c0-8f1e2d3c4b5a",
-            "account_id": "",
-            "switch": "fs1",
-            "device_id": "",
-            "started_at_ms": now_ms,
-            "number": "933",
-            "is_test": true,
-            "device_name": "Front desk",
-            "user_name": "",
-            "caller_number": "100",
-            "site": "",
-            "address": "1 Main St, Floor 2, Chicago, IL, 60601",
-            "callback_number": "+13125550100",
-        })),
-        INBOUND_SMS | SMS_STATE => Some(json!({
-            "hook_event": hook,
-            "id": "5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
-            "direction": "inbound",
-            "from": "+13125550177",
-            "to": "+13125550100",
-            "body": "Running late",
-            "account_id": "",
-            "device_id": "",
-            "parts": 1,
-            "reason": "",
-            "price": null,
-            "currency": "",
-            "state": if hook == INBOUND_SMS { "queued" } else { "delivered" },
-            "created": now_ms / 1_000 + GREGORIAN_1970_S,
-        })),
+        NOTICE => Some(json!(NoticeHook { hook_event: hook, notice: &sample_notice(now_ms) })),
+        EMERGENCY_CALL => {
+            let call = &sample_emergency_call(now_ms);
+            Some(json!(EmergencyCallHook { hook_event: hook, call }))
+        }
+        INBOUND_SMS | SMS_STATE => {
+            let state = if hook == INBOUND_SMS { State::Queued } else { State::Delivered };
+            Some(json!(SmsHook { hook_event: hook, sms: sample_sms(state, now_ms) }))
+        }
         TAX => Some(taxes::sample(now_ms)),
         ALL => None,
         other => {
@@ -221,6 +190,49 @@ pub fn sample(hook: &str, now_ms: u64) -> Option<Value> {
                 now_ms,
             )))
         }
+    }
+}
+
+fn sample_notice(now_ms: u64) -> Notice {
+    let notice = Notice::new(
+        "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+        "Node west-2 does not answer",
+        "The other nodes have its calls.",
+        "Start it.",
+    );
+    Notice { since_ms: now_ms, ..notice }
+}
+
+fn sample_emergency_call(now_ms: u64) -> EmergencyCall {
+    EmergencyCall {
+        call_id: "5c1d4f0a-9b3e-47d2-a6c0-8f1e2d3c4b5a".to_owned(),
+        switch: "fs1".to_owned(),
+        started_at_ms: now_ms,
+        number: "933".to_owned(),
+        is_test: true,
+        device_name: "Front desk".to_owned(),
+        caller_number: "100".to_owned(),
+        address: "1 Main St, Floor 2, Chicago, IL, 60601".to_owned(),
+        callback_number: "+13125550100".to_owned(),
+        ..EmergencyCall::default()
+    }
+}
+
+fn sample_sms(state: State, now_ms: u64) -> Sms<'static> {
+    Sms {
+        id: "5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
+        account_id: "",
+        direction: Direction::Inbound,
+        from: "+13125550177",
+        to: "+13125550100",
+        body: "Running late",
+        parts: 1,
+        state,
+        reason: "",
+        price: None,
+        currency: "",
+        device_id: "",
+        created: now_ms / 1_000 + GREGORIAN_1970_S,
     }
 }
 

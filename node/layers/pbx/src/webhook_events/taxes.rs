@@ -6,6 +6,7 @@ use fipple_base::Error;
 use fipple_callflow::number::{Class, account_country, country_code, normalized};
 use fipple_model::{Account, Address, Fields, Limits, TaxBatch};
 use fipple_rates::Money;
+use fipple_rest::hooks::{TaxHook, TaxedAccount, TaxedCall};
 use fipple_store::documents::database_of;
 use fipple_store::journal::time_text;
 use serde_json::{Value, json};
@@ -60,38 +61,38 @@ fn batch(customer: Account<'_>, limits: Limits<'_>, records: &[&Record]) -> Valu
     let uuids: String = records.iter().map(|record| record.uuid.as_str()).collect();
     let records = records.iter().map(|record| {
         let (from, to) = (normalized(&record.caller_id_number, &country), &record.rated_number);
-        json!({
-            "uuid": record.uuid,
-            "answered_at": record.answered_at_ms.map(time_text),
-            "ended_at_ms": record.ended_at_ms,
-            "charged_seconds": record.charged_seconds,
-            "from_country_code": country_code(&from),
-            "to_country_code": country_code(to),
-            "from": from,
-            "to": to,
-            "class": Class::of(to, &country).name(),
-            "price": record.price,
-            "currency": record.currency,
-        })
+        TaxedCall {
+            uuid: &record.uuid,
+            answered_at: record.answered_at_ms.map(time_text),
+            ended_at_ms: record.ended_at_ms,
+            charged_seconds: record.charged_seconds,
+            from_country_code: country_code(&from),
+            to_country_code: country_code(to),
+            from,
+            to,
+            class: Class::of(to, &country).name(),
+            price: record.price,
+            currency: &record.currency,
+        }
     });
-    json!({
-        "hook_event": TAX,
-        "batch": format!("tax-{:x}", md5::compute(uuids)),
-        "account": {
-            "id": customer.id,
-            "name": Some(customer.name()).filter(|name| !name.is_empty()),
-            "country": country,
-            "address": known_lines(limits.billing_address()),
-            "customer_type": limits.customer_type(),
+    json!(TaxHook {
+        hook_event: TAX,
+        batch: format!("tax-{:x}", md5::compute(uuids)),
+        account: TaxedAccount {
+            id: customer.id,
+            name: Some(customer.name()).filter(|name| !name.is_empty()),
+            country: &country,
+            address: known_lines(limits.billing_address()),
+            customer_type: limits.customer_type(),
         },
-        "records": records.collect::<Vec<_>>(),
+        records: records.collect(),
     })
 }
 
 /// An address without the fields that clients have added, which may have any length.
-fn known_lines(Address(address): Address<'_>) -> Option<Value> {
+fn known_lines(Address(address): Address<'_>) -> Option<Fields> {
     let lines = ["street_address", "locality", "region", "postal_code", "country"];
-    let lines = lines.into_iter().map(|name| (name, address.get(name).cloned()));
+    let lines = lines.into_iter().map(|name| (name.to_owned(), address.get(name).cloned().into()));
     (!address.is_empty()).then(|| lines.collect())
 }
 

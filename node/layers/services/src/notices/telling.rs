@@ -3,6 +3,7 @@
 use fipple_base::Error;
 use fipple_model::{Account, NoticeSettings};
 use fipple_pbx::webhook_events::{Announcement, NOTICE};
+use fipple_rest::hooks::NoticeHook;
 use fipple_rest::operator::Notice;
 use fipple_store::documents::{CLUSTER_DATABASE, database_of};
 use fipple_store::journal::{Entry, Kind};
@@ -30,8 +31,7 @@ impl Notices {
             (account_id.clone(), Account::new(account_id, &fields).notice_recipients())
         };
         if !account.is_empty() {
-            let mut event = json!(notice);
-            event["hook_event"] = NOTICE.into();
+            let event = json!(NoticeHook { hook_event: NOTICE, notice });
             let (id, group, switch) = (id.clone(), key.clone(), String::new());
             self.announcer
                 .announce(vec![Announcement { account, id, group, switch, event }])

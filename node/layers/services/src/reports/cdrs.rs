@@ -6,15 +6,13 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::accounts::filters::LIST_ROWS_DEFAULT;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_pbx::history::{History, Owners, Query, user_of};
-use fipple_pbx::records::Record;
-use fipple_rates::Money;
+use fipple_pbx::records::{CallRecord, Cdr, Record};
 use fipple_rest::account::RecordNews;
-use fipple_store::journal::{Key, News, Search, time_text};
-use serde::{Deserialize, Serialize};
+use fipple_store::journal::{Key, News, Search};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::runtime::accounts::request::AccountRequest;
@@ -223,15 +221,8 @@ pub(crate) async fn list(
 }
 
 /// Records with the word for their sound beside the numbers.
-fn with_sound(records: &[Record]) -> impl Serialize {
-    #[derive(Serialize)]
-    struct Shown<'a> {
-        #[serde(flatten)]
-        record: &'a Record,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        sound: Option<&'static str>,
-    }
-    records.iter().map(|record| Shown { record, sound: record.sound() }).collect::<Vec<_>>()
+fn with_sound(records: &[Record]) -> Vec<CallRecord<'_>> {
+    records.iter().map(CallRecord::new).collect()
 }
 
 /// Selects new records.
@@ -346,60 +337,7 @@ async fn record(request: &AccountRequest, id: &str) -> Result<Option<Record>, Fa
 
 /// A record as Crossbar shows it.
 fn cdr(record: &Record, owners: &Owners) -> Value {
-    let start_s = record.created_at_ms / 1_000;
-    let time = time_text(record.created_at_ms);
-    let amount = |money: Option<Money>| money.map_or(json!(0), |money| json!(money.to_number()));
-    let mut cdr = json!({
-        "id": record.key().to_string(),
-        "call_id": record.uuid,
-        "caller_id_number": record.caller_id_number,
-        "caller_id_name": record.caller_id_name,
-        "callee_id_number": record.callee_id_number,
-        "callee_id_name": record.callee_id_name,
-        "duration_seconds": record.duration_seconds,
-        "billing_seconds": record.billing_seconds,
-        "timestamp": start_s + GREGORIAN_1970_S,
-        "hangup_cause": record.hangup_cause,
-        "other_leg_call_id": record.other_leg,
-        "owner_id": user_of(record, owners).unwrap_or_default(),
-        "to": record.to,
-        "from": record.from,
-        "direction": record.direction,
-        "request": record.request,
-        "authorizing_id": record.device,
-        "cost": amount(record.price),
-        "dialed_number": record.destination_number,
-        "calling_from": record.caller_id_number,
-        "datetime": time.replace('T', " ").trim_end_matches('Z'),
-        "unix_timestamp": start_s,
-        "iso_8601": time.split('T').next(),
-        "call_type": "",
-        "rate": amount(record.rate),
-        "rate_name": record.rate_name,
-        "bridge_id": record.call,
-        "recording_url": "",
-        "media_server": record.switch,
-        "interaction_id": record.call,
-        "ringing_seconds": record.ringing_seconds,
-        "disposition": record.disposition,
-        "hung_up_by": record.hung_up_by,
-        "ack_timeout": record.ack_timeout,
-        "sound": record.sound(),
-        "lost_percent": record.lost_percent,
-        "jitter_ms": record.jitter_ms,
-        "mos": record.mos,
-    });
-    cdr["sip_call_id"] = json!(record.sip_call_id);
-    cdr["media"] = json!(record.media);
-    if !record.custom_application_vars.is_empty() {
-        cdr["custom_application_vars"] = json!(record.custom_application_vars);
-    }
-    if record.price.is_some() {
-        cdr["currency"] = json!(record.currency);
-        cdr["charged_seconds"] = json!(record.charged_seconds);
-        cdr["taxes"] = json!(record.taxes);
-    }
-    cdr
+    json!(Cdr::new(record, user_of(record, owners).unwrap_or_default()))
 }
 
 #[cfg(test)]

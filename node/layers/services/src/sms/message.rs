@@ -7,6 +7,8 @@ use fipple_base::peer_requests::PeerResult;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_pbx::webhook_events::{Announcement, INBOUND_SMS, SMS_STATE};
 use fipple_rates::Money;
+use fipple_rest::hooks::SmsHook;
+pub(super) use fipple_rest::sms::{Direction, State};
 use fipple_store::journal::{Entry, Kind, Term};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -15,33 +17,6 @@ use super::Sms;
 
 /// The word by which the SMS are found that count against an account's daily limit.
 pub(super) const SENT_OUT: &str = "o";
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Direction {
-    /// From a phone or a program to a phone of the same account.
-    #[default]
-    Internal,
-    Inbound,
-    Outbound,
-    /// Tells a phone that its message has failed. The switch has answered it with 202.
-    Report,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum State {
-    /// Parts of it are still to come from the SMSC.
-    Receiving,
-    #[default]
-    Queued,
-    /// The SMSC has it.
-    Sent,
-    Delivered,
-    Failed,
-    /// Nobody has said what became of it.
-    Unknown,
-}
 
 /// A part that an SMSC has accepted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -147,22 +122,25 @@ impl Message {
 
     /// As REST and webhooks show it.
     pub fn shown(&self) -> Value {
-        let Self { id, account, direction, from, to, body, parts, state, reason, .. } = self;
-        json!({
-            "id": id,
-            "account_id": account,
-            "direction": direction,
-            "from": from,
-            "to": to,
-            "body": body,
-            "parts": parts,
-            "state": state,
-            "reason": reason,
-            "price": self.price,
-            "currency": self.currency,
-            "device_id": self.device,
-            "created": self.at_ms / 1_000 + GREGORIAN_1970_S,
-        })
+        json!(self.for_clients())
+    }
+
+    fn for_clients(&self) -> fipple_rest::sms::Sms<'_> {
+        fipple_rest::sms::Sms {
+            id: &self.id,
+            account_id: &self.account,
+            direction: self.direction,
+            from: &self.from,
+            to: &self.to,
+            body: &self.body,
+            parts: self.parts,
+            state: self.state,
+            reason: &self.reason,
+            price: self.price,
+            currency: &self.currency,
+            device_id: &self.device,
+            created: self.at_ms / 1_000 + GREGORIAN_1970_S,
+        }
     }
 
     fn entry(&self) -> Entry {
@@ -189,8 +167,7 @@ impl Message {
             (_, State::Queued) => INBOUND_SMS,
             _ => SMS_STATE,
         };
-        let mut event = self.shown();
-        event["hook_event"] = hook.into();
+        let event = json!(SmsHook { hook_event: hook, sms: self.for_clients() });
         let id = format!("sms-{}-{:?}", self.id, self.state).to_lowercase();
         let (account, group) = (self.account.clone(), self.id.clone());
         Some(Announcement { account, id, group, switch: String::new(), event })

@@ -21,6 +21,7 @@ use fipple_pbx::emergency_numbers::country;
 use fipple_pbx::events::Events;
 use fipple_pbx::webhook_events::{Announcement, Announcer, EMERGENCY_CALL};
 pub(crate) use fipple_rest::account::EmergencyCall as Alert;
+use fipple_rest::hooks::EmergencyCallHook;
 use fipple_store::documents::{Documents, PerAccount};
 use fipple_store::journal::{Entry, Kind, Log, Search};
 pub use office::Office;
@@ -139,8 +140,7 @@ impl Alerts {
             .collect();
         // First, because a node with a full disk can still hand these to another one.
         self.log.send(&emails).await?;
-        let mut event = json!(alert);
-        event["hook_event"] = EMERGENCY_CALL.into();
+        let event = json!(EmergencyCallHook { hook_event: EMERGENCY_CALL, call: &alert });
         let announcement = Announcement {
             account: account.clone(),
             id: format!("alert-{id}"),

@@ -125,11 +125,14 @@ impl<'a> Channel<'a> {
 
 /// What an application learns about a call.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema), schemars(rename = "CallStatus"))]
 pub struct CallState {
     pub id: String,
     #[serde(serialize_with = "as_word")]
+    #[cfg_attr(test, schemars(with = "String", extend("enum" = Status::WORDS)))]
     pub status: Status,
     /// `outbound` if the switch has called the party.
+    #[cfg_attr(test, schemars(extend("enum" = ["inbound", "outbound"])))]
     pub direction: String,
     pub from: String,
     pub to: String,
@@ -252,3 +255,6 @@ pub async fn on_switch(
     let record = patiently(|| switch.state.records.waiting_on((&switch.name, &switch), id)).await?;
     Ok(record.filter(|record| record.account == account).as_ref().map(CallState::of_record))
 }
+
+#[cfg(test)]
+fipple_schemas::generate!("call_status", writes: [CallState]);
