@@ -13,7 +13,7 @@ use rusmpp::CommandId;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::dispatching::Dispatcher;
+use super::delivery_queue::DeliveryQueue;
 use super::link::{Link, Submission, WINDOW};
 use super::pace::Pace;
 use super::{Sms, pdu};
@@ -122,7 +122,7 @@ impl Sms {
     }
 }
 
-impl Dispatcher<'_> {
+impl DeliveryQueue<'_> {
     fn refused(&self, Carrier { account, label, .. }: &Carrier, command: CommandId) {
         let problem = format!("{command:?} from {label}");
         tracing::warn!(account, problem, "cannot take a PDU of an SMSC");

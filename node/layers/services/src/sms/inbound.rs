@@ -8,7 +8,7 @@ use fipple_cluster::net::Locked;
 
 use super::carriers::Carrier;
 use super::delivered::Delivered;
-use super::dispatching::{Dispatcher, Key, key_of};
+use super::delivery_queue::{DeliveryQueue, Key, key_of};
 use super::message::{Direction, Pieces, State};
 use super::pdu::PartPosition;
 use super::{Message, alphabet};
@@ -36,7 +36,7 @@ impl Message {
     }
 }
 
-impl Dispatcher<'_> {
+impl DeliveryQueue<'_> {
     /// Returns whether the SMSC can forget it.
     pub(super) async fn take(&self, carrier: &Carrier, delivered: Delivered) -> bool {
         let taken = match delivered {

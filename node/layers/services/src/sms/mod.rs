@@ -2,8 +2,8 @@
 //!
 //! Any node accepts a message (`accepting`), from REST or from a switch (`collecting`), prices it
 //! (`pricing`) and stores it in the log (`message`). One node of the cluster delivers them all
-//! (`dispatching`): to `phones`, or over a `link` to a carrier's SMSC (`carriers`, `outbound`). It
-//! also takes what the SMSC delivers (`inbound`). `alphabet` has the encodings, and `pdu` and
+//! (`delivery_queue`): to `phones`, or over a `link` to a carrier's SMSC (`carriers`, `outbound`).
+//! It also takes what the SMSC delivers (`inbound`). `alphabet` has the encodings, and `pdu` and
 //! `delivered` SMPP.
 
 mod accepting;
@@ -11,7 +11,7 @@ mod alphabet;
 mod carriers;
 mod collecting;
 mod delivered;
-mod dispatching;
+mod delivery_queue;
 mod feature;
 mod health;
 mod inbound;
@@ -29,7 +29,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 pub use accepting::{Draft, Refused};
-pub(crate) use dispatching::Inbox;
+pub(crate) use delivery_queue::Inbox;
 pub(crate) use feature::SmsFeature;
 use fipple_base::Error;
 use fipple_model::Fields;
@@ -83,7 +83,11 @@ impl Sms {
 
     /// Collects and delivers messages until it is canceled.
     pub(crate) async fn run(self) {
-        join(self.stewards.for_each_switch(|switch| self.collect(switch)), self.dispatch()).await;
+        join(
+            self.stewards.for_each_switch(|switch| self.collect(switch)),
+            self.run_delivery_queue(),
+        )
+        .await;
     }
 
     /// The fields of an account's document; none if there is no such document.

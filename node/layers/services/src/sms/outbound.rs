@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use super::carriers::Connection;
 use super::delivered::rank_of_match;
-use super::dispatching::{Dispatcher, Key, key_of};
+use super::delivery_queue::{DeliveryQueue, Key, key_of};
 use super::link::{Submission, is_throttling, named};
 use super::message::{State, Submitted};
 use super::opt_outs::OPTED_OUT;
@@ -94,7 +94,7 @@ impl Message {
     }
 }
 
-impl Dispatcher<'_> {
+impl DeliveryQueue<'_> {
     /// Submits the parts that the SMSC does not have yet.
     pub(super) async fn submit(&self, message: &Message, age_ms: u64) -> Result<(), Error> {
         let key = key_of(message);

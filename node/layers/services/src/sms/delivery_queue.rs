@@ -26,7 +26,7 @@ use super::message::{Direction, State};
 use super::{Message, Sms};
 
 /// The name of the work for which one node is chosen.
-const DISPATCHING: &str = "text messages";
+const DELIVERY_DUTY: &str = "text messages";
 
 /// How many messages are in memory, at about 1 KB each. The others wait in the log.
 const OPEN_MAX: usize = 50_000;
@@ -104,8 +104,8 @@ pub(super) struct Open {
     due: Instant,
 }
 
-/// The node that delivers.
-pub(super) struct Dispatcher<'a> {
+/// The open messages, on the node that delivers.
+pub(super) struct DeliveryQueue<'a> {
     pub(super) sms: &'a Sms,
     /// By time and ID, so the oldest comes first.
     pub(super) open: Mutex<BTreeMap<Key, Open>>,
@@ -125,7 +125,7 @@ impl Sms {
     /// Tells the node that delivers about a stored message. It also finds it without this.
     pub(super) fn hand_over(&self, message: &Message) {
         let cluster = &self.stewards.cluster;
-        match self.stewards.chosen_for(DISPATCHING) {
+        match self.stewards.chosen_for(DELIVERY_DUTY) {
             Some(node) if node == cluster.local() => self.inbox.add(node, message.clone()),
             Some(node) => {
                 let json = serde_json::to_vec(message).unwrap_or_default();
@@ -136,22 +136,22 @@ impl Sms {
     }
 
     /// Delivers messages whenever this node is chosen for that, until it is canceled.
-    pub(super) async fn dispatch(&self) {
+    pub(super) async fn run_delivery_queue(&self) {
         loop {
-            self.stewards.wait_until(|| self.stewards.is_chosen_for(DISPATCHING)).await;
+            self.stewards.wait_until(|| self.stewards.is_chosen_for(DELIVERY_DUTY)).await;
             let (open, connections) = Default::default();
-            let dispatcher = Dispatcher { sms: self, open, connections };
+            let queue = DeliveryQueue { sms: self, open, connections };
             tokio::select! {
                 biased;
-                () = self.stewards.wait_until(|| !self.stewards.is_chosen_for(DISPATCHING)) => {}
-                () = dispatcher.run() => {}
+                () = self.stewards.wait_until(|| !self.stewards.is_chosen_for(DELIVERY_DUTY)) => {}
+                () = queue.run() => {}
             }
             self.inbox.0.problems.locked().clear();
         }
     }
 }
 
-impl Dispatcher<'_> {
+impl DeliveryQueue<'_> {
     async fn run(&self) {
         sleep(SETTLES).await;
         // A receipt must find its message, so nothing is bound before that.
