@@ -37,7 +37,7 @@ pub(super) fn all() -> Vec<Route> {
         super::calls::conferences::routes(),
         fipple_services::runtime::audio::routes(),
         super::accounts::export::routes(),
-        super::switches::dispatcher::routes(),
+        super::switches::sip_proxies::routes(),
         super::switches::added::routes(),
         #[cfg(feature = "server")]
         of_servers(),

@@ -1,4 +1,4 @@
 //! Routes that add, configure and drain switches.
 
 pub(super) mod added;
-pub(super) mod dispatcher;
+pub(super) mod sip_proxies;
