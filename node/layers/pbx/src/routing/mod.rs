@@ -519,7 +519,7 @@ impl Callflows for Router {
     fn deciders(&self, origin: &Origin) -> Option<BTreeSet<NodeId>> {
         // Only who keeps all accounts knows whose number a carrier's call is for. For others, an
         // account without a name is one that they do not keep.
-        self.documents.keepers(&database_of(&origin.account))
+        self.documents.replicas(&database_of(&origin.account))
     }
 
     async fn keeps_callee(&self, origin: &Origin, dialed: &str) -> bool {

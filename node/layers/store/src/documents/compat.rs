@@ -8,12 +8,15 @@
 //! | `format`, `upgrade_format` | clusters created before 0.1.0 | with register documents |
 //! | `has_audio_files` | clusters created before 0.2.0 | with `sounds.redb` |
 //! | `members_behind` | every mixed cluster | never |
+//! | `keepers` | Rust code that was written for 0.3 | in a release that may break it |
 //!
 //! In place, until no member or data can be that old:
 //!
 //! - Before 0.1.0: keys under `for_edges` (`edge_keys.rs`); journals that have only CDRs
 //!   (`has_log`), and their files without indexes.
 //! - 0.1.0: members that neither report nor repair their journal (`REPAIR_FORMAT`).
+
+use std::collections::BTreeSet;
 
 use fipple_base::Error;
 use fipple_cluster::{AUDIO_FILES_FORMAT, DOCUMENT_FORMAT};
@@ -47,6 +50,12 @@ pub struct FormatState {
 }
 
 impl Documents {
+    /// The name of [`Documents::replicas`] in 0.3.
+    #[doc(hidden)]
+    pub fn keepers(&self, database: &str) -> Option<BTreeSet<NodeId>> {
+        self.replicas(database)
+    }
+
     /// In which format documents are written.
     pub fn format(&self) -> FormatState {
         let format = if self.inner.said().merges() { DOCUMENT_FORMAT } else { FIRST_FORMAT };

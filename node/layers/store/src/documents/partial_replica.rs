@@ -144,7 +144,7 @@ impl Documents {
     }
 
     /// The members that keep all of a database; none while this node has not joined its cluster.
-    pub fn keepers(&self, database: &str) -> Option<BTreeSet<NodeId>> {
+    pub fn replicas(&self, database: &str) -> Option<BTreeSet<NodeId>> {
         let cluster = self.cluster()?;
         let (scope, members) = (self.scope(&cluster), cluster.members().borrow().clone());
         let nodes = members.all.keys().copied().chain([cluster.local()]);

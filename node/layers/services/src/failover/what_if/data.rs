@@ -42,7 +42,7 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
 }
 
 fn copies(outage: &Outage<'_>, answers: &mut Answers) {
-    let lone = outage.facts.databases.iter().filter(|(keepers, _)| outage.takes_last(*keepers));
+    let lone = outage.facts.databases.iter().filter(|(replicas, _)| outage.takes_last(*replicas));
     for (_, databases) in lone {
         let answer = Data.fails(
             "No other working machine keeps these databases.",

@@ -134,8 +134,8 @@ impl Failover {
                         }
                     }
                 }
-                let keepers = documents.keepers(&database).unwrap_or_default();
-                facts.databases.entry(keepers).or_default().add(|| database);
+                let replicas = documents.replicas(&database).unwrap_or_default();
+                facts.databases.entry(replicas).or_default().add(|| database);
             }
             page = documents.databases(Some(last), usize::MAX).await?;
         }
