@@ -135,19 +135,18 @@ impl<'a> Agent<'a> {
         (!queues.is_empty()).then_some(Self { user, phones, queues })
     }
 
-    /// The one that the path names, after `agents` or `agents/status`.
+    /// The one that the path names.
     async fn named(
         request: &AccountRequest,
         users: &'a Users,
         devices: &'a Devices,
     ) -> Result<Self, Failure> {
-        let id = request.path.iter().skip(3).find(|part| *part != "status").cloned();
-        let id = id.unwrap_or_default();
-        if matches!(request.rights()?, Rights::Own(own) if *own != id) {
+        let id = request.param("id")?;
+        if matches!(request.rights()?, Rights::Own(own) if own != id) {
             return Err(Failure::new(StatusCode::FORBIDDEN, "forbidden", OTHERS));
         }
         let reach = Reach::of(request).await?;
-        let user = users.get_key_value(&id).map(|(id, user)| User::new(id, user));
+        let user = users.get_key_value(id).map(|(id, user)| User::new(id, user));
         let unknown = || Rejection::Unknown(format!("agent {id:?}: name queues in the user"));
         Ok(user.and_then(|user| Self::new(user, devices, &reach)).ok_or_else(unknown)?)
     }
@@ -325,7 +324,7 @@ async fn stats(request: AccountRequest) -> Result<Response, Failure> {
 async fn roster(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account, requester) =
         (&request.state.accounts, request.account(), request.requester()?);
-    let queue = request.path.get(3).map_or("", String::as_str);
+    let queue = request.param("id")?;
     accounts.read(&Rights::All, Place { account, kind: kind("queues")?, id: queue }).await?;
     let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     let is_agent = |user: &Fields| queues_of(user).contains(&queue);

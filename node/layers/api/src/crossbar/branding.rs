@@ -49,7 +49,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// `GET /v2/whitelabel/{domain}`. Everybody sees it before the login.
 async fn public(request: AccountRequest) -> Result<Response, Failure> {
-    let domain = request.path.get(1).map_or("", String::as_str);
+    let domain = request.param("domain")?;
     let account = request.state.accounts.account_of_domain(domain).await?;
     let place = Place { account: &account, kind: kind(WHITELABEL)?, id: WHITELABEL };
     let shown = request.state.accounts.read(&Rights::All, place).await?;
@@ -58,7 +58,7 @@ async fn public(request: AccountRequest) -> Result<Response, Failure> {
 
 /// Checks that the account's branding has the domain in the path.
 async fn check_domain(request: &AccountRequest) -> Result<(), Failure> {
-    let Some(domain) = request.path.get(3) else { return Ok(()) };
+    let Some(domain) = request.optional_param("domain") else { return Ok(()) };
     let found = request.state.accounts.account_of_domain(domain).await?;
     let unknown = || Rejection::Unknown(format!("branding for {domain:?}"));
     Ok((found == request.account()).then_some(()).ok_or_else(unknown)?)

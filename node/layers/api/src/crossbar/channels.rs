@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 
 use super::below;
 use super::channel_control::{channel, control_channel};
-use super::registrations::{Devices, devices};
+use super::registrations::{Devices, Owner, devices};
 use crate::accounts::request::AccountRequest;
 use crate::calls::dry_run::{authorize_call, refuse_emergency};
 use crate::http::action::Action;
@@ -36,8 +36,9 @@ const PUT: Method = Method::PUT;
 const POST: Method = Method::POST;
 
 pub(super) fn routes() -> Vec<Route> {
-    let list_route = |path: &str, summary: &str| {
-        account_route(GET, &below(path), AccountAdmin, list, summary)
+    let list_route = |path: &str, owner: Option<Owner>, summary: &str| {
+        let handler = move |request| list(request, owner);
+        account_route(GET, &below(path), AccountAdmin, handler, summary)
             .does(Action::ReadCalls)
             .returns(List("AccountChannel"))
             .errors(&[503])
@@ -56,12 +57,12 @@ pub(super) fn routes() -> Vec<Route> {
         .returns(Data("Empty"))
         .errors(&[409, 503])
     };
-    let quickcall_route = |method: Method, owner: &str| {
+    let quickcall_route = |method: Method, owner: Owner| {
         account_route(
             method,
-            &below(&format!("{owner}/{{id}}/quickcall/{{number}}")),
+            &below(&format!("{}/{{id}}/quickcall/{{number}}", owner.collection())),
             AccountUser,
-            quickcall,
+            move |request| quickcall(request, owner),
             "Ring a phone, and let it dial a number",
         )
         .describe("Users can ring their own phones. POST responds after the answer, GET at once.")
@@ -70,9 +71,9 @@ pub(super) fn routes() -> Vec<Route> {
         .errors(&[409, 503])
     };
     vec![
-        list_route("channels", "List the channels of the account"),
-        list_route("users/{id}/channels", "List the channels of a user"),
-        list_route("devices/{id}/channels", "List the channels of a device"),
+        list_route("channels", None, "List the channels of the account"),
+        list_route("users/{id}/channels", Some(Owner::User), "List the channels of a user"),
+        list_route("devices/{id}/channels", Some(Owner::Device), "List the channels of a device"),
         account_route(
             GET,
             &below("channels/{uuid}"),
@@ -95,14 +96,14 @@ pub(super) fn routes() -> Vec<Route> {
         .errors(&[503]),
         action_route(POST),
         action_route(PUT),
-        quickcall_route(GET, "devices"),
-        quickcall_route(POST, "devices"),
-        quickcall_route(GET, "users"),
-        quickcall_route(POST, "users"),
+        quickcall_route(GET, Owner::Device),
+        quickcall_route(POST, Owner::Device),
+        quickcall_route(GET, Owner::User),
+        quickcall_route(POST, Owner::User),
     ]
 }
 
-fn owner<'a>(devices: &'a Devices, device: Option<&str>) -> &'a str {
+fn user_of<'a>(devices: &'a Devices, device: Option<&str>) -> &'a str {
     device.and_then(|id| Device::new("", devices.get(id)?).owner_id()).unwrap_or_default()
 }
 
@@ -114,7 +115,7 @@ fn shown(request: &AccountRequest, channel: &ChannelInfo, devices: &Devices) -> 
         "answered": channel.answered_at_ms.is_some(),
         "authorizing_id": device.unwrap_or_default(),
         "authorizing_type": device.map(|_| "device"),
-        "owner_id": owner(devices, device),
+        "owner_id": user_of(devices, device),
         "caller_id_name": channel.caller_id_name,
         "caller_id_number": channel.caller_id_number,
         "destination": channel.destination_number,
@@ -128,15 +129,17 @@ fn shown(request: &AccountRequest, channel: &ChannelInfo, devices: &Devices) -> 
 }
 
 /// `GET` on the channels of an account, a user or a device.
-async fn list(request: AccountRequest) -> Result<Response, Failure> {
+async fn list(request: AccountRequest, owner: Option<Owner>) -> Result<Response, Failure> {
     let listing = request.state.ask_calls(|calls| async move { calls.list().await }).await;
     let devices = devices(&request).await?;
+    let id = request.optional_param("id");
     let is_wanted = |channel: &&ChannelInfo| {
         let device = channel.device.as_deref();
         channel.account.as_deref() == Some(request.account())
-            && match (request.path.get(2).map(String::as_str), request.path.get(3)) {
-                (Some("users"), Some(user)) => owner(&devices, device) == user,
-                (_, id) => id.is_none_or(|id| device == Some(id)),
+            && match owner {
+                Some(Owner::User) => Some(user_of(&devices, device)) == id,
+                Some(Owner::Device) => device == id,
+                None => true,
             }
     };
     let found: Vec<_> = listing
@@ -148,13 +151,9 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&found)?.with("page_size", found.len()).into_response())
 }
 
-fn uuid(request: &AccountRequest) -> &str {
-    request.path.get(3).map_or("", String::as_str)
-}
-
 /// `GET /v2/accounts/{account_id}/channels/{uuid}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let channel = channel(&request.state, request.account(), uuid(&request)).await?;
+    let channel = channel(&request.state, request.account(), request.param("uuid")?).await?;
     Ok(Success::ok(&shown(&request, &channel, &devices(&request).await?))?.into_response())
 }
 
@@ -202,24 +201,25 @@ pub(crate) fn places_in(answer: &str) -> impl Iterator<Item = (&str, &str)> {
 /// `POST` and `PUT` on a channel.
 async fn control(request: AccountRequest) -> Result<Response, Failure> {
     let (state, fields) = (&request.state, request.fields()?);
-    control_channel(state, (request.caller()?, request.account()), uuid(&request), &fields).await?;
+    control_channel(state, (request.caller()?, request.account()), request.param("uuid")?, &fields)
+        .await?;
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
 /// `GET` and `POST` on `quickcall`.
-async fn quickcall(request: AccountRequest) -> Result<Response, Failure> {
-    let [collection, id, number] =
-        [2, 3, 5].map(|place| request.path.get(place).cloned().unwrap_or_default());
+async fn quickcall(request: AccountRequest, owner: Owner) -> Result<Response, Failure> {
+    let id = request.param("id")?;
+    let number = request.param("number")?.to_owned();
     let devices = devices(&request).await?;
     let all = devices.iter().map(|(id, fields)| Device::new(id, fields));
-    let own = all.filter(|device| match collection.as_str() {
-        "users" => device.owner_id() == Some(&id),
-        _ => device.id == id,
+    let own = all.filter(|device| match owner {
+        Owner::User => device.owner_id() == Some(id),
+        Owner::Device => device.id == id,
     });
     let own = own.filter_map(|it| Some((it.id.to_owned(), it.sip_username()?.to_owned())));
     // A browser is closed most of the time.
     let found = own.min_by_key(|(device, _)| device.starts_with(BROWSER_DEVICE));
-    let unknown = || Rejection::Unknown(format!("phone of {collection} {id:?}"));
+    let unknown = || Rejection::Unknown(format!("phone of {} {id:?}", owner.collection()));
     let (device, user) = found.ok_or_else(unknown)?;
     let call = Trial {
         account: request.account(),

@@ -68,7 +68,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let (all, kind) = (request.state.accounts.clone(), kind(CONNECTIVITY)?);
     let (requester, rights) = (request.requester()?, request.rights()?.clone());
     let account = request.account().to_owned();
-    let (method, id) = (request.method.clone(), request.path.get(3).cloned());
+    let method = request.method.clone();
     let trunks = Trunks { request: &request, account: &account };
     if method == Method::PUT {
         let fields = request.fields()?;
@@ -86,7 +86,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
         let success = Success::ok(&shown.data)?.revision(shown.revision);
         return Ok(success.status(StatusCode::CREATED).into_response());
     }
-    let id = id.unwrap_or_default();
+    let id = request.param("id")?.to_owned();
     let place = Place { account: &account, kind, id: &id };
     let before = all.stored(&rights, place).await?;
     if method == Method::DELETE {

@@ -50,16 +50,17 @@ pub(super) fn routes() -> Vec<Route> {
     for (name, what) in
         [("logo", "the logo"), ("icon", "the icon"), ("welcome", "the welcome page")]
     {
+        let own = move |request| branding(request, name);
         for path in [format!("whitelabel/{name}"), format!("whitelabel/{{domain}}/{name}")] {
             let (get, upload) = (format!("Get {what}"), format!("Upload {what}"));
-            routes
-                .push(account_route(GET, &below(&path), AccountUser, branding, get).returns(Other));
-            let upload = account_route(POST, &below(&path), AccountAdmin, branding, upload);
+            routes.push(account_route(GET, &below(&path), AccountUser, own, get).returns(Other));
+            let upload = account_route(POST, &below(&path), AccountAdmin, own, upload);
             routes.push(upload.returns(Data("Empty")));
         }
         let public = format!("/v2/whitelabel/{{domain}}/{name}");
         let summary = format!("Get {what} for the web interface with this domain");
-        routes.push(account_route(GET, &public, Open, public_branding, summary).returns(Other));
+        let handler = move |request| public_branding(request, name);
+        routes.push(account_route(GET, &public, Open, handler, summary).returns(Other));
     }
     routes
 }
@@ -72,16 +73,14 @@ async fn photo(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// `GET` and `POST` on the files of the account's branding.
-async fn branding(request: AccountRequest) -> Result<Response, Failure> {
+async fn branding(request: AccountRequest, name: &str) -> Result<Response, Failure> {
     let place = Place { account: request.account(), kind: kind(WHITELABEL)?, id: WHITELABEL };
-    let name = request.path.last().map_or("", String::as_str);
     respond(&request, place, name).await
 }
 
 /// `GET` on the files of the branding with a domain, which everybody sees before the login.
-async fn public_branding(request: AccountRequest) -> Result<Response, Failure> {
-    let [domain, name] = [1, 2].map(|place| request.path.get(place).map_or("", String::as_str));
-    let account = request.state.accounts.account_of_domain(domain).await?;
+async fn public_branding(request: AccountRequest, name: &str) -> Result<Response, Failure> {
+    let account = request.state.accounts.account_of_domain(request.param("domain")?).await?;
     let place = Place { account: &account, kind: kind(WHITELABEL)?, id: WHITELABEL };
     Ok(sent(request.state.accounts.attachment(place, name).await?))
 }

@@ -68,7 +68,7 @@ async fn entries(request: &AccountRequest) -> Result<Map<String, Value>, Failure
 
 /// The entry that the path names, with its ID.
 async fn entry(request: &AccountRequest) -> Result<(String, Map<String, Value>), Failure> {
-    let id = request.path.get(5).cloned().unwrap_or_default();
+    let id = request.param("entry")?.to_owned();
     match entries(request).await?.remove(&id) {
         Some(Value::Object(entry)) => Ok((id, entry)),
         _ => Err(Rejection::Unknown(format!("entry {id:?}")).into()),

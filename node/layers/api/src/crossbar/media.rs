@@ -18,32 +18,51 @@ use crate::http::route::{Route, account_route};
 /// How Kazoo counts sounds without a language.
 const MISSING: &str = "missing";
 
+/// What media are grouped by.
+#[derive(Clone, Copy)]
+enum Grouping {
+    Language,
+    Prompt,
+}
+
 pub(super) fn routes() -> Vec<Route> {
-    let count_route = |path: &str, summary: &str| {
-        account_route(Method::GET, &below(path), AccountUser, count, summary).returns(List("Count"))
+    let count_route = |path: &str, by: Grouping, summary: &str| {
+        let handler = move |request| count(request, by);
+        account_route(Method::GET, &below(path), AccountUser, handler, summary)
+            .returns(List("Count"))
     };
-    let ids_route = |path: &str, summary: &str| {
-        account_route(Method::GET, &below(path), AccountUser, ids, summary).returns(Data("Ids"))
+    let ids_route = |path: &str, by: Grouping, summary: &str| {
+        let handler = move |request| ids(request, by);
+        account_route(Method::GET, &below(path), AccountUser, handler, summary).returns(Data("Ids"))
     };
     vec![
-        count_route("media/languages", "Count the sounds in each language"),
-        count_route("media/prompts", "Count the sounds that replace each prompt"),
-        ids_route("media/languages/{language}", "List the sounds in a language"),
-        ids_route("media/prompts/{prompt}", "List the sounds that replace a prompt"),
+        count_route("media/languages", Grouping::Language, "Count the sounds in each language"),
+        count_route("media/prompts", Grouping::Prompt, "Count the sounds that replace each prompt"),
+        ids_route(
+            "media/languages/{language}",
+            Grouping::Language,
+            "List the sounds in a language",
+        ),
+        ids_route(
+            "media/prompts/{prompt}",
+            Grouping::Prompt,
+            "List the sounds that replace a prompt",
+        ),
     ]
 }
 
 /// The IDs of the sounds, by their language or by the prompt that they replace.
-async fn grouped(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String>>, Failure> {
+async fn grouped(
+    request: &AccountRequest,
+    by: Grouping,
+) -> Result<BTreeMap<String, Vec<String>>, Failure> {
     let accounts = &request.state.accounts;
     let sounds = accounts.all_of(request.rights()?, request.account(), kind("media")?).await?;
-    let is_language = request.path.get(3).is_some_and(|part| part == "languages");
     let mut groups: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (id, fields) in sounds {
-        let group = if is_language {
-            Media(&fields).language().or(Some(MISSING))
-        } else {
-            Media(&fields).prompt_id()
+        let group = match by {
+            Grouping::Language => Media(&fields).language().or(Some(MISSING)),
+            Grouping::Prompt => Media(&fields).prompt_id(),
         };
         if let Some(group) = group {
             groups.entry(group.to_lowercase()).or_default().push(id);
@@ -53,15 +72,18 @@ async fn grouped(request: &AccountRequest) -> Result<BTreeMap<String, Vec<String
 }
 
 /// `GET` on `languages` and `prompts`.
-async fn count(request: AccountRequest) -> Result<Response, Failure> {
-    let groups = grouped(&request).await?;
+async fn count(request: AccountRequest, by: Grouping) -> Result<Response, Failure> {
+    let groups = grouped(&request, by).await?;
     let counts: BTreeMap<_, _> = groups.iter().map(|(name, ids)| (name, ids.len())).collect();
     Ok(Success::ok(&json!([counts]))?.into_response())
 }
 
 /// `GET` on a language or a prompt.
-async fn ids(request: AccountRequest) -> Result<Response, Failure> {
-    let name = request.path.get(4).map_or("", String::as_str).to_lowercase();
-    let ids = grouped(&request).await?.remove(&name).unwrap_or_default();
+async fn ids(request: AccountRequest, by: Grouping) -> Result<Response, Failure> {
+    let name = match by {
+        Grouping::Language => request.param("language")?,
+        Grouping::Prompt => request.param("prompt")?,
+    };
+    let ids = grouped(&request, by).await?.remove(&name.to_lowercase()).unwrap_or_default();
     Ok(Success::ok(&ids)?.with("page_size", ids.len()).into_response())
 }

@@ -1,6 +1,7 @@
 //! What Monster UI needs before it shows anything, in the form of Kazoo's Crossbar.
 
 use std::collections::BTreeMap;
+use std::future::ready;
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
@@ -43,8 +44,10 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(method, "/v2/auth/tokeninfo", Open, token, "Get the session of a token")
             .returns(Data("Session"))
     };
-    let nothing = |path: &str, summary: &str| {
-        account_route(GET, &below(path), AccountUser, nothing, summary).returns(Data("Empty"))
+    // What fipple does not have, so that Monster UI shows the rest of its page.
+    let nothing = |path: &str, summary: &str, data: Value| {
+        let answer = move |_| ready(Success::ok(&data).map(IntoResponse::into_response));
+        account_route(GET, &below(path), AccountUser, answer, summary).returns(Data("Empty"))
     };
     vec![
         token_route(GET),
@@ -77,9 +80,21 @@ pub(super) fn routes() -> Vec<Route> {
             "List verified caller IDs of other providers. fipple has none",
         )
         .returns(List("Summary")),
-        nothing("multi_factor", "List second factors of logins. fipple has none"),
-        nothing("configs/kazoo_endpoint", "Get the defaults for phones. fipple has none"),
-        nothing("security", "Get the rules for logins. fipple has none"),
+        nothing(
+            "multi_factor",
+            "List second factors of logins. fipple has none",
+            json!({ "configured": [], "multi_factor_providers": [] }),
+        ),
+        nothing(
+            "configs/kazoo_endpoint",
+            "Get the defaults for phones. fipple has none",
+            json!({}),
+        ),
+        nothing(
+            "security",
+            "Get the rules for logins. fipple has none",
+            json!({ "account": {}, "inherited_config": {} }),
+        ),
     ]
 }
 
@@ -108,7 +123,7 @@ async fn all_apps(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
 
 /// The ID of the app whose ID or name is in the path.
 pub(super) async fn app_named(request: &AccountRequest) -> Result<String, Failure> {
-    let id = request.path.get(3).map_or("", String::as_str);
+    let id = request.param("id")?;
     let apps = all_apps(request).await?;
     let found = apps.iter().map(Document::of).find(|app| app.id() == id || app.name() == id);
     let found = found.map(|app| app.id().to_owned());
@@ -156,8 +171,7 @@ async fn token(request: AccountRequest) -> Result<Response, Failure> {
     struct Token {
         token: String,
     }
-    let in_path = request.path.get(1).filter(|_| request.path[0] == "user_auth");
-    let token = match in_path.map(String::as_str).or_else(|| request.parameter("token")) {
+    let token = match request.optional_param("token").or_else(|| request.parameter("token")) {
         Some(token) => token.to_owned(),
         None => request.data::<Token>().map_err(|_| Rejection::NotAuthenticated)?.token,
     };
@@ -166,16 +180,6 @@ async fn token(request: AccountRequest) -> Result<Response, Failure> {
     };
     let data = described(&request.state, &session).await?;
     Ok(Success::ok(&data)?.with("auth_token", token).into_response())
-}
-
-/// Something that fipple does not have, so that Monster UI shows the rest of its page.
-async fn nothing(request: AccountRequest) -> Result<Response, Failure> {
-    let data = match request.path.get(2).map(String::as_str) {
-        Some("multi_factor") => json!({ "configured": [], "multi_factor_providers": [] }),
-        Some("configs") => json!({}),
-        _ => json!({ "account": {}, "inherited_config": {} }),
-    };
-    Ok(Success::ok(&data)?.into_response())
 }
 
 /// An empty list of something that fipple does not have.

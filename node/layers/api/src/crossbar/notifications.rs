@@ -102,10 +102,8 @@ fn named(id: &str) -> Result<&'static Notification, Rejection> {
 
 /// The account that the path names, if it does.
 async fn account(request: &AccountRequest) -> Result<Fields, Failure> {
-    if request.path.first().is_none_or(|first| first != "accounts") {
-        return Ok(Map::new());
-    }
-    let account = request.state.accounts.account(request.account()).await?;
+    let Some(id) = request.optional_param("account_id") else { return Ok(Map::new()) };
+    let account = request.state.accounts.account(id).await?;
     Ok(account.map(|entry| entry.fields()).unwrap_or_default())
 }
 
@@ -135,7 +133,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/notifications/{id}`
 async fn get(request: AccountRequest) -> Result<Response, Failure> {
-    let notification = named(request.path.last().map_or("", String::as_str))?;
+    let notification = named(request.param("id")?)?;
     let account = account(&request).await?;
     let accepted = request.headers.get(ACCEPT).and_then(|accepted| accepted.to_str().ok());
     if accepted.is_some_and(|accepted| accepted.starts_with("text/plain")) {
@@ -149,7 +147,7 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 /// `PUT` and `POST` on the words of an email.
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
     let fields = request.fields()?;
-    let id = request.path.get(3).map_or_else(|| Document(&fields).id(), String::as_str);
+    let id = request.optional_param("id").unwrap_or_else(|| Document(&fields).id());
     let notification = named(id)?;
     let new = [("subject", "subject"), ("plain", "text")];
     let words = new.iter().filter_map(|(sent, own)| {
@@ -168,7 +166,7 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `DELETE` on the words of one email, or of all.
 async fn reset(request: AccountRequest) -> Result<Response, Failure> {
-    let wanted = request.path.get(3).map(|id| named(id)).transpose()?;
+    let wanted = request.optional_param("id").map(named).transpose()?;
     let all = NOTIFICATIONS.iter().filter(|one| wanted.is_none_or(|wanted| wanted.id == one.id));
     let changes: Vec<_> = all.map(|one| (one.field, Value::Null)).collect();
     write(&request, &changes).await?;

@@ -87,7 +87,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn user(request: &AccountRequest) -> Result<(&str, Fields), Failure> {
     let place = request.place(kind("users")?);
     let fields = request.state.accounts.stored(request.rights()?, place).await?;
-    Ok((request.path.get(3).map_or("", String::as_str), fields))
+    Ok((place.id, fields))
 }
 
 /// `GET /v2/accounts/{account_id}/users/{id}/groups`
@@ -212,7 +212,10 @@ async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/hotdesks`, and the same for one user.
 async fn hotdesks(request: AccountRequest) -> Result<Response, Failure> {
-    let only = if request.path.len() > 4 { Some(user(&request).await?.0) } else { None };
+    let only = match request.optional_param("id") {
+        Some(_) => Some(user(&request).await?.0),
+        None => None,
+    };
     let devices = devices(&request).await?;
     let guests = devices.iter().flat_map(|(id, device)| {
         let device = Device::new(id, device);

@@ -29,12 +29,15 @@ const PUT: Method = Method::PUT;
 pub(super) fn routes() -> Vec<Route> {
     let below = |rest: &str| below(&format!("phone_numbers/{rest}"));
     let for_many = |method: Method, path: &str, summary: &str| {
-        account_route(method, &below(path), AccountAdmin, change_many, summary)
+        let is_activation = path.ends_with("/activate");
+        let handler = move |request| change_many(request, is_activation);
+        account_route(method, &below(path), AccountAdmin, handler, summary)
             .takes("PhoneNumbers")
             .returns(Data("ChangedPhoneNumbers"))
     };
-    let state_route = |path: &str, summary: &str| {
-        account_route(PUT, &below(path), AccountAdmin, set_state, summary)
+    let state_route = |path: &str, state: &'static str, summary: &str| {
+        let handler = move |request| set_state(request, state);
+        account_route(PUT, &below(path), AccountAdmin, handler, summary)
             .creates("phone_numbers")
             .errors(&[403, 409])
     };
@@ -87,8 +90,8 @@ pub(super) fn routes() -> Vec<Route> {
         for_many(Method::POST, "collection", "Change phone numbers of the account"),
         for_many(Method::PATCH, "collection", "Change phone numbers of the account"),
         for_many(Method::DELETE, "collection", "Delete phone numbers"),
-        state_route("{number}/activate", "Add a phone number, or move it here"),
-        state_route("{number}/reserve", "Reserve a phone number"),
+        state_route("{number}/activate", "in_service", "Add a phone number, or move it here"),
+        state_route("{number}/reserve", "reserved", "Reserve a phone number"),
         account_route(
             GET,
             &below("{number}/identify"),
@@ -157,7 +160,7 @@ async fn classifiers(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/classifiers/{number}`
 async fn classify(request: AccountRequest) -> Result<Response, Failure> {
-    let written = request.path.get(4).map_or("", String::as_str);
+    let written = request.param("number")?;
     let (accounts, account) = (&request.state.accounts, request.account());
     let number = accounts.number_meant(account, written).await?;
     let country = accounts.country(account).await?;
@@ -218,15 +221,18 @@ async fn fix(_: AccountRequest) -> Result<Response, Failure> {
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
+/// The phone number that the path names.
+fn place_of(request: &AccountRequest) -> Result<Place<'_>, Failure> {
+    let id = request.param("number")?;
+    Ok(Place { account: request.account(), kind: kind("phone_numbers")?, id })
+}
+
 /// `PUT` on `activate` and `reserve` of a number.
-async fn set_state(request: AccountRequest) -> Result<Response, Failure> {
+async fn set_state(request: AccountRequest, state: &str) -> Result<Response, Failure> {
     let mut fields = request.optional_fields()?;
-    let is_reserved = request.path.get(4).is_some_and(|action| action == "reserve");
-    let state = if is_reserved { "reserved" } else { "in_service" };
     fields.insert("state".to_owned(), state.into());
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let shown =
-        activate(accounts, &requester, request.place(kind("phone_numbers")?), fields).await?;
+    let shown = activate(accounts, &requester, place_of(&request)?, fields).await?;
     let success = Success::ok(&shown.data)?.revision(shown.revision);
     Ok(success.status(StatusCode::CREATED).into_response())
 }
@@ -257,10 +263,9 @@ async fn check(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 /// `PUT` and `DELETE` on `collection`: each number for itself.
-async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
+async fn change_many(request: AccountRequest, is_activation: bool) -> Result<Response, Failure> {
     let mut fields = request.fields()?;
     let numbers = numbers_in(&mut fields)?;
-    let is_activation = request.path.len() > 4;
     if is_activation || request.method == PUT {
         fields.entry("state").or_insert_with(|| "in_service".into());
     }
@@ -306,9 +311,8 @@ async fn change_many(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/{number}/identify`
 async fn identify(request: AccountRequest) -> Result<Response, Failure> {
-    let number = request.path.get(3).map_or("", String::as_str);
-    let place = Place { account: request.account(), kind: kind("phone_numbers")?, id: number };
+    let place = place_of(&request)?;
     request.state.accounts.read(&Rights::All, place).await?;
-    let owner = json!({ "account_id": request.account(), "number": number });
+    let owner = json!({ "account_id": request.account(), "number": place.id });
     Ok(Success::ok(&owner)?.into_response())
 }

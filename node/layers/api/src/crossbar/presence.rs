@@ -10,8 +10,8 @@ use fipple_services::runtime::accounts::documents::kind;
 use fipple_services::runtime::broadcast::ask_attached;
 use serde_json::{Map, Value, json};
 
-use super::below;
-use super::registrations::{devices, owned_by};
+use super::{below};
+use super::registrations::{devices, owned_by, Owner};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
@@ -22,8 +22,9 @@ use crate::http::route::{Route, account_route};
 const STATES: [&str; 3] = ["early", "confirmed", "terminated"];
 
 pub(super) fn routes() -> Vec<Route> {
-    let set = |path: &str, summary: &str| {
-        account_route(Method::POST, &below(path), AccountAdmin, show, summary)
+    let set = |path: &str, owner: Option<Owner>, summary: &str| {
+        let handler = move |request| show(request, owner);
+        account_route(Method::POST, &below(path), AccountAdmin, handler, summary)
             .describe("The lamps show the state until the next call there begins or ends.")
             .takes("PresenceAction")
             .returns(Data("Empty"))
@@ -39,9 +40,9 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .returns(Data("Presence"))
         .errors(&[503]),
-        set("presence/{extension}", "Set the lamps that watch an extension"),
-        set("devices/{id}/presence", "Set the lamps that watch a phone"),
-        set("users/{id}/presence", "Set the lamps that watch a user"),
+        set("presence/{extension}", None, "Set the lamps that watch an extension"),
+        set("devices/{id}/presence", Some(Owner::Device), "Set the lamps that watch a phone"),
+        set("users/{id}/presence", Some(Owner::User), "Set the lamps that watch a user"),
     ]
 }
 
@@ -94,25 +95,25 @@ fn subscriptions<'a>(lines: impl Iterator<Item = &'a str>, realm: &str, now_s: u
 }
 
 /// What the path names, as lamps watch it.
-async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
+async fn watched(request: &AccountRequest, owner: Option<Owner>) -> Result<Vec<String>, Failure> {
     let realm = realm(request).await?;
-    let (collection, id) = (request.path[2].as_str(), request.path[3].as_str());
-    if collection == "presence" {
+    let Some(owner) = owner else {
+        let id = request.param("extension")?;
         let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"*+._-".contains(&byte);
         if !id.bytes().all(fits) {
             return Err(Rejection::Unknown(format!("extension {id:?}")).into());
         }
         return Ok(Vec::from_iter((!realm.is_empty()).then(|| format!("{id}@{realm}"))));
-    }
-    let place = request.place(kind(collection)?);
+    };
+    let place = request.place(kind(owner.collection())?);
     let fields = request.state.accounts.stored(request.rights()?, place).await?;
-    if collection == "devices" {
-        let owner = Place { account: place.account, kind: kind("users")?, id: user_of(&fields) };
-        let owner = request.state.accounts.stored(&Rights::All, owner).await.ok();
-        return Ok(lamp(&fields, owner.as_ref(), &realm).into_iter().collect());
+    if matches!(owner, Owner::Device) {
+        let user = Place { account: place.account, kind: kind("users")?, id: user_of(&fields) };
+        let user = request.state.accounts.stored(&Rights::All, user).await.ok();
+        return Ok(lamp(&fields, user.as_ref(), &realm).into_iter().collect());
     }
     let devices = devices(request).await?;
-    let own = owned_by(&devices, id).map(|device| device.fields);
+    let own = owned_by(&devices, place.id).map(|device| device.fields);
     let mut lamps: Vec<_> = own.filter_map(|device| lamp(device, Some(&fields), &realm)).collect();
     lamps.sort();
     lamps.dedup();
@@ -120,9 +121,9 @@ async fn watched(request: &AccountRequest) -> Result<Vec<String>, Failure> {
 }
 
 /// `POST` on `presence`: `{"action": "set", "state": "confirmed"}` or `{"action": "reset"}`.
-async fn show(request: AccountRequest) -> Result<Response, Failure> {
+async fn show(request: AccountRequest, owner: Option<Owner>) -> Result<Response, Failure> {
     let state = state(&request.fields()?)?;
-    for address in watched(&request).await? {
+    for address in watched(&request, owner).await? {
         run(&request, Script::LAMPS.verb("show").arg(state).arg(address)).await?;
     }
     Ok(Success::ok(&json!({}))?.into_response())

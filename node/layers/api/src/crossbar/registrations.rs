@@ -24,6 +24,22 @@ use crate::phones::states::Registrations;
 
 pub(crate) type Devices = BTreeMap<String, Fields>;
 
+/// What the `{id}` in a path stands for, where users and devices have the same routes.
+#[derive(Clone, Copy)]
+pub(super) enum Owner {
+    User,
+    Device,
+}
+
+impl Owner {
+    pub(super) fn collection(self) -> &'static str {
+        match self {
+            Self::User => "users",
+            Self::Device => "devices",
+        }
+    }
+}
+
 pub(super) fn routes() -> Vec<Route> {
     vec![
         account_route(
@@ -149,7 +165,7 @@ async fn count(request: AccountRequest) -> Result<Response, Failure> {
 /// `DELETE /v2/accounts/{account_id}/registrations`, for all phones or for one with this username.
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     let (registered, devices) = (registered(&request).await?, devices(&request).await?);
-    let wanted = request.path.get(3);
+    let wanted = request.optional_param("username");
     let is_wanted = |id: &String| match wanted {
         Some(wanted) => {
             let login = devices.get(id).and_then(|device| Device::new(id, device).sip_username());

@@ -78,12 +78,11 @@ async fn find(
     value: &str,
 ) -> Result<(Vec<Value>, bool), Failure> {
     let (accounts, name) = (&request.state.accounts, required(request, "t")?);
+    let account = request.optional_param("account_id");
     let mut found = Vec::new();
     if name == ACCOUNT {
-        let below = match (request.path.get(1), request.caller()?) {
-            (Some(account), _) if request.path.len() > 2 && account != "multi" => {
-                Below::From(account)
-            }
+        let below = match (account, request.caller()?) {
+            (Some(account), _) => Below::From(account),
             (_, Caller::Operator) => Below::Everything,
             (_, Caller::Member(session)) if session.is_admin => Below::From(&session.account),
             _ => return Err(Rejection::Forbidden.into()),
@@ -100,10 +99,10 @@ async fn find(
                 break;
             }
         }
-    } else if request.path.first().is_some_and(|first| first == "accounts") {
+    } else if let Some(account) = account {
         let kind = TYPES.iter().find(|kind| kind.name == name || kind.collection == name);
         let kind = kind.ok_or_else(|| Rejection::Unknown(format!("type {name:?}")))?;
-        for (id, mut fields) in accounts.all_of(request.rights()?, request.account(), kind).await? {
+        for (id, mut fields) in accounts.all_of(request.rights()?, account, kind).await? {
             fields.insert("id".to_owned(), id.into());
             if fits(&fields, field, value) {
                 let shown = |name: &str| name == "id" || kind.summary.contains(&name);

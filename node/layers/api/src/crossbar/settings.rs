@@ -6,64 +6,69 @@ use fipple_pbx::accounts::{Edit, Place};
 use fipple_services::runtime::accounts::documents::kind;
 use serde_json::{Map, Value, json};
 
-use super::below;
+use super::{below};
+use super::registrations::{Owner};
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
 
+/// A field of the account, or else of a user or a device.
+#[derive(Clone, Copy)]
+struct Setting {
+    owner: Option<Owner>,
+    name: &'static str,
+}
+
 pub(super) fn routes() -> Vec<Route> {
     let mut routes = Vec::new();
-    for (path, what) in [
-        ("access_lists", "the networks from which the account's phones may register"),
-        ("devices/{id}/access_lists", "the networks from which a phone may register"),
-        ("metaflows", "the feature codes during calls"),
-        ("users/{id}/metaflows", "the feature codes during the calls of a user"),
-        ("devices/{id}/metaflows", "the feature codes during the calls of a device"),
+    for (owner, name, what) in [
+        (None, "access_lists", "the networks from which the account's phones may register"),
+        (Some(Owner::Device), "access_lists", "the networks from which a phone may register"),
+        (None, "metaflows", "the feature codes during calls"),
+        (Some(Owner::User), "metaflows", "the feature codes during the calls of a user"),
+        (Some(Owner::Device), "metaflows", "the feature codes during the calls of a device"),
     ] {
-        let path = below(path);
-        let get = format!("Get {what}");
-        routes.push(account_route(Method::GET, &path, AccountAdmin, get_setting, get));
-        let set = format!("Set {what}");
-        routes.push(account_route(Method::POST, &path, AccountAdmin, change, set).takes("Setting"));
-        let delete = format!("Delete {what}");
-        routes.push(account_route(Method::DELETE, &path, AccountAdmin, change, delete));
+        let path = match owner {
+            Some(owner) => below(&format!("{}/{{id}}/{name}", owner.collection())),
+            None => below(name),
+        };
+        let route = |method: Method, verb: &str| {
+            let handler = move |request| respond(request, Setting { owner, name });
+            account_route(method, &path, AccountAdmin, handler, format!("{verb} {what}"))
+                .returns(Data("Setting"))
+        };
+        routes.push(route(Method::GET, "Get"));
+        routes.push(route(Method::POST, "Set").takes("Setting"));
+        routes.push(route(Method::DELETE, "Delete"));
     }
-    routes.into_iter().map(|route| route.returns(Data("Setting"))).collect()
+    routes
 }
 
-/// The document with the setting, and the setting's name.
-fn place(request: &AccountRequest) -> Result<(Place<'_>, &str), Failure> {
-    let name = request.path.last().map_or("", String::as_str);
-    Ok(match request.path.as_slice() {
-        [_, _, collection, _, _] => (request.place(kind(collection)?), name),
-        _ => (Place::of_account(request.account()), name),
-    })
-}
-
-async fn setting(request: &AccountRequest) -> Result<Value, Failure> {
-    let (place, name) = place(request)?;
+async fn read(request: &AccountRequest, place: Place<'_>, name: &str) -> Result<Value, Failure> {
     let shown = request.state.accounts.read(request.rights()?, place).await?;
     Ok(shown.data.get(name).cloned().unwrap_or_else(|| json!({})))
 }
 
-/// `GET` on a setting.
-async fn get_setting(request: AccountRequest) -> Result<Response, Failure> {
-    Ok(Success::ok(&setting(&request).await?)?.into_response())
-}
-
-/// `POST` and `DELETE` on a setting.
-async fn change(request: AccountRequest) -> Result<Response, Failure> {
-    let (place, name) = place(&request)?;
-    let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let wanted = match request.method {
-        Method::DELETE => Value::Null,
-        _ => replacing(&setting(&request).await?, request.fields()?),
+/// `GET`, `POST` and `DELETE` on a setting.
+async fn respond(request: AccountRequest, setting: Setting) -> Result<Response, Failure> {
+    let Setting { owner, name } = setting;
+    let place = match owner {
+        Some(owner) => request.place(kind(owner.collection())?),
+        None => Place::of_account(request.account()),
     };
-    let change: Map<String, Value> = Map::from_iter([(name.to_owned(), wanted)]);
-    accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
-    Ok(Success::ok(&setting(&request).await?)?.into_response())
+    if request.method != Method::GET {
+        let wanted = match request.method {
+            Method::DELETE => Value::Null,
+            _ => replacing(&read(&request, place, name).await?, request.fields()?),
+        };
+        let change = Map::from_iter([(name.to_owned(), wanted)]);
+        let accounts = &request.state.accounts;
+        let requester = request.requester()?;
+        accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
+    }
+    Ok(Success::ok(&read(&request, place, name).await?)?.into_response())
 }
 
 /// A change that merges into the new value: what it leaves out is removed.

@@ -48,16 +48,22 @@ pub(super) fn routes() -> Vec<Route> {
         account_route(GET, path, access, get_sample, "Get an example of what a webhook sends")
             .returns(List("WebhookEvent"))
     };
-    let enable_route = |path: &str, summary: &str| {
-        account_route(Method::PATCH, &below(path), AccountAdmin, enable, summary)
+    let enable_route = |path: &str, scope: Scope, summary: &str| {
+        let handler = move |request| enable(request, scope);
+        account_route(Method::PATCH, &below(path), AccountAdmin, handler, summary)
             .describe("`data` is `{\"re-enable\": true}`.")
             .takes("ReEnable")
             .returns(Data("Ids"))
     };
     vec![
-        enable_route("webhooks", "Enable the webhooks that were disabled after failures"),
+        enable_route(
+            "webhooks",
+            Scope::Account,
+            "Enable the webhooks that were disabled after failures",
+        ),
         enable_route(
             "descendants/webhooks",
+            Scope::WithDescendants,
             "Enable such webhooks of the account and of all accounts below",
         ),
         account_route(GET, "/v2/webhooks", LoggedIn, hooks, "List what webhooks can be told")
@@ -119,15 +125,22 @@ async fn samples(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET` on a sample. Kazoo has `webhooks_` before the name.
 async fn get_sample(request: AccountRequest) -> Result<Response, Failure> {
-    let hook = request.path.last().map_or("", String::as_str);
+    let hook = request.param("hook")?;
     let hook = hook.strip_prefix("webhooks_").unwrap_or(hook);
     let found = sample(hook, request.state.host.clock.unix_ms());
     let found = found.ok_or_else(|| Rejection::Unknown(format!("example for {hook:?}")))?;
     Ok(Success::ok(&json!([found]))?.with("page_size", 1).into_response())
 }
 
+/// Whose webhooks a request means.
+#[derive(Clone, Copy)]
+enum Scope {
+    Account,
+    WithDescendants,
+}
+
 /// `PATCH` on all webhooks of an account, or also of those below it.
-async fn enable(request: AccountRequest) -> Result<Response, Failure> {
+async fn enable(request: AccountRequest, scope: Scope) -> Result<Response, Failure> {
     if request.fields()?.get("re-enable") != Some(&Value::Bool(true)) {
         return Err(
             Rejection::Invalid(Problems::one("re-enable", "required", "must be true")).into()
@@ -135,7 +148,7 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
     }
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let mut all = vec![request.account().to_owned()];
-    if request.path.get(2).is_some_and(|part| part == "descendants") {
+    if matches!(scope, Scope::WithDescendants) {
         let below = Below::Descendants(request.account());
         let mut query = Query::first(UNPAGED_ROWS_MAX);
         loop {
@@ -169,7 +182,7 @@ async fn enable(request: AccountRequest) -> Result<Response, Failure> {
 /// `GET` on the attempts of one webhook, or of all.
 async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     let kind = kind("webhooks")?;
-    let wanted = request.path.get(3).filter(|id| *id != "attempts");
+    let wanted = request.optional_param("id");
     let accounts = &request.state.accounts;
     let webhooks = accounts.all_of(request.rights()?, request.account(), kind).await?;
     if let Some(wanted) = wanted.filter(|wanted| !webhooks.contains_key(*wanted)) {

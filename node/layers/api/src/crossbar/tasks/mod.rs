@@ -62,9 +62,10 @@ fn too_long() -> String {
 
 pub(super) fn routes() -> Vec<Route> {
     let one = below("tasks/{id}");
-    let file_route = |name: &str, summary: &str| {
+    let file_route = |name: &'static str, summary: &str| {
         let path = below(&format!("tasks/{{id}}/{name}"));
-        account_route(Method::GET, &path, AccountAdmin, file, summary).returns(Other)
+        let handler = move |request| file(request, name);
+        account_route(Method::GET, &path, AccountAdmin, handler, summary).returns(Other)
     };
     vec![
         account_route(Method::GET, "/v2/tasks", LoggedIn, catalogue, "List what tasks can do")
@@ -325,10 +326,9 @@ fn csv_file(file: &[u8]) -> Attachment {
 }
 
 /// `GET` on `input` and `output`.
-async fn file(request: AccountRequest) -> Result<Response, Failure> {
+async fn file(request: AccountRequest, name: &str) -> Result<Response, Failure> {
     let place = request.place(kind("tasks")?);
     request.state.accounts.read(request.rights()?, place).await?;
-    let name = request.path.get(4).map_or("", String::as_str);
     let found = request.state.accounts.attachment(place, name).await?;
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8")];
     Ok((headers, content(&found.data)?).into_response())
