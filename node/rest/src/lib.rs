@@ -10,6 +10,8 @@
 pub mod account;
 pub mod computed;
 pub mod console;
+pub mod administration;
+pub mod crossbar;
 mod envelope;
 pub mod events;
 pub mod hooks;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
+use fipple_rest::administration::Resolution;
 use fipple_rest::operator::{Claimant, Conflict, ResolvedConflict};
-use serde::Deserialize;
 
-use crate::http::body::{Data, RequestData};
+use crate::http::body::Data;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Content::{self, List};
@@ -50,23 +50,6 @@ async fn conflicts(State(state): State<Arc<ApiState>>) -> Result<Success, Failur
         },
     );
     Success::ok(&entries.collect::<Vec<_>>())
-}
-
-/// Says which document keeps a value that several documents have.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Resolution {
-    index: String,
-    value: String,
-    database: String,
-    document: String,
-}
-
-impl RequestData for Resolution {
-    const EXAMPLE: &'static str = concat!(
-        r#"{"data":{"index":"number","value":"100","#,
-        r#""database":"account.1","document":"reception"}}"#
-    );
 }
 
 /// `POST /v2/cluster/conflicts`

@@ -10,14 +10,15 @@ use fipple_cluster::{
     Exclusion, IssuedToken, MemberState, Role, Standing, Terms, issue_token, tokens, withdraw_token,
 };
 use fipple_protocol::NodeId;
+pub use fipple_rest::administration::TOKEN_TTL_DEFAULT_SECONDS;
+use fipple_rest::administration::{MemberAction, NewToken, RevokedToken, TokenRole};
 use fipple_rest::operator::{Authority, ChangedMember, Token, ZoneAccounts};
 use fipple_services::redundancy::copies::Copies;
 use fipple_store::journal::Counts;
-use serde::Deserialize;
 
 use super::join_commands;
 use crate::http::admin_key::TOKEN_HEADER;
-use crate::http::body::{Data, RequestData};
+use crate::http::body::Data;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;
@@ -73,9 +74,6 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// How long a join token is valid by default, in seconds: long enough to walk to the new machine.
-pub const TOKEN_TTL_DEFAULT_SECONDS: u64 = 3_600;
-
 /// Extracts the admin key, from which the key that signs the operator's decisions is derived.
 pub(crate) struct Operator(String);
 
@@ -87,30 +85,6 @@ impl<S: Send + Sync> FromRequestParts<S> for Operator {
         let key = parts.headers.get(TOKEN_HEADER).and_then(|key| key.to_str().ok());
         Ok(Self(key.unwrap_or_default().to_owned()))
     }
-}
-
-/// What can be done with a member.
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
-#[serde(tag = "action", rename_all = "snake_case", deny_unknown_fields)]
-pub(crate) enum MemberAction {
-    /// Its keys may have been stolen: no other node talks to it any more.
-    Revoke {},
-    /// It is dead and will not come back.
-    Remove {},
-    /// It gives its calls and switches to other nodes and takes no new ones.
-    Drain {},
-    /// It takes new work again.
-    Resume {},
-    /// It gives its work and data to other nodes, leaves the cluster for good, and stops.
-    Leave {
-        /// Even with data that no other member takes.
-        #[serde(default)]
-        force: bool,
-    },
-}
-
-impl RequestData for MemberAction {
-    const EXAMPLE: &'static str = r#"{"data":{"action":"revoke"}}"#;
 }
 
 fn conflict(code: &'static str, message: impl Into<String>) -> Failure {
@@ -283,34 +257,6 @@ fn find(state: &ApiState, id_or_name: &str) -> Result<NodeId, Failure> {
     }
 }
 
-/// What a new join token allows.
-#[derive(Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct NewToken {
-    ttl_seconds: u64,
-    uses: u32,
-    role: Role,
-    zone: Option<String>,
-    accounts: Option<Vec<String>>,
-}
-
-impl Default for NewToken {
-    fn default() -> Self {
-        Self {
-            ttl_seconds: TOKEN_TTL_DEFAULT_SECONDS,
-            uses: 1,
-            role: Role::Full,
-            zone: None,
-            accounts: None,
-        }
-    }
-}
-
-impl RequestData for NewToken {
-    const EXAMPLE: &'static str =
-        r#"{"data":{"ttl_seconds":3600,"uses":1,"role":"edge","zone":"west"}}"#;
-}
-
 fn token_entry(id: NodeId, terms: Terms, token: Option<String>) -> Token {
     let Terms { role, zone, uses, expires_at_ms } = terms;
     Token {
@@ -339,6 +285,10 @@ async fn create_token(
     Data(new): Data<NewToken>,
 ) -> Result<Success, Failure> {
     let NewToken { ttl_seconds, uses, role, zone, accounts } = new;
+    let role = match role {
+        TokenRole::Full => Role::Full,
+        TokenRole::Edge => Role::Edge,
+    };
     let expires_at_ms =
         state.host.clock.unix_ms().saturating_add(ttl_seconds.saturating_mul(1_000));
     let terms = Terms { role, zone, uses, expires_at_ms };
@@ -358,7 +308,7 @@ async fn revoke_token(
     _: NoKey,
 ) -> Result<Success, Failure> {
     match id.parse().ok().map(|id| withdraw_token(&state.host, id)).transpose()? {
-        Some(true) => Success::ok(&serde_json::json!({ "id": id })),
+        Some(true) => Success::ok(&RevokedToken { id }),
         _ => {
             let message = "This node has no such token. Only the node that created a token can \
                            revoke it.";

@@ -9,10 +9,10 @@ use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use fipple_cluster::{MemberState, Role, SwitchLink};
+use fipple_rest::administration::SupportReport;
 use fipple_rest::operator::Health;
 use fipple_services::runtime::support;
 use serde::Serialize;
-use serde_json::json;
 
 use crate::http::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
 use crate::http::headers::credentials;
@@ -123,8 +123,8 @@ fn not_ready(message: &str) -> Failure {
 /// `GET /v2/support`. Needs the admin key, because log lines may contain callers' numbers.
 async fn support(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
     let registry = support::registry(&state.cluster.registry().borrow());
-    let (configuration, log) = (&state.support.configuration, state.support.log());
-    Success::ok(&json!({ "configuration": configuration, "registry": registry, "log": log }))
+    let configuration = &state.support.configuration;
+    Success::ok(&SupportReport { configuration, registry, log: state.support.log() })
 }
 
 /// Checks the key for `/metrics` and `/dispatcher`, if one is configured.

@@ -9,6 +9,7 @@ use fipple_control::calls::Calls;
 use fipple_pbx::catalog::choices::drained_switches;
 use fipple_pbx::catalog::{Control, Origin};
 use fipple_protocol::NodeId;
+use fipple_rest::administration::SwitchApiCommand;
 use fipple_rest::operator::{
     Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, SwitchPair, UnheardMember,
 };
@@ -16,7 +17,7 @@ use fipple_rest::operator::{
 use fipple_services::failover::what_if::Failover;
 use serde::Serialize;
 
-use crate::http::body::{Data, SwitchApiCommand};
+use crate::http::body::Data;
 use crate::http::idempotency::NoKey;
 use crate::http::outcome::{Failure, Success};
 use crate::http::path::Names;

@@ -8,7 +8,8 @@ use fipple_model::{Fields, Queue};
 use fipple_pbx::accounts::Caller;
 use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
 use fipple_protocol::inert::plain_name;
-use fipple_services::runtime::broadcast::ask_some;
+use fipple_services::runtime::broadcast::{ask_some};
+use fipple_rest::crossbar::{AgentCall};
 use serde_json::{Value, json};
 
 use crate::accounts::request::AccountRequest;
@@ -25,13 +26,14 @@ pub(super) async fn current_call(
         ask_some(state, &command, |switch| state.catalog.may_serve(switch, account)).await;
     let call = answers.into_values().find_map(|answer| read(&answer?.ok()?, account, queues))?;
     // The agent's browser opens the link. A supervisor has no use for its token.
+    let call = json!(call);
     Some(match request.caller().ok()? {
         Caller::Member(session) if session.subject == agent => call,
         other => other.masked(call),
     })
 }
 
-fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<Value> {
+fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<AgentCall> {
     let words: Vec<_> = Reply(answer).text()?.split(' ').collect();
     let [_leg, on_switch, call, caller] = words[..] else { return None };
     let (id, queue) =
@@ -39,16 +41,18 @@ fn read(answer: &str, account: &str, queues: &[(&str, &Fields)]) -> Option<Value
     let text = |hex: &str| Some(plain_name(&String::from_utf8_lossy(&from_hex(hex)?)));
     let (name, number) = caller.split_once(':')?;
     let (name, number, queue) = (text(name)?, text(number)?, Queue(queue));
-    let mut shown = json!({
-        "call_id": call, "queue_id": id, "queue_name": queue.name(), "name": name, "number": number,
-    });
     // Imported documents are unchecked, and a link must not run a script.
     let is_web = |url: &&str| url.starts_with("https://") || url.starts_with("http://");
-    if let Some(url) = queue.crm_url().filter(is_web) {
+    let crm_url = queue.crm_url().filter(is_web).map(|url| {
         let values = CRM_PLACEHOLDERS.into_iter().zip([&*number, &*name, queue.name(), call]);
-        let url =
-            values.fold(url.to_owned(), |url, (hole, text)| url.replace(hole, &encoded(text)));
-        shown["crm_url"] = url.into();
-    }
-    Some(shown)
+        values.fold(url.to_owned(), |url, (hole, text)| url.replace(hole, &encoded(text)))
+    });
+    Some(AgentCall {
+        call_id: call.to_owned(),
+        queue_id: (*id).to_owned(),
+        queue_name: queue.name().to_owned(),
+        name,
+        number,
+        crm_url,
+    })
 }

@@ -10,12 +10,12 @@ use fipple_crdt::Write;
 use fipple_model::{Account, AgentLogin, AgentStatus, Device, Fields, Queue, User, pause_reasons};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_services::queues::agent_states::{Staff, best, callers_in};
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::accounts::reach::Reach;
-use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_services::runtime::accounts::reach::{Reach};
+use fipple_services::runtime::broadcast::{ask_attached};
+use fipple_rest::crossbar::{AgentAction, AgentQueue, AgentState, AgentStates, AgentVerb, QueueLoad, QueueStats, Summary};
 use fipple_store::documents::database_of;
-use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
 
 use super::agent_call::current_call;
 use super::below;
@@ -155,29 +155,25 @@ impl<'a> Agent<'a> {
         self.queues.iter().filter_map(|id| Some((*id, all.get(*id)?))).collect()
     }
 
-    fn state(&self, staffs: &[Staff<'_>]) -> Value {
+    fn state(&self, staffs: &[Staff<'_>]) -> AgentState<'a> {
         let mut own = staffs.iter().filter(|staff| self.queues.contains(&staff.queue));
         let status = best(own.clone().map(|staff| staff.status(self.user, &self.phones)));
         state(self.user.id, status, own.find_map(|staff| staff.pause_reason(self.user)))
     }
 }
 
-fn state(agent: &str, status: AgentStatus, reason: Option<&str>) -> Value {
-    let mut state = json!({ "agent_id": agent, "status": status.word() });
-    if let Some(reason) = reason.filter(|_| status == AgentStatus::Paused) {
-        state["reason"] = reason.into();
-    }
-    state
+fn state<'a>(agent_id: &'a str, status: AgentStatus, reason: Option<&'a str>) -> AgentState<'a> {
+    let reason = reason.filter(|_| status == AgentStatus::Paused);
+    AgentState { agent_id, status: status.word(), reason, ..AgentState::default() }
 }
 
-fn shown(id: &str, user: &Fields) -> Value {
+fn shown(id: &str, user: &Fields) -> Summary {
     let user = User::new(id, user);
-    json!({
-        "id": id,
-        "first_name": user.first_name(),
-        "last_name": user.last_name(),
-        "queues": user.queue_ids().collect::<Vec<_>>(),
-    })
+    let mut fields = Map::new();
+    fields.insert("first_name".to_owned(), user.first_name().into());
+    fields.insert("last_name".to_owned(), user.last_name().into());
+    fields.insert("queues".to_owned(), user.queue_ids().collect());
+    Summary { id: id.to_owned(), fields }
 }
 
 /// `GET /v2/accounts/{account_id}/agents`
@@ -223,8 +219,8 @@ async fn all_status(request: AccountRequest) -> Result<Response, Failure> {
         .collect();
     let queues: BTreeSet<_> = agents.iter().flat_map(|agent| agent.queues.clone()).collect();
     let staffs = staffs(&request, &Vec::from_iter(queues)).await?;
-    let states = agents.iter().map(|agent| (agent.user.id.to_owned(), agent.state(&staffs)));
-    Ok(Success::ok(&Map::from_iter(states))?.into_response())
+    let states = agents.iter().map(|agent| (agent.user.id.to_owned(), json!(agent.state(&staffs))));
+    Ok(Success::ok(&AgentStates(states.collect()))?.into_response())
 }
 
 /// `GET` on the status of an agent.
@@ -234,41 +230,33 @@ async fn status(request: AccountRequest) -> Result<Response, Failure> {
     let agent = Agent::named(&request, &users, &devices).await?;
     let (staffs, own) = (staffs(&request, &agent.queues).await?, agent.queues_among(&queues));
     let mut state = agent.state(&staffs);
-    if let Some(call) = current_call(&request, agent.user.id, &own).await {
-        state["call"] = call;
-    }
-    let shown = |staff: &Staff<'_>| {
+    state.call = current_call(&request, agent.user.id, &own).await;
+    let shown = staffs.iter().filter_map(|staff| {
         let queue = Queue(queues.get(staff.queue)?);
-        Some(json!({
-            "id": staff.queue, "name": queue.name(), "is_permanent": queue.has_permanent_agents(),
-            "status": staff.status(agent.user, &agent.phones).word(),
-        }))
-    };
-    state["queues"] = staffs.iter().filter_map(shown).collect();
-    state["pause_reasons"] = pause_reasons(own.iter().map(|(_, queue)| Queue(queue))).into();
-    state["has_phone"] = (!agent.phones.is_empty()).into();
+        Some(AgentQueue {
+            id: staff.queue,
+            name: queue.name(),
+            is_permanent: queue.has_permanent_agents(),
+            status: staff.status(agent.user, &agent.phones).word(),
+        })
+    });
+    state.queues = Some(shown.collect());
+    state.pause_reasons = Some(pause_reasons(own.iter().map(|(_, queue)| Queue(queue))));
+    state.has_phone = Some(!agent.phones.is_empty());
     Ok(Success::ok(&state)?.into_response())
 }
 
 /// `POST` on the status of an agent.
 async fn set_status(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct AgentRequest {
-        #[serde(alias = "action")]
-        status: String,
-        queue_id: Option<String>,
-        reason: Option<String>,
-    }
     let (users, devices) = (users(&request).await?, devices(&request).await?);
     let queues = queues(&request).await?;
     let agent = Agent::named(&request, &users, &devices).await?;
-    let AgentRequest { status, queue_id, reason } = request.data()?;
-    let status = match status.as_str() {
-        "login" | "resume" => AgentStatus::Ready,
-        "pause" => AgentStatus::Paused,
-        "logout" => AgentStatus::LoggedOut,
-        _ => {
+    let AgentAction { status, queue_id, reason } = request.data()?;
+    let status = match AgentVerb::of(&status) {
+        Some(AgentVerb::Login | AgentVerb::Resume) => AgentStatus::Ready,
+        Some(AgentVerb::Pause) => AgentStatus::Paused,
+        Some(AgentVerb::Logout) => AgentStatus::LoggedOut,
+        None => {
             let message = "must be login, logout, pause or resume";
             return Err(Rejection::Invalid(Problems::one("status", "enum", message)).into());
         }
@@ -314,10 +302,10 @@ async fn stats(request: AccountRequest) -> Result<Response, Failure> {
         let staff = Staff::ask(&request, id).await?;
         let waiting = staff.lists.iter().flat_map(|(_, list)| callers_in(list)).count();
         let (name, agents) = (Queue(queue).name(), staff.count(&devices));
-        stats.push(json!({ "queue_id": id, "name": name, "waiting": waiting, "agents": agents }));
+        stats.push(QueueLoad { queue_id: id, name, waiting, agents });
     }
     let now_s = request.state.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
-    Ok(Success::ok(&json!({ "current_timestamp": now_s, "stats": stats }))?.into_response())
+    Ok(Success::ok(&QueueStats { current_timestamp: now_s, stats })?.into_response())
 }
 
 /// `GET`, `POST` and `DELETE` on the agents of a queue. Users name their queues.

@@ -3,7 +3,10 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Account;
+use fipple_pbx::accounts::types::APP_PERMISSION_FIELDS;
 use fipple_pbx::accounts::{Edit, Place};
+use fipple_rest::crossbar::AppBlacklist;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
@@ -39,7 +42,7 @@ async fn permit(request: AccountRequest) -> Result<Response, Failure> {
         Method::DELETE => json!({ "allowed_users": "specific", "users": [] }),
         _ => {
             let mut fields = request.fields()?;
-            fields.retain(|name, _| ["allowed_users", "users"].contains(&name.as_str()));
+            fields.retain(|name, _| APP_PERMISSION_FIELDS.iter().any(|field| field.name == name));
             fields.entry("users").or_insert_with(|| json!([]));
             Value::Object(fields)
         }
@@ -56,13 +59,13 @@ async fn permit(request: AccountRequest) -> Result<Response, Failure> {
 async fn blacklist(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, place) = (&request.state.accounts, Place::of_account(request.account()));
     if request.method == Method::POST {
-        let hidden = request.fields()?.remove("blacklist").unwrap_or_default();
-        let change = Map::from_iter([(HIDDEN_APPS.to_owned(), hidden)]);
+        let sent = AppBlacklist::deserialize(&request.fields()?).unwrap_or_default();
+        let change = Map::from_iter([(HIDDEN_APPS.to_owned(), sent.blacklist)]);
         let (requester, rights) = (request.requester()?, request.rights()?);
         accounts.change(&requester, rights, place, Edit::Patch, change, None).await?;
     }
     let shown = accounts.read(request.rights()?, place).await?;
     let account = shown.data.as_object().map(|fields| Account::new(request.account(), fields));
-    let hidden: Vec<_> = account.into_iter().flat_map(Account::hidden_app_ids).collect();
-    Ok(Success::ok(&json!({ "blacklist": hidden }))?.into_response())
+    let blacklist = account.into_iter().flat_map(Account::hidden_app_ids).collect();
+    Ok(Success::ok(&AppBlacklist { blacklist })?.into_response())
 }

@@ -2,8 +2,8 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_services::runtime::accounts::documents::kind;
-use serde_json::{Map, Value};
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Carriers, NewCarriers};
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -23,13 +23,13 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// `PUT /v2/accounts/{account_id}/resources/collection`
 async fn create(request: AccountRequest) -> Result<Response, Failure> {
-    let carriers: Vec<Map<String, Value>> = request.list()?;
+    let carriers = NewCarriers(request.list()?);
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let (rights, account, kind) = (request.rights()?, request.account(), kind("resources")?);
     let mut created = Vec::new();
-    for carrier in carriers {
+    for carrier in carriers.0 {
         let shown = accounts.create(&requester, rights, account, kind, None, carrier).await?;
         created.push(shown.data);
     }
-    Ok(Success::ok(&created)?.status(StatusCode::CREATED).into_response())
+    Ok(Success::ok(&Carriers(created))?.status(StatusCode::CREATED).into_response())
 }

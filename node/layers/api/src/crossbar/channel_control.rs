@@ -15,6 +15,8 @@ use fipple_services::runtime::calls::state::Switch;
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
 #[cfg(feature = "server")]
 use fipple_services::streams::actions::{self, Afterwards};
+use fipple_rest::crossbar::{ChannelAction, ChannelVerb};
+use serde::Deserialize;
 
 use crate::calls::dry_run::{authorize_transfer, refuse_emergency};
 use crate::http::outcome::Failure;
@@ -27,13 +29,10 @@ const TRANSFEROR_VARIABLE: &str = "fipple_transferor";
 const RECORDING_HOPS_MAX: usize = 8;
 
 view! {
-    /// A command for a channel, or the object nested in its `data`.
-    struct Control {
-        action: &'a str = "action";
+    /// Some clients of Kazoo have the action in `module`, and its fields below another `data`.
+    struct Nested {
         module: Option<&'a str> = "module";
-        data: Option<Control<'a>> = "data";
-        target: &'a str = "target";
-        leg: &'a str = "leg";
+        data: Option<Nested<'a>> = "data";
     }
 }
 
@@ -59,18 +58,20 @@ pub(super) async fn channel(
     Ok(Some(found).filter(|_| owner.as_deref() == Some(account)).ok_or_else(unknown)?)
 }
 
-/// Hangs up or transfers a channel of an account. Some clients of Kazoo have the action in
-/// `module`, below another `data`.
+/// Hangs up or transfers a channel of an account.
 pub(crate) async fn control_channel(
     state: &ApiState,
     (caller, account): (&Caller, &str),
     uuid: &str,
     fields: &Fields,
 ) -> Result<(), Failure> {
-    let outer = Control(fields);
+    let outer = Nested(fields);
     let inner = outer.data().filter(|inner| inner.module().is_some()).unwrap_or(outer);
-    let (action, settings) =
-        (inner.module().unwrap_or(inner.action()), inner.data().unwrap_or(inner));
+    let settings = inner.data().unwrap_or(inner);
+    let command = ChannelAction::deserialize(inner.0).unwrap_or_default();
+    let action = inner.module().unwrap_or(&command.action);
+    let ChannelAction { target, leg, .. } =
+        ChannelAction::deserialize(settings.0).unwrap_or_default();
     #[cfg(feature = "server")]
     if actions::is_action(action) {
         let channel = channel(state, account, uuid).await?;
@@ -80,17 +81,21 @@ pub(crate) async fn control_channel(
         let started = actions::start(state, channel, (action, settings.0), None, Afterwards::Ends);
         return started.await.map(drop);
     }
-    let command = match action {
-        "hangup" => ChannelCommand::Hangup { cause: None },
-        "break" => ChannelCommand::Break,
-        "pause_recording" => return control_recording(state, account, uuid, true).await,
-        "resume_recording" => return control_recording(state, account, uuid, false).await,
-        "transfer" => ChannelCommand::Transfer {
-            extension: Inert::token(settings.target()).into(),
+    let command = match ChannelVerb::of(action) {
+        Some(ChannelVerb::Hangup) => ChannelCommand::Hangup { cause: None },
+        Some(ChannelVerb::Break) => ChannelCommand::Break,
+        Some(ChannelVerb::PauseRecording) => {
+            return control_recording(state, account, uuid, true).await;
+        }
+        Some(ChannelVerb::ResumeRecording) => {
+            return control_recording(state, account, uuid, false).await;
+        }
+        Some(ChannelVerb::Transfer) => ChannelCommand::Transfer {
+            extension: Inert::token(&target).into(),
             dialplan: None,
             context: Some(PHONE_CONTEXT.to_owned()),
         },
-        _ => {
+        Some(ChannelVerb::Stream | ChannelVerb::Listen) | None => {
             let message = "must be hangup, transfer, break, stream, listen, pause_recording or \
                            resume_recording";
             return Err(Rejection::Invalid(Problems::one("action", "enum", message)).into());
@@ -98,7 +103,7 @@ pub(crate) async fn control_channel(
     };
     let own = channel(state, account, uuid).await?;
     spare_emergency(state, &own.switch, &own.uuid).await?;
-    let is_other = settings.leg() == "bleg";
+    let is_other = leg == "bleg";
     let uuid = own.bridged_to.filter(|_| is_other).unwrap_or(own.uuid);
     if let ChannelCommand::Transfer { extension, .. } = &command {
         word("extension", extension)?;

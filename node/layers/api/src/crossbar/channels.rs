@@ -10,11 +10,12 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
-use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::broadcast::{ask_attached};
 use fipple_services::runtime::calls::placing::{self, NewCall, call_id};
-use fipple_services::runtime::calls::steering::limits_of;
+use fipple_services::runtime::calls::steering::{limits_of};
+use fipple_rest::crossbar::{AccountChannel, ClickedCall, ParkedCalls};
 use fipple_store::documents::BROWSER_DEVICE;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
 
 use super::below;
 use super::channel_control::{channel, control_channel};
@@ -107,25 +108,29 @@ fn user_of<'a>(devices: &'a Devices, device: Option<&str>) -> &'a str {
     device.and_then(|id| Device::new("", devices.get(id)?).owner_id()).unwrap_or_default()
 }
 
-fn shown(request: &AccountRequest, channel: &ChannelInfo, devices: &Devices) -> Value {
+fn shown<'a>(
+    request: &AccountRequest,
+    channel: &'a ChannelInfo,
+    devices: &'a Devices,
+) -> AccountChannel<'a> {
     let elapsed_ms = request.state.host.clock.unix_ms().saturating_sub(channel.created_at_ms);
     let device = channel.device.as_deref();
-    json!({
-        "uuid": channel.uuid,
-        "answered": channel.answered_at_ms.is_some(),
-        "authorizing_id": device.unwrap_or_default(),
-        "authorizing_type": device.map(|_| "device"),
-        "owner_id": user_of(devices, device),
-        "caller_id_name": channel.caller_id_name,
-        "caller_id_number": channel.caller_id_number,
-        "destination": channel.destination_number,
-        "direction": channel.direction,
-        "elapsed_s": elapsed_ms / 1_000,
-        "is_onhold": channel.state == "held",
-        "other_leg": channel.bridged_to,
-        "timestamp": channel.created_at_ms / 1_000 + GREGORIAN_1970_S,
-        "media_node": channel.switch,
-    })
+    AccountChannel {
+        uuid: &channel.uuid,
+        answered: channel.answered_at_ms.is_some(),
+        authorizing_id: device.unwrap_or_default(),
+        authorizing_type: device.map(|_| "device"),
+        owner_id: user_of(devices, device),
+        caller_id_name: &channel.caller_id_name,
+        caller_id_number: &channel.caller_id_number,
+        destination: &channel.destination_number,
+        direction: &channel.direction,
+        elapsed_s: elapsed_ms / 1_000,
+        is_onhold: channel.state == "held",
+        other_leg: channel.bridged_to.as_deref(),
+        timestamp: channel.created_at_ms / 1_000 + GREGORIAN_1970_S,
+        media_node: &channel.switch,
+    }
 }
 
 /// `GET` on the channels of an account, a user or a device.
@@ -177,7 +182,7 @@ async fn parked(request: AccountRequest) -> Result<Response, Failure> {
         });
         slots.insert(place.to_owned(), slot);
     }
-    Ok(Success::ok(&json!({ "slots": slots }))?.into_response())
+    Ok(Success::ok(&ParkedCalls { slots })?.into_response())
 }
 
 /// The device that has parked a caller: the one that has transferred him, or else his own.
@@ -267,7 +272,7 @@ pub(super) async fn start_call(
     let (account, id) = (request.account().to_owned(), call_id(&state, request.account(), None)?);
     // If several phones ring, each channel has an ID of its own.
     let shown = match originate.endpoint.starts_with("loopback/") {
-        true => json!({ "call_id": id }),
+        true => json!(ClickedCall { call_id: id.clone() }),
         false => json!({}),
     };
     let call = NewCall { account, id, is_keyed: false, originate, steps: None };

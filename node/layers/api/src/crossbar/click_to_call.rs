@@ -12,8 +12,9 @@ use fipple_pbx::changes::of_document;
 use fipple_pbx::emergency_numbers::is_emergency;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::calls::steering::PHONE_CONTEXT;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_services::runtime::calls::steering::{PHONE_CONTEXT};
+use fipple_rest::crossbar::{ClickToCallEntry};
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 
@@ -121,7 +122,7 @@ async fn note_call(
     if pause_ms > 0 && !calls(request, id, now_ms.saturating_sub(pause_ms)).await?.is_empty() {
         return Err(Rejection::TooManyRequests.into());
     }
-    let call = json!({ "timestamp": now_ms / 1_000 + GREGORIAN_1970_S, "contact": contact });
+    let call = json!(ClickToCallEntry { timestamp: now_ms / 1_000 + GREGORIAN_1970_S, contact });
     let call = call.as_object().cloned().unwrap_or_default();
     let name = request.state.accounts.new_id()?;
     let mut entry = Entry::new(request.account(), Kind::Click, name, now_ms, call);

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Media;
-use fipple_services::runtime::accounts::documents::kind;
-use serde_json::json;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Count};
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -74,8 +74,8 @@ async fn grouped(
 /// `GET` on `languages` and `prompts`.
 async fn count(request: AccountRequest, by: Grouping) -> Result<Response, Failure> {
     let groups = grouped(&request, by).await?;
-    let counts: BTreeMap<_, _> = groups.iter().map(|(name, ids)| (name, ids.len())).collect();
-    Ok(Success::ok(&json!([counts]))?.into_response())
+    let by_name = groups.into_iter().map(|(name, ids)| (name, ids.len().into())).collect();
+    Ok(Success::ok(&[Count { count: None, by_name }])?.into_response())
 }
 
 /// `GET` on a language or a prompt.

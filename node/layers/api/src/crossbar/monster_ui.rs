@@ -7,8 +7,8 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Document, MonsterUi};
 use fipple_pbx::accounts::{Caller, Rejection};
+use fipple_rest::crossbar::{App, TokenToCheck};
 use fipple_store::documents::CLUSTER_DATABASE;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::below;
@@ -100,17 +100,17 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// An app as Monster UI reads it.
 fn shown((name, label): (&str, &str)) -> Value {
-    json!({
-        "id": format!("{:x}", md5::compute(format!("fipple app {name}"))),
-        "name": name,
-        "i18n": { "en-US": { "label": label, "description": "" } },
-        "tags": [],
-        // A reseller can use it in a customer's account.
-        "masqueradable": true,
+    let app = App {
+        id: format!("{:x}", md5::compute(format!("fipple app {name}"))),
+        name,
+        i18n: json!({ "en-US": { "label": label, "description": "" } }),
+        tags: Vec::new(),
+        masqueradable: true,
         // Others would only get errors in these apps.
-        "allowed_users": "admins",
-        "users": [],
-    })
+        allowed_users: "admins",
+        users: Vec::new(),
+    };
+    json!(app)
 }
 
 async fn all_apps(request: &AccountRequest) -> Result<Vec<Value>, Failure> {
@@ -167,13 +167,9 @@ async fn app(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET` and `POST /v2/auth/tokeninfo`
 async fn token(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Token {
-        token: String,
-    }
     let token = match request.optional_param("token").or_else(|| request.parameter("token")) {
         Some(token) => token.to_owned(),
-        None => request.data::<Token>().map_err(|_| Rejection::NotAuthenticated)?.token,
+        None => request.data::<TokenToCheck>().map_err(|_| Rejection::NotAuthenticated)?.token,
     };
     let Caller::Member(session) = request.state.accounts.authenticate(&token).await? else {
         return Err(Rejection::NotAuthenticated.into());

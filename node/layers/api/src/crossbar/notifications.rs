@@ -4,8 +4,10 @@ use axum::http::header::{ACCEPT, CONTENT_TYPE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::fields::at;
-use fipple_model::{Document, EmailTemplate, Fields};
+use fipple_model::{EmailTemplate, Fields};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection};
+use fipple_rest::crossbar::{Notification, NotificationKind};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
@@ -16,8 +18,8 @@ use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
 
 /// An email that accounts can change.
-struct Notification {
-    id: &'static str,
+struct Email {
+    kind: NotificationKind,
     label: &'static str,
     /// The field of the account with its own words.
     field: &'static str,
@@ -25,22 +27,22 @@ struct Notification {
     words: &'static [&'static str],
 }
 
-impl Notification {
+impl Email {
     /// None if the account has not overridden the wording.
     fn template<'a>(&self, account: &'a Fields) -> Option<EmailTemplate<'a>> {
         at(account, self.field)
     }
 }
 
-const NOTIFICATIONS: [Notification; 2] = [
-    Notification {
-        id: "voicemail_to_email",
+const NOTIFICATIONS: [Email; 2] = [
+    Email {
+        kind: NotificationKind::VoicemailToEmail,
         label: "Voicemail to email",
         field: "voicemail_email",
         words: &["caller", "caller_name", "caller_number", "mailbox", "seconds", "time"],
     },
-    Notification {
-        id: "password_recovery",
+    Email {
+        kind: NotificationKind::PasswordRecovery,
         label: "Password recovery",
         field: "recovery_email",
         words: &["account", "link", "username"],
@@ -95,8 +97,8 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-fn named(id: &str) -> Result<&'static Notification, Rejection> {
-    let found = NOTIFICATIONS.iter().find(|notification| notification.id == id);
+fn named(id: &str) -> Result<&'static Email, Rejection> {
+    let found = NOTIFICATIONS.iter().find(|notification| notification.kind.word() == id);
     found.ok_or_else(|| Rejection::Unknown(format!("notification {id:?}")))
 }
 
@@ -107,21 +109,21 @@ async fn account(request: &AccountRequest) -> Result<Fields, Failure> {
     Ok(account.map(|entry| entry.fields()).unwrap_or_default())
 }
 
-fn shown(notification: &Notification, account: &Fields) -> Value {
+fn shown(notification: &Email, account: &Fields) -> Notification {
     let own = notification.template(account);
     let words = notification.words.iter();
     let words: Map<_, _> =
         words.map(|word| ((*word).to_owned(), json!({ "friendly_name": word }))).collect();
-    json!({
-        "id": notification.id,
-        "friendly_name": notification.label,
-        "category": "user",
-        "enabled": true,
-        "account_overridden": own.is_some(),
-        "subject": own.and_then(EmailTemplate::subject),
-        "plain": own.and_then(EmailTemplate::text),
-        "macros": words,
-    })
+    Notification {
+        id: notification.kind.word().to_owned(),
+        friendly_name: notification.label.to_owned(),
+        category: "user".to_owned(),
+        enabled: true,
+        account_overridden: own.is_some(),
+        subject: own.and_then(EmailTemplate::subject).map(str::to_owned),
+        plain: own.and_then(EmailTemplate::text).map(str::to_owned),
+        macros: words,
+    }
 }
 
 /// `GET /v2/accounts/{account_id}/notifications`
@@ -146,14 +148,12 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `PUT` and `POST` on the words of an email.
 async fn change(request: AccountRequest) -> Result<Response, Failure> {
-    let fields = request.fields()?;
-    let id = request.optional_param("id").unwrap_or_else(|| Document(&fields).id());
-    let notification = named(id)?;
-    let new = [("subject", "subject"), ("plain", "text")];
-    let words = new.iter().filter_map(|(sent, own)| {
-        Some(((*own).to_owned(), fields.get(*sent).filter(|value| value.is_string())?.clone()))
-    });
-    let words: Map<_, _> = words.collect();
+    let sent = Notification::deserialize(&request.fields()?).unwrap_or_default();
+    let notification = named(request.optional_param("id").unwrap_or(&sent.id))?;
+    let mut words = Map::new();
+    for (name, text) in [("subject", sent.subject), ("text", sent.plain)] {
+        words.extend(text.map(|text| (name.to_owned(), text.into())));
+    }
     if words.is_empty() {
         let why = "send `subject` or `plain`, with the words that `macros` lists in braces";
         return Err(Rejection::Invalid(Problems::one("subject", "required", why)).into());
@@ -167,7 +167,8 @@ async fn change(request: AccountRequest) -> Result<Response, Failure> {
 /// `DELETE` on the words of one email, or of all.
 async fn reset(request: AccountRequest) -> Result<Response, Failure> {
     let wanted = request.optional_param("id").map(named).transpose()?;
-    let all = NOTIFICATIONS.iter().filter(|one| wanted.is_none_or(|wanted| wanted.id == one.id));
+    let all =
+        NOTIFICATIONS.iter().filter(|one| wanted.is_none_or(|wanted| wanted.kind == one.kind));
     let changes: Vec<_> = all.map(|one| (one.field, Value::Null)).collect();
     write(&request, &changes).await?;
     Ok(Success::ok(&json!({}))?.into_response())

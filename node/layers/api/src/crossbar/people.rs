@@ -7,7 +7,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
-use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Contact, Hotdesk};
 use serde_json::json;
 
 use super::below;
@@ -197,16 +198,16 @@ async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (&request.state.accounts, request.account());
     let users = accounts.all_of(&Rights::All, account, kind("users")?).await?;
     let numbers = numbers(&request).await?;
-    let contact = |(id, user): (&String, &Fields)| {
+    let contacts = users.iter().filter_map(|(id, user)| {
         let own = numbers.get(id)?;
         let first = |is_outside| own.iter().find(|number| number.starts_with('+') == is_outside);
-        Some(json!({
-            "name": User::new(id, user).full_name(),
-            "internal_number": first(false),
-            "external_number": first(true),
-        }))
-    };
-    let contacts: Vec<_> = users.iter().filter_map(contact).collect();
+        Some(Contact {
+            name: User::new(id, user).full_name(),
+            internal_number: first(false),
+            external_number: first(true),
+        })
+    });
+    let contacts: Vec<_> = contacts.collect();
     Ok(Success::ok(&contacts)?.with("page_size", contacts.len()).into_response())
 }
 
@@ -222,7 +223,7 @@ async fn hotdesks(request: AccountRequest) -> Result<Response, Failure> {
         let guests = device.guests().keys();
         let guests = guests.filter(|user| only.is_none_or(|only| only == *user));
         let name = device.name();
-        guests.map(move |user| json!({ "id": user, "device_id": id, "device_name": name }))
+        guests.map(move |user| Hotdesk { id: user, device_id: id, device_name: name })
     });
     let guests: Vec<_> = guests.collect();
     Ok(Success::ok(&guests)?.with("page_size", guests.len()).into_response())

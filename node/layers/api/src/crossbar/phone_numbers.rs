@@ -10,7 +10,9 @@ use fipple_callflow::number::{self, Class, Dialed};
 use fipple_model::{Callflow, Document, PhoneNumber};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
-use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Availability, AvailableNumbers, ChangedPhoneNumbers, Classifier, Classifiers, PhoneNumberOwner, PhoneNumbers};
+use serde::{Deserialize};
 use serde_json::{Map, Value, json};
 
 use super::below;
@@ -137,8 +139,8 @@ pub(crate) async fn list(
     request.page_with(&page, json!({ "cascade_quantity": 0, "numbers": numbers }))
 }
 
-fn classifier(class: Class, country: &str) -> Value {
-    let name = match class {
+fn friendly_name(class: Class) -> &'static str {
+    match class {
         Class::Internal => "Extensions",
         Class::Emergency => "Emergency",
         Class::TollFree => "Toll-free",
@@ -147,15 +149,17 @@ fn classifier(class: Class, country: &str) -> Value {
         Class::International => "International",
         Class::Mobile => "Mobile",
         Class::National => "National",
-    };
-    json!({ "friendly_name": name, "regex": class.pattern(country) })
+    }
 }
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/classifiers`
 async fn classifiers(request: AccountRequest) -> Result<Response, Failure> {
     let country = request.state.accounts.country(request.account()).await?;
-    let all = Class::ALL.map(|class| (class.name().to_owned(), classifier(class, &country)));
-    Ok(Success::ok(&Map::from_iter(all))?.into_response())
+    let all = Class::ALL.map(|class| {
+        let regex = class.pattern(&country);
+        (class.name().to_owned(), json!({ "friendly_name": friendly_name(class), "regex": regex }))
+    });
+    Ok(Success::ok(&Classifiers(Map::from_iter(all)))?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/phone_numbers/classifiers/{number}`
@@ -172,10 +176,13 @@ async fn classify(request: AccountRequest) -> Result<Response, Failure> {
         Dialed::Public { e164, class } => (class, e164),
         other => (other.class().unwrap_or_else(|| Class::of(&number, &country)), number),
     };
-    let mut data = classifier(class, &country);
-    data["name"] = class.name().into();
-    data["number"] = written.into();
-    data["e164"] = number.into();
+    let data = Classifier {
+        name: class.name(),
+        friendly_name: friendly_name(class),
+        regex: class.pattern(&country),
+        number: written,
+        e164: number,
+    };
     Ok(Success::ok(&data)?.into_response())
 }
 
@@ -239,10 +246,9 @@ async fn set_state(request: AccountRequest, state: &str) -> Result<Response, Fai
 
 /// The phone numbers in a request for several.
 fn numbers_in(fields: &mut Map<String, Value>) -> Result<Vec<Value>, Rejection> {
-    let numbers = fields.remove("numbers").and_then(|numbers| match numbers {
-        Value::Array(numbers) if numbers.len() <= COLLECTION_MAX => Some(numbers),
-        _ => None,
-    });
+    let numbers = PhoneNumbers::deserialize(&*fields).ok().map(|sent| sent.numbers);
+    fields.remove("numbers");
+    let numbers = numbers.filter(|numbers| numbers.len() <= COLLECTION_MAX);
     numbers.ok_or_else(|| {
         let why = message!("must be a list of up to {0} phone numbers", COLLECTION_MAX);
         Rejection::Invalid(Problems::coded("numbers", "type", why))
@@ -257,9 +263,10 @@ async fn check(request: AccountRequest) -> Result<Response, Failure> {
         let number = accounts.number_meant(request.account(), written).await?;
         let is_free = accounts.is_free(&number).await?
             || matches!(accounts.holder_of(&requester.caller, &number).await?, Some((_, true)));
-        available.insert(written.to_owned(), if is_free { "success" } else { "error" }.into());
+        let availability = if is_free { Availability::Success } else { Availability::Error };
+        available.insert(written.to_owned(), json!(availability));
     }
-    Ok(Success::ok(&available)?.into_response())
+    Ok(Success::ok(&AvailableNumbers(available))?.into_response())
 }
 
 /// `PUT` and `DELETE` on `collection`: each number for itself.
@@ -302,10 +309,7 @@ async fn change_many(request: AccountRequest, is_activation: bool) -> Result<Res
             }
         }
     }
-    let mut data = json!({ "success": done });
-    if !failed.is_empty() {
-        data["error"] = failed.into();
-    }
+    let data = ChangedPhoneNumbers { success: done, error: failed };
     Ok(Success::coded(Coded { value: data, codes })?.into_response())
 }
 
@@ -313,6 +317,6 @@ async fn change_many(request: AccountRequest, is_activation: bool) -> Result<Res
 async fn identify(request: AccountRequest) -> Result<Response, Failure> {
     let place = place_of(&request)?;
     request.state.accounts.read(&Rights::All, place).await?;
-    let owner = json!({ "account_id": request.account(), "number": place.id });
+    let owner = PhoneNumberOwner { account_id: place.account, number: place.id };
     Ok(Success::ok(&owner)?.into_response())
 }

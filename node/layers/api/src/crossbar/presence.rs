@@ -4,10 +4,12 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::{lamp, user_of};
 use fipple_control::switch::scripts::{Command, Reply, Script};
-use fipple_model::{Account, view};
+use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_services::runtime::broadcast::{ask_attached};
+use fipple_rest::crossbar::{DialogState, PresenceAction, PresenceVerb, Subscriptions};
+use serde::{Deserialize};
 use serde_json::{Map, Value, json};
 
 use super::{below};
@@ -17,9 +19,6 @@ use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;
 use crate::http::route::Content::Data;
 use crate::http::route::{Route, account_route};
-
-/// What a lamp can show, as phones name it.
-const STATES: [&str; 3] = ["early", "confirmed", "terminated"];
 
 pub(super) fn routes() -> Vec<Route> {
     let set = |path: &str, owner: Option<Owner>, summary: &str| {
@@ -38,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
             list,
             "List the lamps of phones, by what they watch",
         )
-        .returns(Data("Presence"))
+        .returns(Data("Subscriptions"))
         .errors(&[503]),
         set("presence/{extension}", None, "Set the lamps that watch an extension"),
         set("devices/{id}/presence", Some(Owner::Device), "Set the lamps that watch a phone"),
@@ -72,13 +71,13 @@ async fn run(request: &AccountRequest, command: Command) -> Result<Vec<String>, 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let realm = realm(&request).await?;
     if realm.is_empty() {
-        return Ok(Success::ok(&json!({ "subscriptions": {} }))?.into_response());
+        return Ok(Success::ok(&Subscriptions { subscriptions: json!({}) })?.into_response());
     }
     let answers = run(&request, Script::LAMPS.verb("watched").arg(&realm)).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000;
     let lines = answers.iter().flat_map(|answer| answer.lines().skip(1));
     let subscriptions = subscriptions(lines, &realm, now_s);
-    Ok(Success::ok(&json!({ "subscriptions": subscriptions }))?.into_response())
+    Ok(Success::ok(&Subscriptions { subscriptions })?.into_response())
 }
 
 /// Sorts lamps by what they watch, the event, and the subscription.
@@ -124,29 +123,21 @@ async fn watched(request: &AccountRequest, owner: Option<Owner>) -> Result<Vec<S
 async fn show(request: AccountRequest, owner: Option<Owner>) -> Result<Response, Failure> {
     let state = state(&request.fields()?)?;
     for address in watched(&request, owner).await? {
-        run(&request, Script::LAMPS.verb("show").arg(state).arg(address)).await?;
+        run(&request, Script::LAMPS.verb("show").arg(state.word()).arg(address)).await?;
     }
     Ok(Success::ok(&json!({}))?.into_response())
 }
 
-view! {
-    /// A request to change a BLF state.
-    struct Change {
-        action: &'a str = "action";
-        state: &'a str = "state";
-    }
-}
-
-fn state(fields: &Map<String, Value>) -> Result<&'static str, Rejection> {
+fn state(fields: &Map<String, Value>) -> Result<DialogState, Rejection> {
     let wrong = |field, why: &str| Rejection::Invalid(Problems::one(field, "enum", why));
-    let change = Change(fields);
-    match change.action() {
-        "reset" => Ok("terminated"),
-        "set" => {
-            let state = STATES.into_iter().find(|state| *state == change.state());
+    let change = PresenceAction::deserialize(fields).unwrap_or_default();
+    match PresenceVerb::of(&change.action) {
+        Some(PresenceVerb::Reset) => Ok(DialogState::Terminated),
+        Some(PresenceVerb::Set) => {
+            let state = DialogState::of(&change.state);
             state.ok_or_else(|| wrong("state", "must be early, confirmed or terminated"))
         }
-        _ => Err(wrong("action", "must be set or reset")),
+        None => Err(wrong("action", "must be set or reset")),
     }
 }
 

@@ -6,11 +6,11 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Document, User};
 use fipple_pbx::accounts::types::{Type, USER};
 use fipple_pbx::accounts::{Problems, RecoveryRequest, Rejection};
+use fipple_rest::crossbar::RecoveryLink;
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
-use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::accounts::logins::{SecondFactor, logged_in};
+use crate::accounts::logins::logged_in;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::Open;
@@ -58,12 +58,7 @@ async fn request_link(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `POST /v2/user_auth/recovery`
 async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Link {
-        reset_id: String,
-    }
-    let Link { reset_id } = request.data()?;
-    let SecondFactor { code } = request.data()?;
+    let RecoveryLink { reset_id, multi_factor_response: code } = request.data()?;
     let login = request.state.accounts.recover(&reset_id, &code, &request.address).await?;
     logged_in(&request.state, login).await
 }

@@ -8,9 +8,10 @@ use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Account, Device, Fields};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
-use fipple_services::runtime::accounts::documents::kind;
-use fipple_services::runtime::broadcast::ask_attached;
-use serde_json::json;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_services::runtime::broadcast::{ask_attached};
+use serde_json::{json, Map};
+use fipple_rest::crossbar::{Count, Registration};
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -19,7 +20,7 @@ use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
-use crate::phones::registered::{Row, registered};
+use crate::phones::registered::registered;
 use crate::phones::states::Registrations;
 
 pub(crate) type Devices = BTreeMap<String, Fields>;
@@ -126,40 +127,40 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let account = Account::new(request.account(), &account);
     let realm = account.realm();
     let now_s = request.state.host.clock.unix_ms() / 1_000;
-    let shown = |(id, row): &(String, Row)| {
+    let shown = registered.iter().filter_map(|(id, row)| {
         let device = Device::new(id, devices.get(id)?);
         let user = device.sip_username().unwrap_or_default();
         let expires_s = row.expires.parse::<u64>().unwrap_or_default();
-        Some(json!({
-            "account_name": account.name(),
-            "account_realm": realm,
-            "authorizing_id": id,
-            "authorizing_type": "device",
-            "call_id": row.token,
-            "contact": row.url.strip_prefix("sofia/internal/").unwrap_or(&row.url),
-            "contact_ip": row.network_ip,
-            "contact_port": row.network_port,
-            "event_timestamp": now_s + GREGORIAN_1970_S,
-            "expires": expires_s.saturating_sub(now_s),
-            "from_host": realm,
-            "from_user": user,
-            "network_ip": row.network_ip,
-            "network_port": row.network_port,
-            "owner_id": device.owner_id().unwrap_or_default(),
-            "realm": realm,
-            "to_host": realm,
-            "to_user": user,
-            "username": user,
-        }))
-    };
-    let shown: Vec<_> = registered.iter().filter_map(shown).collect();
+        Some(Registration {
+            account_name: account.name(),
+            account_realm: realm,
+            authorizing_id: id,
+            authorizing_type: "device",
+            call_id: &row.token,
+            contact: row.url.strip_prefix("sofia/internal/").unwrap_or(&row.url),
+            contact_ip: &row.network_ip,
+            contact_port: &row.network_port,
+            event_timestamp: now_s + GREGORIAN_1970_S,
+            expires: expires_s.saturating_sub(now_s),
+            from_host: realm,
+            from_user: user,
+            network_ip: &row.network_ip,
+            network_port: &row.network_port,
+            owner_id: device.owner_id().unwrap_or_default(),
+            realm,
+            to_host: realm,
+            to_user: user,
+            username: user,
+        })
+    });
+    let shown: Vec<_> = shown.collect();
     Ok(Success::ok(&shown)?.with("page_size", shown.len()).into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/registrations/count`
 async fn count(request: AccountRequest) -> Result<Response, Failure> {
-    let count = registered(&request).await?.len();
-    Ok(Success::ok(&json!({ "count": count }))?.into_response())
+    let count = Some(registered(&request).await?.len());
+    Ok(Success::ok(&Count { count, by_name: Map::new() })?.into_response())
 }
 
 /// `DELETE /v2/accounts/{account_id}/registrations`, for all phones or for one with this username.

@@ -6,6 +6,7 @@ use fipple_model::fields::nonempty;
 use fipple_model::{Callflow, Document, User};
 use fipple_pbx::accounts::types::{ACCOUNT, TYPES};
 use fipple_pbx::accounts::{Below, Caller, Problems, Query, Rejection};
+use fipple_rest::crossbar::{SearchResults, Summary};
 use serde_json::{Map, Value, json};
 
 use super::below;
@@ -68,7 +69,7 @@ async fn search_all(request: AccountRequest) -> Result<Response, Failure> {
             is_any_cut |= is_cut;
         }
     }
-    Ok(Success::ok(&results)?.with("truncated", is_any_cut).into_response())
+    Ok(Success::ok(&SearchResults(results))?.with("truncated", is_any_cut).into_response())
 }
 
 /// The first results, and whether there are more.
@@ -76,7 +77,7 @@ async fn find(
     request: &AccountRequest,
     field: &str,
     value: &str,
-) -> Result<(Vec<Value>, bool), Failure> {
+) -> Result<(Vec<Summary>, bool), Failure> {
     let (accounts, name) = (&request.state.accounts, required(request, "t")?);
     let account = request.optional_param("account_id");
     let mut found = Vec::new();
@@ -91,9 +92,8 @@ async fn find(
         // Each page has the accounts that one reading finds.
         loop {
             let page = accounts.accounts(below, &query).await?;
-            let fitting =
-                |entry: &Value| entry.as_object().is_some_and(|it| fits(it, field, value));
-            found.extend(page.entries.into_iter().filter(fitting));
+            let entries = page.entries.iter().filter_map(Value::as_object);
+            found.extend(entries.filter(|entry| fits(entry, field, value)).cloned().map(summary));
             query.start_key = page.next_start_key;
             if query.start_key.is_none() || found.len() > RESULTS_MAX {
                 break;
@@ -107,7 +107,7 @@ async fn find(
             if fits(&fields, field, value) {
                 let shown = |name: &str| name == "id" || kind.summary.contains(&name);
                 fields.retain(|name, _| shown(name) && !name.starts_with("pvt_"));
-                found.push(Value::Object(fields));
+                found.push(summary(fields));
             }
         }
     } else {
@@ -117,6 +117,12 @@ async fn find(
     let is_cut = found.len() > RESULTS_MAX;
     found.truncate(RESULTS_MAX);
     Ok((found, is_cut))
+}
+
+fn summary(mut fields: Map<String, Value>) -> Summary {
+    let id = Document(&fields).id().to_owned();
+    fields.remove("id");
+    Summary { id, fields }
 }
 
 /// Whether a field begins with the value, in whatever case people write it. For `name`, documents

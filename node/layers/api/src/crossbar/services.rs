@@ -3,7 +3,8 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::types::{Naming, TYPES};
-use serde_json::{Map, json};
+use fipple_rest::crossbar::Services;
+use serde_json::Map;
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -38,6 +39,6 @@ async fn services(request: AccountRequest) -> Result<Response, Failure> {
         let count = accounts.count(account, kind, COUNTED_MAX).await?;
         quantities.insert(kind.collection.to_owned(), count.into());
     }
-    let services = json!({ "quantities": quantities, "maximums": accounts.most(account).await? });
+    let services = Services { quantities, maximums: accounts.most(account).await? };
     Ok(Success::ok(&services)?.into_response())
 }

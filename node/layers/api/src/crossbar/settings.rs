@@ -3,7 +3,8 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Edit, Place};
-use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Setting};
 use serde_json::{Map, Value, json};
 
 use super::{below};
@@ -16,7 +17,7 @@ use crate::http::route::{Route, account_route};
 
 /// A field of the account, or else of a user or a device.
 #[derive(Clone, Copy)]
-struct Setting {
+struct Field {
     owner: Option<Owner>,
     name: &'static str,
 }
@@ -35,7 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
             None => below(name),
         };
         let route = |method: Method, verb: &str| {
-            let handler = move |request| respond(request, Setting { owner, name });
+            let handler = move |request| respond(request, Field { owner, name });
             account_route(method, &path, AccountAdmin, handler, format!("{verb} {what}"))
                 .returns(Data("Setting"))
         };
@@ -52,8 +53,8 @@ async fn read(request: &AccountRequest, place: Place<'_>, name: &str) -> Result<
 }
 
 /// `GET`, `POST` and `DELETE` on a setting.
-async fn respond(request: AccountRequest, setting: Setting) -> Result<Response, Failure> {
-    let Setting { owner, name } = setting;
+async fn respond(request: AccountRequest, field: Field) -> Result<Response, Failure> {
+    let Field { owner, name } = field;
     let place = match owner {
         Some(owner) => request.place(kind(owner.collection())?),
         None => Place::of_account(request.account()),
@@ -68,7 +69,7 @@ async fn respond(request: AccountRequest, setting: Setting) -> Result<Response, 
         let requester = request.requester()?;
         accounts.change(&requester, request.rights()?, place, Edit::Patch, change, None).await?;
     }
-    Ok(Success::ok(&read(&request, place, name).await?)?.into_response())
+    Ok(Success::ok(&Setting(read(&request, place, name).await?))?.into_response())
 }
 
 /// A change that merges into the new value: what it leaves out is removed.

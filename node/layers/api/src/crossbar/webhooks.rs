@@ -4,13 +4,15 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, take_codes};
 use fipple_callflow::GREGORIAN_1970_S;
-use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled, view};
+use fipple_model::{Document, FailedDelivery, Fields, Webhook, is_enabled};
 use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::TYPES;
 use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
 use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
-use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{Hook, Ids, ReEnable, WebhookAttempt};
 use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::below;
@@ -23,15 +25,6 @@ use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
 
 const GET: Method = Method::GET;
-
-view! {
-    /// A failed delivery in Crossbar's form, which releases without a log have also stored.
-    struct Attempt {
-        webhook_id: &'a str = "hook_id";
-        timestamp: u64 = "timestamp";
-        reason: &'a str = "reason";
-    }
-}
 
 pub(super) fn routes() -> Vec<Route> {
     let attempts_route = |path: &str, summary: &str| {
@@ -96,12 +89,11 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `GET /v2/webhooks`
 async fn hooks(_: AccountRequest) -> Result<Response, Failure> {
-    let hooks = HOOKS.map(|(id, name, about)| {
-        let mut hook = json!({ "id": id, "name": name, "description": about });
-        if id == OBJECT {
-            hook["modifiers"] = modifiers();
-        }
-        hook
+    let hooks = HOOKS.map(|(id, name, description)| Hook {
+        id,
+        name,
+        description,
+        modifiers: (id == OBJECT).then(modifiers),
     });
     Ok(Success::ok(&hooks)?.into_response())
 }
@@ -120,7 +112,7 @@ fn modifiers() -> Value {
 async fn samples(request: AccountRequest) -> Result<Response, Failure> {
     let now_ms = request.state.host.clock.unix_ms();
     let hooks = HOOKS.iter().map(|(hook, ..)| *hook).filter(|hook| sample(hook, now_ms).is_some());
-    Ok(Success::ok(&hooks.collect::<Vec<_>>())?.into_response())
+    Ok(Success::ok(&Ids(hooks.map(str::to_owned).collect()))?.into_response())
 }
 
 /// `GET` on a sample. Kazoo has `webhooks_` before the name.
@@ -141,7 +133,7 @@ enum Scope {
 
 /// `PATCH` on all webhooks of an account, or also of those below it.
 async fn enable(request: AccountRequest, scope: Scope) -> Result<Response, Failure> {
-    if request.fields()?.get("re-enable") != Some(&Value::Bool(true)) {
+    if !ReEnable::deserialize(&request.fields()?).is_ok_and(|sent| sent.re_enable) {
         return Err(
             Rejection::Invalid(Problems::one("re-enable", "required", "must be true")).into()
         );
@@ -176,7 +168,7 @@ async fn enable(request: AccountRequest, scope: Scope) -> Result<Response, Failu
             enabled.push(id.clone());
         }
     }
-    Ok(Success::ok(&enabled)?.into_response())
+    Ok(Success::ok(&Ids(enabled))?.into_response())
 }
 
 /// `GET` on the attempts of one webhook, or of all.
@@ -197,61 +189,57 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     let page = request.state.log.page(search).await?;
     let coded = |mut entry: Entry| {
         let value = shown(&entry)?;
-        let codes = Codes::stored(take_codes(&mut entry.content), &[Attempt::of(&value).reason()]);
+        let codes = Codes::stored(take_codes(&mut entry.content), &[&value.reason]);
         Some(Coded { value, codes })
     };
     let Coded::<Vec<_>> { value: mut all, codes } = page.entries().filter_map(coded).collect();
     let is_listed = |id: &String| page.next.is_none() && wanted.is_none_or(|wanted| wanted == id);
     for (id, fields) in webhooks.iter().filter(|(id, _)| is_listed(id)) {
         // What a release without a log has noted is older, so it is on the last page.
-        let failures = Webhook(fields).legacy_failures().cloned().map(Value::Object);
-        all.extend(failures.map(|mut failure| {
-            failure["hook_id"] = id.as_str().into();
-            add_status_of_older_node(&mut failure);
-            failure
-        }));
+        for stored in Webhook(fields).legacy_failures() {
+            let Ok(mut failure) = WebhookAttempt::deserialize(stored) else { continue };
+            failure.hook_id.clone_from(id);
+            failure.resp_status_code = status_of_older_node(&failure.reason);
+            all.push(failure);
+        }
     }
     for failure in &mut all {
-        let webhook = webhooks.get(Attempt::of(failure).webhook_id());
-        add_request(failure, webhook);
+        add_request(failure, webhooks.get(&failure.hook_id));
     }
-    all.sort_by_key(|failure| std::cmp::Reverse(Attempt::of(failure).timestamp()));
+    all.sort_by_key(|failure| std::cmp::Reverse(failure.timestamp));
     coded_page(&request, Coded { value: all, codes }, page.next, &page.unanswered)
 }
 
 /// Adds what Monster UI shows of a failed request. The webhook may have been deleted.
-fn add_request(failure: &mut Value, webhook: Option<&Fields>) {
+fn add_request(failure: &mut WebhookAttempt, webhook: Option<&Fields>) {
     let webhook = webhook.map(Webhook).unwrap_or_default();
-    failure["method"] = webhook.method().word().into();
-    failure["uri"] = webhook.uri().into();
+    failure.method = webhook.method().word().into();
+    failure.uri = webhook.uri().into();
 }
 
 /// Older nodes store the HTTP status only within the reason.
-fn add_status_of_older_node(failure: &mut Value) {
-    let status = Attempt::of(failure).reason().strip_prefix("the server answers ");
-    if let Some(code) = status.and_then(|status| status.split(' ').next()) {
-        failure["resp_status_code"] = code.into();
-    }
+fn status_of_older_node(reason: &str) -> Option<String> {
+    Some(reason.strip_prefix("the server answers ")?.split(' ').next()?.to_owned())
 }
 
 /// A failure that the log has, as Crossbar shows it. None if it is not about a webhook.
-fn shown(attempt: &Entry) -> Option<Value> {
+fn shown(attempt: &Entry) -> Option<WebhookAttempt> {
     let failed = FailedDelivery(&attempt.content);
-    let mut shown = json!({
-        "hook_id": failed.receiver().filter(|receiver| *receiver != MAIL)?,
-        "timestamp": attempt.at_ms / 1_000 + GREGORIAN_1970_S,
-        "hook_event": failed.hook(),
-        "event_id": failed.event_id(),
-        "result": "failure",
-        "reason": failed.reason(),
-        "given_up": failed.is_given_up(),
-    });
-    match failed.status() {
-        Some(0) => {}
-        Some(status) => shown["resp_status_code"] = status.to_string().into(),
-        None => add_status_of_older_node(&mut shown),
-    }
-    Some(shown)
+    Some(WebhookAttempt {
+        hook_id: failed.receiver().filter(|receiver| *receiver != MAIL)?.to_owned(),
+        timestamp: attempt.at_ms / 1_000 + GREGORIAN_1970_S,
+        hook_event: failed.hook().map(str::to_owned),
+        event_id: Some(failed.event_id().to_owned()),
+        result: Some("failure".to_owned()),
+        reason: failed.reason().to_owned(),
+        given_up: Some(failed.is_given_up()),
+        resp_status_code: match failed.status() {
+            Some(0) => None,
+            Some(status) => Some(status.to_string()),
+            None => status_of_older_node(failed.reason()),
+        },
+        ..WebhookAttempt::default()
+    })
 }
 
 #[cfg(test)]
@@ -266,13 +254,13 @@ mod tests {
             let content = content.as_object().cloned().unwrap();
             shown(&Entry::new("", Kind::Attempt, String::new(), 0, content)).unwrap()
         };
-        assert_eq!(logged(Some(429))["resp_status_code"], "429");
-        assert_eq!(logged(Some(0)).get("resp_status_code"), None);
+        assert_eq!(logged(Some(429)).resp_status_code.as_deref(), Some("429"));
+        assert_eq!(logged(Some(0)).resp_status_code, None);
         let mut failure = logged(None);
         add_request(&mut failure, json!({ "http_verb": "get" }).as_object());
-        assert!(failure["method"] == "get" && failure["resp_status_code"] == "502", "{failure}");
-        let mut failure = json!({ "reason": "timed out" });
+        assert_eq!(failure.method, "get");
+        assert_eq!(failure.resp_status_code.as_deref(), Some("502"));
         add_request(&mut failure, None);
-        assert_eq!(failure, json!({ "reason": "timed out", "method": "post", "uri": "" }));
+        assert_eq!([failure.method, failure.uri], ["post", ""]);
     }
 }

@@ -11,6 +11,7 @@ use fipple_base::fair_share::Who;
 use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
 use fipple_pbx::accounts::Scrutiny;
 use fipple_pbx::accounts::filters::API_PAGE_ROWS_MAX;
+use fipple_rest::administration::{DatabaseName, Deleted};
 use fipple_rest::operator::{
     ChangedDocument, ContestedDocument, ContestedField, DatabaseCopy, Document, DocumentChange,
     FieldWrite,
@@ -178,6 +179,7 @@ async fn databases(
     let limit = page.limit();
     let names = state.documents.databases(page.after, limit).await?;
     let next = names.last().filter(|_| names.len() == limit).cloned();
+    let names: Vec<_> = names.into_iter().map(DatabaseName).collect();
     Ok(Success::ok(&names)?.next(next))
 }
 
@@ -316,11 +318,11 @@ async fn write(
     let write = Write::new(database.clone(), document.clone(), edit);
     let write = Write { expected, requester: Some(operator()), ..write };
     let revision = state.documents.write(write).await?.revision;
-    let fields = match state.documents.get(&database, &document).await? {
-        Some(entry) => shown(&entry)?,
-        None => RawValue::NULL.to_owned(),
+    let success = match state.documents.get(&database, &document).await? {
+        Some(entry) => Success::ok(&shown(&entry)?)?,
+        None => Success::ok(&Deleted)?,
     };
-    Ok(Success::ok(&fields)?.revision(revision.to_string()))
+    Ok(success.revision(revision.to_string()))
 }
 
 /// `GET /v2/databases/{database}/documents/{document}/history`

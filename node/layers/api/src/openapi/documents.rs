@@ -1,7 +1,7 @@
 //! The schemas of documents, from their declarations.
 
 use fipple_callflow::schema::{Effect, Field, Kind, Writer};
-use fipple_pbx::accounts::types::{LIST_ENTRY_FIELDS, Type};
+use fipple_pbx::accounts::types::{APP_PERMISSION_FIELDS, LIST_ENTRY_FIELDS, Type};
 use serde_json::{Map, Value, json};
 
 use super::schemas::{Schemas, named, type_name};
@@ -84,6 +84,11 @@ impl Schemas {
         let mut schema = self.object("ListEntry", &LIST_ENTRY_FIELDS, Usage::Stored);
         schema["properties"]["id"] = id();
         self.define("ListEntry", schema);
+    }
+
+    pub(super) fn app_permission(&mut self) {
+        let schema = self.object("AppPermission", &APP_PERMISSION_FIELDS, Usage::Input);
+        self.define("AppPermission", schema);
     }
 
     /// An object with these fields. The names of their types begin with `stem`.

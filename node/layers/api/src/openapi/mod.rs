@@ -80,6 +80,7 @@ pub(super) fn document_of(routes: &[Route]) -> Bytes {
     let mut schemas = Schemas::new(written.map(std::mem::take).unwrap_or_default());
     schemas.steps();
     schemas.list_entry();
+    schemas.app_permission();
     for (status, name, description) in ERRORS {
         let mut response =
             json!({ "description": description, "content": json_of(&named("Failure")) });

@@ -11,7 +11,6 @@ const GENERATED: Packed = packed!("schemas.json");
 const FILES: &[Packed] = &[
     packed!("openapi_accounts.json"),
     packed!("openapi_calls.json"),
-    packed!("openapi_crossbar.json"),
 ];
 
 /// Marks fields that the node adds to a document, and names that document's schema.

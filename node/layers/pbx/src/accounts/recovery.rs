@@ -5,9 +5,9 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Document, PasswordReset, Principal, User, is_enabled};
+pub use fipple_rest::crossbar::RecoveryRequest;
 use fipple_store::documents::{NOTIFY_INDEX, TYPE_INDEX, database_of};
 use ring::digest::{SHA256, digest};
-use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::rate_limits::source;
@@ -36,16 +36,6 @@ pub(super) const MUST_CHANGE: &str = "require_password_update";
 /// Separates the account from the secret in a link.
 const SEPARATOR: char = '-';
 
-/// What somebody sends who has forgotten the password.
-#[derive(Debug, Deserialize)]
-pub struct RecoveryRequest {
-    username: String,
-    /// The address of the web interface that the link leads to.
-    pub ui_url: String,
-    #[serde(flatten)]
-    account: UserLogin,
-}
-
 impl Accounts {
     /// Sends a link by email, if there is such a user. Nobody learns whether there is.
     pub async fn request_recovery(
@@ -53,7 +43,13 @@ impl Accounts {
         request: &RecoveryRequest,
         from: &str,
     ) -> Result<(), Error> {
-        let accounts = self.accounts_named(&request.account).await?;
+        let login = UserLogin {
+            account_name: request.account_name.clone(),
+            account_realm: request.account_realm.clone(),
+            phone_number: request.phone_number.clone(),
+            ..UserLogin::default()
+        };
+        let accounts = self.accounts_named(&login).await?;
         let first = accounts.first().map_or("", String::as_str);
         // Each one counts, so that nobody can fill a mailbox with them.
         self.attempt(&format!("{RECOVERY} {first} {}", source(from))).await?;

@@ -5,25 +5,15 @@ use std::collections::BTreeSet;
 use fipple_base::message::Coded;
 use fipple_base::{Error, message};
 use fipple_model::{Account, Device, Document, Trunk};
+pub use fipple_rest::administration::ZoneChange;
 use fipple_rest::operator::ZoneAccount;
 use fipple_store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
-use serde::Deserialize;
 
 use super::reviews::Named;
 use super::rights::Standing;
 use super::types::ACCOUNT;
 use super::{Accounts, Below, Query, Rejection, UserLogin};
 use crate::catalog::Switches;
-
-/// Accounts are given by name or ID.
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct ZoneChange {
-    pub add: Vec<String>,
-    pub remove: Vec<String>,
-    /// Removes accounts even if they have phones in the zone.
-    pub force: bool,
-}
 
 impl Accounts {
     fn ids_in(&self, zone: &str) -> BTreeSet<String> {

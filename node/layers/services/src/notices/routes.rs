@@ -6,7 +6,7 @@ use axum::extract::State;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::outages::Kind;
-use serde::{Deserialize, Serialize};
+use fipple_rest::administration::SinkStatus;
 
 use super::Notices;
 use crate::runtime::accounts::request::AccountRequest;
@@ -61,12 +61,7 @@ async fn listed(state: &ApiState, account: Option<String>) -> Result<Success, Fa
 
 /// `POST /v2/sinks/status`
 async fn sink(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize, Serialize)]
-    struct Status {
-        name: String,
-        problem: Option<String>,
-    }
-    let status: Status = request.data()?;
+    let status: SinkStatus = request.data()?;
     let problem = status.problem.as_ref().map(|it| it as _);
     request.state.outages.note(Kind::Sink.of("", &status.name), problem);
     Ok(Success::ok(&status)?.into_response())

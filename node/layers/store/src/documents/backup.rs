@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex};
 use fipple_base::Error;
 use fipple_cluster::net::Locked;
 use fipple_crdt::{Edit, Entry, Snapshot, Write};
+pub use fipple_rest::administration::SavedDocument;
 pub use fipple_rest::operator::Restored;
-use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::compat::FORMAT_DOCUMENT;
@@ -21,17 +21,6 @@ use super::{CLUSTER_DATABASE, Documents};
 
 /// The format of backups that this program writes, and the newest that it reads.
 pub const BACKUP_FORMAT: u32 = 1;
-
-/// A document in a backup: one line of JSON.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct SavedDocument {
-    /// Its database.
-    pub database: String,
-    /// Its name.
-    pub document: String,
-    /// Its fields, with its secrets sealed.
-    pub fields: Map<String, Value>,
-}
 
 /// All documents as they were at one moment, whatever is written meanwhile.
 pub struct Backup {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use fipple_base::Error;
 use fipple_model::Account;
-use serde::{Deserialize, Serialize};
+pub use fipple_rest::administration::Category;
+use serde::Deserialize;
 
 use crate::documents::{CLUSTER_DATABASE, Documents, TYPE_INDEX, database_of};
 
@@ -15,51 +16,6 @@ pub const RETENTION: &str = "retention";
 pub const RECORDING_DAYS: &str = "recording_days";
 
 pub const FOREVER: u16 = 0;
-
-/// A kind of data that has its own period.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Category {
-    Cdrs,
-    Ledger,
-    Texts,
-    Changes,
-    Probes,
-    Recordings,
-    Voicemail,
-    Faxes,
-}
-
-impl Category {
-    pub const ALL: [Self; 8] = [
-        Self::Cdrs,
-        Self::Ledger,
-        Self::Texts,
-        Self::Changes,
-        Self::Probes,
-        Self::Recordings,
-        Self::Voicemail,
-        Self::Faxes,
-    ];
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Cdrs => "cdrs",
-            Self::Ledger => "ledger",
-            Self::Texts => "texts",
-            Self::Changes => "changes",
-            Self::Probes => "probes",
-            Self::Recordings => "recordings",
-            Self::Voicemail => "voicemail",
-            Self::Faxes => "faxes",
-        }
-    }
-
-    /// Without a period, media stay forever, and the rest for `record_days`.
-    pub fn is_media(self) -> bool {
-        matches!(self, Self::Recordings | Self::Voicemail | Self::Faxes)
-    }
-}
 
 #[derive(Debug, Default)]
 pub struct Periods {

@@ -6,6 +6,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, Message};
 use fipple_model::{Task, view};
+use fipple_rest::crossbar::TaskFailure;
 use serde_json::{Value, json};
 
 use super::{below, content, damaged, kind};
@@ -78,7 +79,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         // A list can number its rows itself, and repeat a number.
         let whole = reasons.get(row).filter(|(whole, _)| whole.starts_with(error)).cloned();
         let (error, codes) = whole.unwrap_or_else(|| (error.to_owned(), Codes::default()));
-        Some(Coded { value: json!({ "row": row, "error": error }), codes })
+        Some(Coded { value: TaskFailure { row: row.to_owned(), error }, codes })
     };
     let lines = csv::Reader::from_reader(output.as_slice()).into_records();
     let lines: Vec<_> = lines.collect::<Result<_, _>>().map_err(damaged)?;

@@ -22,7 +22,8 @@ use fipple_model::{Document, Fields, Task, TaskStatus};
 use fipple_pbx::accounts::checker::discarded;
 use fipple_pbx::accounts::types::{Naming, TYPES, Type};
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection, Rights, checked};
-use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::documents::{kind};
+use fipple_rest::crossbar::{TaskCatalogue};
 use run::Run;
 use serde_json::{Map, Value, json};
 use sheet::{Row, Sheet};
@@ -144,8 +145,7 @@ async fn catalogue(_: AccountRequest) -> Result<Response, Failure> {
             "optional": people::columns(),
         } }),
     )]);
-    let tasks: Map<_, _> = tasks.collect();
-    Ok(Success::ok(&json!({ "tasks": tasks }))?.into_response())
+    Ok(Success::ok(&TaskCatalogue { tasks: tasks.collect() })?.into_response())
 }
 
 fn invalid(path: &str, why: impl Into<Message>) -> Failure {

@@ -14,7 +14,8 @@ use super::shared::{
 };
 use super::{ACCOUNT, API_KEY, AUDIT, Naming, Type, WHITELABEL, kind};
 
-static APP_PERMISSION: Kind = Kind::Object(&[
+/// Who sees an app of Monster UI.
+pub static APP_PERMISSION_FIELDS: [Field; 2] = [
     word(
         "allowed_users",
         "Visible to",
@@ -23,7 +24,8 @@ static APP_PERMISSION: Kind = Kind::Object(&[
     )
     .labeled(&["All", "Admins", "Chosen people"]),
     list("users", "People", "The users who see it, if only some do", &APP_USER),
-]);
+];
+static APP_PERMISSION: Kind = Kind::Object(&APP_PERMISSION_FIELDS);
 static APP_USER: Kind =
     Kind::Object(&[text_of("id", "Person", "The ID of the user", 1, 64)
         .points_at(Target::Document(super::USER))]);

@@ -8,11 +8,10 @@ use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
 use fipple_base::Error;
 use fipple_pbx::media::SOUND_MAX_BYTES;
+use fipple_rest::administration::RestoreLog;
 use fipple_rest::operator::{RestoreDestination, WantedAudio};
 use fipple_store::journal::Series;
 use futures_util::{StreamExt, stream};
-use serde::Deserialize;
-use serde_json::value::RawValue;
 
 use super::restore::Origin;
 use crate::backup::{Encoder, Engine, Source, hash_of};
@@ -94,13 +93,6 @@ async fn destination(
         record_days: Some(state.retention.rules().record_days),
         is_alone: state.cluster.registry().borrow().members().count() == 1,
     })
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum RestoreLog {
-    Records(Vec<Box<RawValue>>),
-    Entries(Vec<Box<RawValue>>),
 }
 
 impl RequestData for RestoreLog {

@@ -8,6 +8,7 @@ use axum::http::Method;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
+use fipple_rest::administration::BackupKey;
 use fipple_store::documents::{BACKUP_FORMAT, Backup, SavedDocument};
 use futures_util::stream;
 use serde::Deserialize;
@@ -98,6 +99,6 @@ async fn next_lines((backup, count): Rest) -> Result<Option<(Bytes, Rest)>, Erro
 
 /// `GET /v2/backup/keys`
 async fn keys(State(state): State<Arc<ApiState>>) -> Result<Success, Failure> {
-    let keys: Vec<String> = state.documents.export_keys().await?.into_values().collect();
+    let keys: Vec<_> = state.documents.export_keys().await?.into_values().map(BackupKey).collect();
     Success::ok(&keys)
 }

@@ -7,6 +7,7 @@ use axum::http::Method;
 use fipple_base::Error;
 use fipple_callflow::engine::text;
 use fipple_cluster::Standing;
+use fipple_rest::administration::Restore;
 use fipple_rest::operator::RestoredDocument;
 use fipple_store::documents::{PAYMENT_DOCUMENT, Restored, SavedDocument, TYPE_INDEX};
 use serde::Deserialize;
@@ -42,23 +43,6 @@ impl Origin {
     pub(crate) fn is_same_cluster(&self, state: &ApiState) -> bool {
         let node = self.origin.as_ref().and_then(|node| node.parse().ok());
         node.is_some_and(|it| state.cluster.registry().borrow().standing(it) != Standing::Unknown)
-    }
-}
-
-/// A part of a backup.
-#[derive(Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct Restore {
-    documents: Vec<SavedDocument>,
-    /// The keys that decrypt the secrets in them.
-    keys: Vec<String>,
-    /// Whether to only report what would change. On by default, for safety.
-    trial: bool,
-}
-
-impl Default for Restore {
-    fn default() -> Self {
-        Self { documents: Vec::new(), keys: Vec::new(), trial: true }
     }
 }
 

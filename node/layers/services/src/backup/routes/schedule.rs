@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use serde_json::json;
+use fipple_rest::administration::{NewRecoveryKey};
 
 use crate::backup::schedule::{Job, Scheduler, Setup};
 use crate::backup::{RecoveryKey, Summary};
@@ -58,7 +58,7 @@ async fn status(state: Node) -> Result<Success, Failure> {
 
 async fn new_key(state: Node, _: NoKey) -> Result<Success, Failure> {
     let key = RecoveryKey::generate(&state.host)?;
-    Success::ok(&json!({ "recovery_key": key.text(), "id": key.id() }))
+    Success::ok(&NewRecoveryKey { recovery_key: key.text(), id: key.id() })
 }
 
 async fn set_up(state: Node, _: NoKey, Data(setup): Data<Setup>) -> Result<Success, Failure> {

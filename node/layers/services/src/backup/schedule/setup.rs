@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fipple_base::message::{Coded, Message};
 use fipple_base::{Error, message};
-use serde::{Deserialize, Serialize};
+pub use fipple_rest::administration::BackupSetup as Setup;
 use tokio::time::timeout;
 
 use super::Scheduler;
@@ -19,21 +19,6 @@ const TEST_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// The object with which a target is tested.
 const PROBE: &str = "probe";
-
-/// What the operator asks for. Missing fields keep their values.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Setup {
-    pub target: Option<String>,
-    pub access_key: Option<String>,
-    pub secret: Option<String>,
-    pub recovery_key: Option<String>,
-    pub recovery_key_saved: bool,
-    pub every_hours: Option<u64>,
-    pub at: Option<String>,
-    pub keep_days: Option<u64>,
-    pub take_over: bool,
-}
 
 fn require(holds: bool, problem: &str) -> Result<(), Error> {
     if holds { Ok(()) } else { Err(Error::Usage(problem.to_owned())) }

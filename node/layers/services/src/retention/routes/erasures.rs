@@ -8,10 +8,10 @@ use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::account_country;
 use fipple_pbx::accounts::Rejection;
 use fipple_rest::account::ErasurePreview;
+use fipple_rest::administration::NewErasure;
 use fipple_store::documents::{OPERATORS_DATABASE, database_of};
 use fipple_store::journal::Search;
 use fipple_store::retention::{Caller, Order, Subject};
-use serde::Deserialize;
 
 use super::erasure_status::{OUT_OF_REACH, list};
 use crate::retention::purge::Purge;
@@ -51,28 +51,19 @@ pub(crate) fn routes() -> Vec<Route> {
     lists.chain(orders.map(described)).collect()
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct Wanted {
-    account_id: Option<String>,
-    number: Option<String>,
-    whole_account: bool,
-    confirm: bool,
-}
-
-impl RequestData for Wanted {
+impl RequestData for NewErasure {
     const EXAMPLE: &'static str = r#"{"data": {"number": "+12025550143"}}"#;
 }
 
 async fn erase_any(
     State(state): State<Arc<ApiState>>,
-    Data(wanted): Data<Wanted>,
+    Data(wanted): Data<NewErasure>,
 ) -> Result<Success, Failure> {
     erase(&state, wanted).await
 }
 
 async fn erase_own(request: AccountRequest) -> Result<Response, Failure> {
-    let (wanted, account): (Wanted, _) = (request.data()?, request.account());
+    let (wanted, account): (NewErasure, _) = (request.data()?, request.account());
     if wanted.account_id.as_ref().is_some_and(|other| other != account) {
         return Err(invalid("account_id", "must be that of the path"));
     }
@@ -82,11 +73,11 @@ async fn erase_own(request: AccountRequest) -> Result<Response, Failure> {
     if wanted.whole_account || given >= ORDERS_MAX {
         check_above(&request)?;
     }
-    let wanted = Wanted { account_id: Some(account.to_owned()), ..wanted };
+    let wanted = NewErasure { account_id: Some(account.to_owned()), ..wanted };
     Ok(erase(&request.state, wanted).await?.into_response())
 }
 
-async fn erase(state: &ApiState, wanted: Wanted) -> Result<Success, Failure> {
+async fn erase(state: &ApiState, wanted: NewErasure) -> Result<Success, Failure> {
     state.documents.check_kept(OPERATORS_DATABASE)?;
     let country = match &wanted.account_id {
         Some(account) => country(state, account).await?,

@@ -1,6 +1,5 @@
 //! `/v2/retention` and an account's `retention`: how long each kind of data is kept.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -8,6 +7,7 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_crdt::{Edit, Write};
 use fipple_rest::account::RetentionPeriod;
+use fipple_rest::administration::NewRetention;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX, database_of};
 use fipple_store::retention::Category;
 use fipple_store::retention::periods::{FOREVER, RECORDING_DAYS, RETENTION};
@@ -40,11 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
     routes.map(|route| route.returns(Content::List("RetentionPeriod"))).into()
 }
 
-/// Days by kind. None removes a setting.
-#[derive(Deserialize)]
-struct Changes(BTreeMap<Category, Option<u16>>);
-
-impl RequestData for Changes {
+impl RequestData for NewRetention {
     const EXAMPLE: &'static str = r#"{"data": {"texts": 30, "ledger": 3650}}"#;
 }
 
@@ -58,14 +54,14 @@ async fn get_own(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn set_all(
     State(state): State<Arc<ApiState>>,
-    Data(changes): Data<Changes>,
+    Data(changes): Data<NewRetention>,
 ) -> Result<Success, Failure> {
     set(&state, RETENTION, changes).await?;
     show(&state, "").await
 }
 
 async fn set_own(request: AccountRequest) -> Result<Response, Failure> {
-    let (changes, state, account): (Changes, _, _) =
+    let (changes, state, account): (NewRetention, _, _) =
         (request.data()?, &request.state, request.account());
     // The rest is the evidence for invoices and against fraud.
     if changes.0.keys().any(|kind| !kind.is_media() && *kind != Category::Texts) {
@@ -81,7 +77,7 @@ async fn set_own(request: AccountRequest) -> Result<Response, Failure> {
     get_own(request).await
 }
 
-async fn set(state: &ApiState, document: &str, changes: Changes) -> Result<(), Failure> {
+async fn set(state: &ApiState, document: &str, changes: NewRetention) -> Result<(), Failure> {
     let mut fields = Map::from_iter([(TYPE_INDEX.to_owned(), RETENTION.into())]);
     for (kind, days) in changes.0 {
         if days > Some(DAYS_MAX) {

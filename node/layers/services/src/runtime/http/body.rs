@@ -10,9 +10,9 @@ use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_base::encoding::decode;
-use fipple_pbx::accounts::zones::ZoneChange;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
-use fipple_rest::operator::NewSwitch;
+use fipple_rest::operator::{NewSwitch};
+use fipple_rest::administration::{MemberAction, NewToken, Resolution, SwitchApiCommand, ZoneChange};
 use futures_util::TryStreamExt;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
@@ -50,16 +50,24 @@ impl RequestData for OriginateCommand {
     const EXAMPLE: &'static str = r#"{"data":{"endpoint":"user/1001","flow":"welcome"}}"#;
 }
 
-/// An API command for a switch.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct SwitchApiCommand {
-    /// The command as you would type it in `fs_cli`.
-    pub command: String,
-}
-
 impl RequestData for SwitchApiCommand {
     const EXAMPLE: &'static str = r#"{"data":{"command":"sofia status"}}"#;
+}
+
+impl RequestData for MemberAction {
+    const EXAMPLE: &'static str = r#"{"data":{"action":"revoke"}}"#;
+}
+
+impl RequestData for NewToken {
+    const EXAMPLE: &'static str =
+        r#"{"data":{"ttl_seconds":3600,"uses":1,"role":"edge","zone":"west"}}"#;
+}
+
+impl RequestData for Resolution {
+    const EXAMPLE: &'static str = concat!(
+        r#"{"data":{"index":"number","value":"100","#,
+        r#""database":"account.1","document":"reception"}}"#
+    );
 }
 
 /// Extracts `data` from the body. Ignores the media type, because the API takes only JSON.
