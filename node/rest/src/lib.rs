@@ -8,9 +8,9 @@
 //! `UPDATE_SCHEMAS=1 cargo test -p fipple-rest`: see `node/schemas`.
 
 pub mod account;
+pub mod administration;
 pub mod computed;
 pub mod console;
-pub mod administration;
 pub mod crossbar;
 mod envelope;
 pub mod events;

@@ -8,8 +8,8 @@ use fipple_model::{Fields, Queue};
 use fipple_pbx::accounts::Caller;
 use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
 use fipple_protocol::inert::plain_name;
-use fipple_services::runtime::broadcast::{ask_some};
-use fipple_rest::crossbar::{AgentCall};
+use fipple_rest::crossbar::AgentCall;
+use fipple_services::runtime::broadcast::ask_some;
 use serde_json::{Value, json};
 
 use crate::accounts::request::AccountRequest;

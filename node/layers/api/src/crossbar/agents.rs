@@ -9,11 +9,13 @@ use fipple_control::switch::scripts::Command;
 use fipple_crdt::Write;
 use fipple_model::{Account, AgentLogin, AgentStatus, Device, Fields, Queue, User, pause_reasons};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
+use fipple_rest::crossbar::{
+    AgentAction, AgentQueue, AgentState, AgentStates, AgentVerb, QueueLoad, QueueStats, Summary,
+};
 use fipple_services::queues::agent_states::{Staff, best, callers_in};
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_services::runtime::accounts::reach::{Reach};
-use fipple_services::runtime::broadcast::{ask_attached};
-use fipple_rest::crossbar::{AgentAction, AgentQueue, AgentState, AgentStates, AgentVerb, QueueLoad, QueueStats, Summary};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::reach::Reach;
+use fipple_services::runtime::broadcast::ask_attached;
 use fipple_store::documents::database_of;
 use serde_json::{Map, json};
 
@@ -180,7 +182,7 @@ fn shown(id: &str, user: &Fields) -> Summary {
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let agents = agents(&request).await?;
     let shown: Vec<_> = agents.iter().map(|(id, user)| shown(id, user)).collect();
-    Ok(Success::ok(&shown)?.with("page_size", shown.len()).into_response())
+    Ok(Success::ok(&shown)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/agents/{id}`

@@ -2,8 +2,8 @@
 
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use fipple_services::runtime::accounts::documents::{kind};
 use fipple_rest::crossbar::{Carriers, NewCarriers};
+use fipple_services::runtime::accounts::documents::kind;
 
 use super::below;
 use crate::accounts::request::AccountRequest;

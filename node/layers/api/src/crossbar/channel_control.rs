@@ -11,11 +11,11 @@ use fipple_pbx::directory::device_of_registration;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo};
 use fipple_protocol::{Inert, inert};
+use fipple_rest::crossbar::{ChannelAction, ChannelVerb};
 use fipple_services::runtime::calls::state::Switch;
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
 #[cfg(feature = "server")]
 use fipple_services::streams::actions::{self, Afterwards};
-use fipple_rest::crossbar::{ChannelAction, ChannelVerb};
 use serde::Deserialize;
 
 use crate::calls::dry_run::{authorize_transfer, refuse_emergency};

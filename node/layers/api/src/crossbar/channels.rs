@@ -10,10 +10,10 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
-use fipple_services::runtime::broadcast::{ask_attached};
-use fipple_services::runtime::calls::placing::{self, NewCall, call_id};
-use fipple_services::runtime::calls::steering::{limits_of};
 use fipple_rest::crossbar::{AccountChannel, ClickedCall, ParkedCalls};
+use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::calls::placing::{self, NewCall, call_id};
+use fipple_services::runtime::calls::steering::limits_of;
 use fipple_store::documents::BROWSER_DEVICE;
 use serde_json::{Map, json};
 
@@ -153,7 +153,7 @@ async fn list(request: AccountRequest, owner: Option<Owner>) -> Result<Response,
         .filter(is_wanted)
         .map(|channel| shown(&request, channel, &devices))
         .collect();
-    Ok(Success::ok(&found)?.with("page_size", found.len()).into_response())
+    Ok(Success::ok(&found)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/channels/{uuid}`

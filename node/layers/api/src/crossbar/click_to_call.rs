@@ -12,9 +12,9 @@ use fipple_pbx::changes::of_document;
 use fipple_pbx::emergency_numbers::is_emergency;
 use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_services::runtime::calls::steering::{PHONE_CONTEXT};
-use fipple_rest::crossbar::{ClickToCallEntry};
+use fipple_rest::crossbar::ClickToCallEntry;
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::calls::steering::PHONE_CONTEXT;
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 

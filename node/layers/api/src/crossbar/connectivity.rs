@@ -12,6 +12,7 @@ use fipple_callflow::number::normalized;
 use fipple_model::{Callflow, Connectivity, Device, Document, Fields, Pbx, PbxCallerId};
 use fipple_pbx::accounts::types::{CONNECTIVITY, Type};
 use fipple_pbx::accounts::{Edit, Place, Rights};
+use fipple_rest::crossbar::Ids;
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_store::documents::database_of;
 use serde_json::{Map, Value, json};
@@ -58,8 +59,8 @@ pub(super) fn routes() -> Vec<Route> {
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let accounts = &request.state.accounts;
     let all = accounts.all_of(request.rights()?, request.account(), kind(CONNECTIVITY)?).await?;
-    let ids: Vec<_> = all.into_keys().collect();
-    Ok(Success::ok(&ids)?.with("page_size", ids.len()).into_response())
+    let ids = Ids(all.into_keys().collect());
+    Ok(Success::ok(&ids)?.into_response())
 }
 
 /// `PUT`, `POST`, `PATCH` and `DELETE`. If the devices and call flows cannot be written, because a

@@ -92,7 +92,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let entries = entries(&request).await?.into_iter();
     let shown: Vec<_> =
         entries.filter_map(|(id, entry)| Some(shown(&id, entry.as_object()?.clone()))).collect();
-    Ok(Success::ok(&shown)?.with("page_size", shown.len()).into_response())
+    Ok(Success::ok(&shown)?.into_response())
 }
 
 fn check(

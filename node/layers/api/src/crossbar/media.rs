@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Media;
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_rest::crossbar::{Count};
+use fipple_rest::crossbar::{Count, Ids};
+use fipple_services::runtime::accounts::documents::kind;
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -85,5 +85,5 @@ async fn ids(request: AccountRequest, by: Grouping) -> Result<Response, Failure>
         Grouping::Prompt => request.param("prompt")?,
     };
     let ids = grouped(&request, by).await?.remove(&name.to_lowercase()).unwrap_or_default();
-    Ok(Success::ok(&ids)?.with("page_size", ids.len()).into_response())
+    Ok(Success::ok(&Ids(ids))?.into_response())
 }

@@ -130,7 +130,7 @@ fn shown(notification: &Email, account: &Fields) -> Notification {
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let account = account(&request).await?;
     let all: Vec<_> = NOTIFICATIONS.iter().map(|one| shown(one, &account)).collect();
-    Ok(Success::ok(&all)?.with("page_size", all.len()).into_response())
+    Ok(Success::ok(&all)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/notifications/{id}`

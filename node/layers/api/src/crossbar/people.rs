@@ -7,8 +7,8 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
-use fipple_services::runtime::accounts::documents::{kind};
 use fipple_rest::crossbar::{Contact, Hotdesk};
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::json;
 
 use super::below;
@@ -18,6 +18,7 @@ use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
+use crate::http::paging::asks_for_page;
 use crate::http::route::Access::{AccountAdmin, AccountUser};
 use crate::http::route::Content::{List, Other};
 use crate::http::route::{LIST, Route, account_route};
@@ -103,7 +104,7 @@ async fn groups(request: AccountRequest) -> Result<Response, Failure> {
     let own = groups.iter().filter(|(_, group)| has_user(group));
     let own: Vec<_> =
         own.map(|(id, group)| json!({ "id": id, "name": Document(group).name() })).collect();
-    Ok(Success::ok(&own)?.with("page_size", own.len()).into_response())
+    Ok(Success::ok(&own)?.into_response())
 }
 
 /// The numbers that lead to each user: extensions first.
@@ -140,7 +141,7 @@ async fn recordings(request: AccountRequest) -> Result<Response, Failure> {
     let (rights, mut query) = (request.rights()?, request.query()?);
     let mut page = accounts.list_recordings(rights, place, &query, &is_own).await?;
     // Clients that ask for no page expect all.
-    let wants_all = request.parameter("page_size").is_none() && query.start_key.is_none();
+    let wants_all = !asks_for_page(&request);
     while wants_all && page.next_start_key.is_some() {
         query.start_key = page.next_start_key;
         let more = accounts.list_recordings(rights, place, &query, &is_own).await?;
@@ -208,7 +209,7 @@ async fn contacts(request: AccountRequest) -> Result<Response, Failure> {
         })
     });
     let contacts: Vec<_> = contacts.collect();
-    Ok(Success::ok(&contacts)?.with("page_size", contacts.len()).into_response())
+    Ok(Success::ok(&contacts)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/hotdesks`, and the same for one user.
@@ -226,7 +227,7 @@ async fn hotdesks(request: AccountRequest) -> Result<Response, Failure> {
         guests.map(move |user| Hotdesk { id: user, device_id: id, device_name: name })
     });
     let guests: Vec<_> = guests.collect();
-    Ok(Success::ok(&guests)?.with("page_size", guests.len()).into_response())
+    Ok(Success::ok(&guests)?.into_response())
 }
 
 #[cfg(test)]

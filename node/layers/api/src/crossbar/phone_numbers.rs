@@ -10,9 +10,12 @@ use fipple_callflow::number::{self, Class, Dialed};
 use fipple_model::{Callflow, Document, PhoneNumber};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_rest::crossbar::{Availability, AvailableNumbers, ChangedPhoneNumbers, Classifier, Classifiers, PhoneNumberOwner, PhoneNumbers};
-use serde::{Deserialize};
+use fipple_rest::crossbar::{
+    Availability, AvailableNumbers, ChangedPhoneNumbers, Classifier, Classifiers, PhoneNumberOwner,
+    PhoneNumbers,
+};
+use fipple_services::runtime::accounts::documents::kind;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;

@@ -8,10 +8,10 @@ use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{Account, Device, Fields};
 use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_services::runtime::broadcast::{ask_attached};
-use serde_json::{json, Map};
 use fipple_rest::crossbar::{Count, Registration};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::broadcast::ask_attached;
+use serde_json::{Map, json};
 
 use super::below;
 use crate::accounts::request::AccountRequest;
@@ -154,7 +154,7 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
         })
     });
     let shown: Vec<_> = shown.collect();
-    Ok(Success::ok(&shown)?.with("page_size", shown.len()).into_response())
+    Ok(Success::ok(&shown)?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/registrations/count`

@@ -55,8 +55,7 @@ fn required<'a>(request: &'a AccountRequest, name: &str) -> Result<&'a str, Fail
 async fn search(request: AccountRequest) -> Result<Response, Failure> {
     let (field, value) = (required(&request, "q")?, required(&request, "v")?);
     let (found, is_cut) = find(&request, field, value).await?;
-    let success = Success::ok(&found)?.with("page_size", found.len());
-    Ok(success.with("truncated", is_cut).into_response())
+    Ok(Success::ok(&found)?.with("truncated", is_cut).into_response())
 }
 
 /// `GET` on `search/multi`.

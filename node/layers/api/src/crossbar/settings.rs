@@ -3,12 +3,12 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Edit, Place};
-use fipple_services::runtime::accounts::documents::{kind};
-use fipple_rest::crossbar::{Setting};
+use fipple_rest::crossbar::Setting;
+use fipple_services::runtime::accounts::documents::kind;
 use serde_json::{Map, Value, json};
 
-use super::{below};
-use super::registrations::{Owner};
+use super::below;
+use super::registrations::Owner;
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
 use crate::http::route::Access::AccountAdmin;

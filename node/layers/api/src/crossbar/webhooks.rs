@@ -9,9 +9,9 @@ use fipple_pbx::accounts::filters::UNPAGED_ROWS_MAX;
 use fipple_pbx::accounts::types::TYPES;
 use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Rights};
 use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
-use fipple_services::runtime::accounts::documents::{kind};
 use fipple_rest::crossbar::{Hook, Ids, ReEnable, WebhookAttempt};
-use fipple_store::journal::{Entry, Kind, MAIL, Search, receiver_of};
+use fipple_services::runtime::accounts::documents::kind;
+use fipple_store::journal::{Entry, Kind, MAIL, PAGE_MAX, Search, receiver_of};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ use super::below;
 use crate::accounts::request::AccountRequest;
 use crate::http::lists::Paging;
 use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{coded_page, place};
+use crate::http::paging::{asks_for_page, coded_page, log_search};
 use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
 use crate::http::route::Content::{Data, List};
 use crate::http::route::{Route, account_route};
@@ -121,7 +121,7 @@ async fn get_sample(request: AccountRequest) -> Result<Response, Failure> {
     let hook = hook.strip_prefix("webhooks_").unwrap_or(hook);
     let found = sample(hook, request.state.host.clock.unix_ms());
     let found = found.ok_or_else(|| Rejection::Unknown(format!("example for {hook:?}")))?;
-    Ok(Success::ok(&json!([found]))?.with("page_size", 1).into_response())
+    Ok(Success::ok(&json!([found]))?.into_response())
 }
 
 /// Whose webhooks a request means.
@@ -180,12 +180,15 @@ async fn attempts(request: AccountRequest) -> Result<Response, Failure> {
     if let Some(wanted) = wanted.filter(|wanted| !webhooks.contains_key(*wanted)) {
         return Err(Rejection::Unknown(format!("webhook {wanted:?}")).into());
     }
-    let search = Search {
+    let mut search = Search {
         kind: Some(Kind::Attempt.name().to_owned()),
         terms: wanted.map(|id| vec![failures_of(id)]).into_iter().collect(),
-        before: place("start_key", request.parameter("start_key"))?,
-        ..Search::all(Some(request.account().to_owned()))
+        ..log_search(&request)?
     };
+    // Clients that ask for no page expect all.
+    if !asks_for_page(&request) {
+        search.limit = PAGE_MAX;
+    }
     let page = request.state.log.page(search).await?;
     let coded = |mut entry: Entry| {
         let value = shown(&entry)?;

@@ -8,10 +8,7 @@ use serde_json::{Map, Value, json};
 const GENERATED: Packed = packed!("schemas.json");
 
 /// The files with schemas that are written by hand.
-const FILES: &[Packed] = &[
-    packed!("openapi_accounts.json"),
-    packed!("openapi_calls.json"),
-];
+const FILES: &[Packed] = &[packed!("openapi_accounts.json"), packed!("openapi_calls.json")];
 
 /// Marks fields that the node adds to a document, and names that document's schema.
 const ADDS_TO: &str = "x-adds-to";

@@ -27,8 +27,8 @@ use fipple_callflow::schema::{Field, Writer};
 pub(crate) use programs::HOOK_NAMES;
 pub(super) use programs::webhook_problem;
 pub use schemas::schema_named;
-pub use tenants::APP_PERMISSION_FIELDS;
 pub(crate) use speech::SERVICE_FIELDS;
+pub use tenants::APP_PERMISSION_FIELDS;
 
 /// A kind of document, such as devices.
 #[derive(Clone, Copy, Debug)]

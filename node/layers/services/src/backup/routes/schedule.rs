@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
-use fipple_rest::administration::{NewRecoveryKey};
+use fipple_rest::administration::NewRecoveryKey;
 
 use crate::backup::schedule::{Job, Scheduler, Setup};
 use crate::backup::{RecoveryKey, Summary};

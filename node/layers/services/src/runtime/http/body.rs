@@ -11,8 +11,10 @@ use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_base::encoding::decode;
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
-use fipple_rest::operator::{NewSwitch};
-use fipple_rest::administration::{MemberAction, NewToken, Resolution, SwitchApiCommand, ZoneChange};
+use fipple_rest::administration::{
+    MemberAction, NewToken, Resolution, SwitchApiCommand, ZoneChange,
+};
+use fipple_rest::operator::NewSwitch;
 use futures_util::TryStreamExt;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
