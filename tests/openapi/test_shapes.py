@@ -36,6 +36,12 @@ EXAMPLES = {
     "webhooks": {"uri": "http://127.0.0.1:9/", "hook": "tax", "enabled": False},
 }
 
+CROSSBAR = """
+    agents agents/status apps_store apps_store/blacklist channels connectivity contact_list hotdesks
+    metaflows notifications parked_calls phone_numbers/classifiers presence queues/stats
+    registrations/count services
+""".split()
+
 
 @pytest.fixture(scope="module")
 def node(provider):
@@ -108,6 +114,33 @@ def test_documents_and_their_lists(provider, described, tenant, ask):
         ask("get", ACCOUNT + path, **names)
     for path in ["", "/children", "/ratedecks"]:
         assert ask("get", ACCOUNT + path, account_id=provider.id)
+
+
+def test_the_resources_of_crossbar(tenant, ask):
+    office = tenant()
+    names = {"account_id": office.id}
+    office.add("media", language="en-us")
+    for path in CROSSBAR:
+        ask("get", f"{ACCOUNT}/{path}", **names)
+    assert ask("get", f"{ACCOUNT}/registrations", **names)
+    assert ask("get", f"{ACCOUNT}/media/languages", **names) == [{"en-us": 1}]
+    route = f"{ACCOUNT}/phone_numbers/classifiers/{{number}}"
+    assert ask("get", route, number="911", **names)["name"] == "emergency"
+
+
+def test_the_attempts_of_webhooks_have_pages(node, tenant, ask):
+    office, broken = tenant(), Receiver(status=500)
+    node.run("account", "allow", office.id, broken.address)
+    for _ in range(2):
+        office.add("webhooks", uri=broken.url, hook="object", format="json")
+    office.add("menus")
+    route = f"{ACCOUNT}/webhooks/attempts"
+    wait_for("both have failed", lambda: len(ask("get", route, account_id=office.id)) >= 2)
+    path = route.format(account_id=office.id) + "?page_size=1"
+    first = json.loads(node.fetch("GET", path))
+    second = json.loads(node.fetch("GET", f"{path}&start_key={first['next_start_key']}"))
+    assert [len(page["data"]) for page in (first, second)] == [1, 1]
+    assert first["data"][0]["resp_status_code"] == "500"
 
 
 def test_each_hook_and_its_sample(described, ask):
