@@ -88,6 +88,9 @@ pub struct Ticket {
     _slot: OwnedSemaphorePermit,
 }
 
+/// A request, with its body.
+type Incoming = (Ticket, Vec<u8>);
+
 /// Answers the request with this body.
 pub(super) type Handler<'a> = Box<dyn Fn(Ticket, Vec<u8>) -> BoxFuture<'a, ()> + Send + 'a>;
 
@@ -98,7 +101,7 @@ pub(super) struct Exchange {
     questions: Mutex<Questions<Vec<u8>>>,
     slots: Arc<Semaphore>,
     /// None unless this node serves the protocol.
-    queue: Mutex<Option<mpsc::Sender<(Ticket, Vec<u8>)>>>,
+    queue: Mutex<Option<mpsc::Sender<Incoming>>>,
 }
 
 impl Exchange {
@@ -140,7 +143,7 @@ impl Exchange {
     }
 
     /// Hands a response to the task that waits for it. Returns a request, if there is room for it.
-    pub(super) fn accept(&self, from: NodeId, message: &[u8]) -> Option<(Ticket, Vec<u8>)> {
+    pub(super) fn accept(&self, from: NodeId, message: &[u8]) -> Option<Incoming> {
         if !self.covers(message) {
             return None;
         }
