@@ -48,6 +48,24 @@ impl Store {
         })
     }
 
+    /// One number for all that is here of a database, as far as the other store keeps it. Stores
+    /// with equal numbers have the same changes. None unless both keep the database.
+    ///
+    /// # Errors
+    /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
+    pub fn digest(&self, database: &str, verifier: &dyn Verifier) -> Result<Option<u64>, Error> {
+        if !verifier.shares(database) {
+            return Ok(None);
+        }
+        self.read(|tables| {
+            let digest = match self.part_of(tables, database, verifier)? {
+                Some(part) => part.digest,
+                None => tables.database(database)?.digest,
+            };
+            Ok(Some(digest as u64))
+        })
+    }
+
     /// Asks for what another store has and this one lacks, without offering anything: the answers
     /// are for [`Store::receive`], whose last reply is a [`SyncMessage::Compare`] to which there is
     /// no answer.

@@ -72,6 +72,10 @@ pub(super) enum Account {
     Switches(account_switches::Switches),
     /// Print DNS SRV records for the primary and backup server
     Dns(account_switches::Dns),
+    /// Wait until earlier changes are in force on the account's switches
+    #[cfg(feature = "server")]
+    #[command(after_help = super::server::wait::HELP)]
+    Wait(super::server::wait::Wait),
 }
 
 const LIMIT_EXAMPLES: &str = "\
@@ -146,6 +150,8 @@ pub(super) async fn account(
         Account::Example(wanted) => return super::server::example::add(client, wanted, json).await,
         #[cfg(feature = "server")]
         Account::Allow(wanted) => return super::server::allow::run(client, wanted, json).await,
+        #[cfg(feature = "server")]
+        Account::Wait(wanted) => return super::server::wait::run(client, wanted, json).await,
         Account::Switches(wanted) => return account_switches::switches(client, wanted, json).await,
         Account::Dns(wanted) => return account_switches::dns(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,

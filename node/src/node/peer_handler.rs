@@ -27,7 +27,10 @@ impl Handler for PeerHandler {
         match Topic::split(message) {
             Some((Topic::Events, rest)) => self.pbx.events.receive(from, rest),
             Some((Topic::Log, rest)) => self.pbx.store.log.receive(from, rest),
-            Some((Topic::Lookups, rest)) => self.pbx.lookup_inbox.receive(from, rest),
+            Some((Topic::Lookups, rest)) => {
+                self.pbx.lookup_inbox.receive(from, rest);
+                self.pbx.propagation.receive(from, rest);
+            }
             Some((Topic::Pivots, rest)) => self.pbx.router.relay().receive(from, rest),
             Some((Topic::Sounds, rest)) => self.pbx.sounds.receive(from, rest),
             Some((topic, rest)) => self.services.receive(topic, from, rest),

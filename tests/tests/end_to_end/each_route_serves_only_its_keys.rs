@@ -15,7 +15,7 @@ const TOKEN: &str = "url-token";
 
 /// Each action that a scope opens: those scopes, and all routes that do it. Paths are below the
 /// account, and capitals are Twilio's. Any other route needs a key without scopes.
-const ACTIONS: [(&str, &str, &str); 7] = [
+const ACTIONS: [(&str, &str, &str); 8] = [
     ("manage the session", "events calls read", "GET /v2/token_auth, DELETE /v2/token_auth"),
     ("watch events", "events calls read", "GET /v2/events"),
     (
@@ -49,6 +49,7 @@ const ACTIONS: [(&str, &str, &str); 7] = [
          GET Calls/{call_sid}/Recordings.json, GET recordings, GET recordings/{id}, \
          GET recordings/{id}/raw, GET users/{id}/recordings",
     ),
+    ("await changes", "calls", "POST wait"),
     (
         "read settings",
         "read",

@@ -120,6 +120,8 @@ impl Api {
             accounts: pbx.accounts,
             catalog: pbx.catalog,
             router: pbx.router,
+            #[cfg(feature = "server")]
+            propagation: pbx.propagation,
             records: pbx.records,
             events: pbx.events,
             sounds: pbx.sounds,

@@ -61,6 +61,7 @@ fn of_servers() -> Vec<Route> {
         super::applications::routes::routes(),
         super::applications::twilio::routes(),
         super::accounts::allowed_addresses::routes(),
+        super::accounts::propagation::routes(),
         super::data::document_history::routes(),
     ];
     declared.into_iter().flatten().collect()
@@ -70,7 +71,9 @@ fn of_servers() -> Vec<Route> {
 mod tests {
     use axum::http::Method;
 
-    use crate::http::action::Action::{ControlCall, FetchRecording, ManageSession, PlaceCall};
+    use crate::http::action::Action::{
+        AwaitChanges, ControlCall, FetchRecording, ManageSession, PlaceCall,
+    };
 
     #[test]
     fn no_scope_opens_credentials_and_only_calls_changes_anything() {
@@ -84,7 +87,9 @@ mod tests {
             let acts = route.method != Method::GET
                 || ["quickcall", "connect"].iter().any(|word| path.contains(word));
             assert!(
-                !acts || [PlaceCall, ControlCall, ManageSession].contains(&route.action),
+                !acts
+                    || [PlaceCall, ControlCall, ManageSession, AwaitChanges]
+                        .contains(&route.action),
                 "{path}"
             );
             let is_recording = path.to_lowercase().contains("recordings");

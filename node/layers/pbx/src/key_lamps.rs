@@ -20,6 +20,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::directory::Directory;
+use crate::propagation::{Barriers, Progress, Stage};
 use crate::routing::{Lamp, Router};
 
 /// Changes within this time share a pass, so that an import causes few.
@@ -45,6 +46,7 @@ pub(crate) struct KeyLamps {
     documents: Documents,
     directory: Directory,
     router: Arc<Router>,
+    barriers: Barriers,
     /// By switch, the addresses that phones have just subscribed to, such as `night+ID@realm`.
     waiting: Mutex<BTreeMap<String, BTreeSet<String>>>,
     woken: watch::Sender<()>,
@@ -84,10 +86,15 @@ impl SwitchService for KeyLamps {
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let mut period = RETRY_PAUSE;
+        let mut progress = self.barriers.follow(Stage::FeatureKeys, switch);
         loop {
+            let end = Instant::now() + period;
             if !api.has(Feature::KEYS) {
-                sleep(RETRY_PAUSE).await;
-            } else if let Err(error) = self.follow(switch, &api, Instant::now() + period).await {
+                progress.begin();
+                progress.finish(true);
+                progress.pause(RETRY_PAUSE).await;
+            } else if let Err(error) = self.follow(switch, &api, end, &mut progress).await {
+                progress.finish(false);
                 tracing::warn!(switch, %error, "cannot update the lamps of feature keys");
                 sleep(RETRY_PAUSE).await;
             } else {
@@ -98,13 +105,24 @@ impl SwitchService for KeyLamps {
 }
 
 impl KeyLamps {
-    pub(crate) fn new(documents: Documents, directory: Directory, router: Arc<Router>) -> Self {
+    pub(crate) fn new(
+        documents: Documents,
+        directory: Directory,
+        router: Arc<Router>,
+        barriers: Barriers,
+    ) -> Self {
         let (waiting, woken) = Default::default();
-        Self { documents, directory, router, waiting, woken }
+        Self { documents, directory, router, barriers, waiting, woken }
     }
 
     /// Sends all watched lamps, and then their changes until the `end`.
-    async fn follow(&self, switch: &str, api: &SwitchApi, end: Instant) -> Result<(), Error> {
+    async fn follow(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        end: Instant,
+        progress: &mut Progress,
+    ) -> Result<(), Error> {
         let (mut changed, mut woken) = (self.documents.changed(), self.woken.subscribe());
         let (mut count, _) = self.documents.changed_since(None);
         let command = Script::LAMPS.verb("keys").args(FeatureKey::WORDS);
@@ -112,7 +130,9 @@ impl KeyLamps {
         let mut new =
             Vec::from_iter(Reply(&listed).lines().into_iter().flatten().map(String::from));
         let mut accounts = BTreeMap::<String, Watched>::new();
+        progress.set_all_lagging(&BTreeSet::new());
         while Instant::now() < end {
+            let awaited = progress.begin();
             new.extend(self.waiting.locked().remove(switch).unwrap_or_default());
             for address in std::mem::take(&mut new) {
                 let Some((_, realm)) = parse(&address) else { continue };
@@ -126,10 +146,13 @@ impl KeyLamps {
             count = latest;
             for (id, watched) in &mut accounts {
                 if watched.due.take_if(|due| *due <= Instant::now()).is_some()
+                    || awaited.contains(id)
                     || databases.as_ref().is_none_or(|all| all.contains(&database_of(id)))
                 {
                     // One account's fault must not darken the lamps of the others.
-                    if let Err(error) = self.update(switch, api, id, watched).await {
+                    let updated = self.update(switch, api, id, watched).await;
+                    progress.set_lagging(id, updated.is_err());
+                    if let Err(error) = updated {
                         tracing::debug!(switch, account = id, %error, "cannot light feature keys");
                         watched.shown.values_mut().for_each(|lamp| *lamp = None);
                         watched.due = Some(Instant::now() + RETRY_PAUSE);
@@ -137,12 +160,14 @@ impl KeyLamps {
                 }
             }
             let next = accounts.values().filter_map(|it| it.due).fold(end, Instant::min);
-            sleep(GATHER).await;
+            progress.finish(true);
+            progress.pause(GATHER).await;
             tokio::select! {
                 biased;
                 Ok(()) = woken.changed() => {}
                 Ok(()) = changed.changed(), if !accounts.is_empty() => {}
                 () = sleep_until(next) => {}
+                () = progress.raised() => {}
             }
         }
         Ok(())

@@ -26,6 +26,7 @@ mod live_legs;
 pub mod location;
 pub mod media;
 pub mod phone_profiles;
+pub mod propagation;
 pub mod provisioning;
 mod queues_and_homes;
 pub mod rates;

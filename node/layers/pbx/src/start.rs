@@ -21,6 +21,7 @@ use super::events::Events;
 use super::key_lamps::KeyLamps;
 use super::live_legs::LiveLegs;
 use super::media::Sounds;
+use super::propagation::Propagation;
 use super::provisioning::Provisioning;
 use super::queues_and_homes::AccountFileSynchronizer;
 use super::rates::Rates;
@@ -44,6 +45,7 @@ pub struct Pbx {
     pub events: Events,
     pub lookup_inbox: LookupInbox,
     pub outages: fipple_base::outages::Outages,
+    pub propagation: Propagation,
     pub provisioning: Provisioning,
     pub rates: Rates,
     pub records: Records,
@@ -64,7 +66,7 @@ impl Pbx {
     ) -> Self {
         let Store { documents, log, retention } = &store;
         let catalog = Catalog::new(documents.clone(), own_switches);
-        let carriers = Carriers::new(documents.clone());
+        let carriers = Carriers::new(documents.clone()).passing(catalog.barriers.clone());
         let sounds = Sounds::new(host.clone(), documents.clone(), catalog.clone());
         sounds.retain_by(retention.clone());
         let events = Events::new(host, documents.clone());
@@ -90,6 +92,7 @@ impl Pbx {
             accounts,
             directory: Directory::new(documents.clone(), routes.clone()),
             provisioning: Provisioning::new(host.clone(), documents.clone()),
+            propagation: Propagation::new(documents.clone(), catalog.clone()),
             outages: Default::default(),
             lookup_inbox: LookupInbox::default(),
             store,
@@ -135,7 +138,8 @@ impl Pbx {
             requests: Default::default(),
         }));
         let (documents, router) = (self.store.documents.clone(), self.router.clone());
-        calls.add_service(Arc::new(KeyLamps::new(documents, directory.clone(), router)));
+        let lamps = KeyLamps::new(documents, directory.clone(), router, catalog.barriers.clone());
+        calls.add_service(Arc::new(lamps));
         let ties = Ties { catalog: catalog.clone(), random: host.random.clone() };
         calls.add_service(Arc::new(Monitor::new(node, host.clone(), ties)));
     }
@@ -182,6 +186,7 @@ impl Pbx {
             inbox: self.lookup_inbox.clone(),
         };
         tasks.start("relayed lookups", lookups.clone(), Lookups::serve);
+        tasks.start_with_cluster("propagation", self.propagation.clone(), Propagation::serve);
         lookups
     }
 

@@ -8,6 +8,7 @@ mod lists;
 mod people;
 mod phones;
 mod probes;
+mod propagation;
 mod rates;
 mod records;
 mod retention;
@@ -30,6 +31,7 @@ pub use phones::{
 pub use probes::{
     Probe, ProbeCost, ProbeLimits, ProbeListing, ProbePath, ProbePeriod, ProbeResult,
 };
+pub use propagation::{Propagation, PropagationTarget, PropagationWait};
 pub use rates::{
     Rate, RateChange, RatedeckColumn, RatedeckImport, RatedeckSample, RatedeckUser, Tariff,
 };

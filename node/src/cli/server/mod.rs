@@ -17,6 +17,7 @@ pub(super) mod sink;
 mod sip;
 mod spreadsheets;
 pub(super) mod totals;
+pub(super) mod wait;
 
 use std::path::Path;
 

@@ -9,6 +9,8 @@ pub(super) mod history;
 pub(super) mod kinds;
 pub(super) mod logins;
 pub(super) mod own_login;
+#[cfg(feature = "server")]
+pub(crate) mod propagation;
 pub(super) mod star_codes;
 pub(super) mod usage;
 pub(super) mod validation;

@@ -11,7 +11,7 @@ use fipple_base::Error;
 use fipple_cluster::{Cluster, SwitchLink};
 use fipple_control::calls::Calls;
 use fipple_model::Fields;
-use fipple_store::documents::database_of;
+use fipple_store::documents::{CLUSTER_DATABASE, database_of};
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
@@ -22,6 +22,7 @@ use super::standby::Standby;
 use super::survey::Survey;
 use super::trunk::Trunk;
 use crate::catalog::Catalog;
+use crate::propagation::Stage;
 
 /// How often a standby asks the switches ahead of it.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -62,7 +63,15 @@ impl Carriers {
         let (mut documents, mut members) = (self.documents.changed(), cluster.members());
         let (mut listed, mut posts, mut trunks) = (catalog.watch(), Posts::new(), Vec::new());
         let (mut known, mut placed_at, mut polled_at) = (None, Instant::now(), Instant::now());
+        let mut progress = self.barriers.follow(Stage::TrunkDuties, "");
+        let mut cluster_count = None;
         loop {
+            // An account's zones are no part of the book, which is otherwise reviewed only by time.
+            if !progress.begin().is_empty()
+                && self.documents.has_changed(CLUSTER_DATABASE, &mut cluster_count)
+            {
+                self.book.lock().await.outdate();
+            }
             let all = members.borrow_and_update().clone();
             let facts = all.all.get(&cluster.local()).into_iter().flat_map(|own| &own.switches);
             let attached = facts.filter(|fact| fact.link == SwitchLink::Attached);
@@ -70,10 +79,14 @@ impl Carriers {
             let changes = if own.is_empty() { None } else { self.changes().await.ok() };
             let inputs = Some((changes, listed.borrow_and_update().clone(), own.clone()));
             let is_outdated = inputs != known || placed_at.elapsed() >= PLACE_INTERVAL;
+            let mut is_placed = true;
             if is_outdated {
                 match if own.is_empty() { Ok(Vec::new()) } else { self.trunks(&catalog).await } {
                     Ok(placed) => (trunks, known, placed_at) = (placed, inputs, Instant::now()),
-                    Err(error) => tracing::debug!(%error, "cannot read the trunks, retrying"),
+                    Err(error) => {
+                        tracing::debug!(%error, "cannot read the trunks, retrying");
+                        is_placed = false;
+                    }
                 }
             }
             if is_outdated || polled_at.elapsed() >= POLL_INTERVAL {
@@ -85,6 +98,7 @@ impl Carriers {
                     tracing::debug!(%error, "cannot note that a trunk has registered, retrying");
                 }
             }
+            progress.finish(is_placed);
             sleep(ROUND_PAUSE).await;
             let has_standby = trunks.iter().any(Trunk::has_standby);
             let interval = if has_standby { POLL_INTERVAL } else { PLACE_INTERVAL };
@@ -93,6 +107,7 @@ impl Carriers {
                 Ok(()) = documents.changed() => {}
                 Ok(()) = listed.changed() => {}
                 Ok(()) = members.changed() => {}
+                () = progress.raised() => {}
                 () = sleep(interval.saturating_sub(polled_at.elapsed())) => {}
             }
         }

@@ -48,6 +48,8 @@ pub use server::Server;
 use service::Duties;
 use tokio::sync::{Mutex, watch};
 
+use crate::propagation::Barriers;
+
 /// The channel variable with a DID that a node has found in a header.
 pub(crate) const DID_VARIABLE: &str = "fipple_did";
 
@@ -59,12 +61,23 @@ pub struct Carriers {
     book: Arc<Mutex<Book>>,
     /// By attached switch.
     duties: watch::Sender<BTreeMap<String, Duties>>,
+    barriers: Barriers,
 }
 
 impl Carriers {
     /// The carriers in these documents.
     pub fn new(documents: Documents) -> Self {
-        Self { documents, book: Arc::default(), duties: watch::Sender::default() }
+        Self {
+            documents,
+            book: Arc::default(),
+            duties: watch::Sender::default(),
+            barriers: Barriers::default(),
+        }
+    }
+
+    /// Has their synchronizers pass these barriers.
+    pub(crate) fn passing(self, barriers: Barriers) -> Self {
+        Self { barriers, ..self }
     }
 
     /// Has all gateways compared again, although no document has changed.

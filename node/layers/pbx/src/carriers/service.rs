@@ -27,6 +27,7 @@ use super::emergency::HAS_SCRIPT;
 use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, networks};
 use super::lifeline::Resolved;
 use super::trunk::is_for;
+use crate::propagation::Stage;
 
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
 pub(super) const PROFILE: &str = "external";
@@ -108,6 +109,10 @@ pub(super) struct GatewaySynchronizer<'a, A> {
     unusable: BTreeMap<String, GatewayProblem>,
     /// Up to which change of a carrier the switch is up to date.
     done: Option<u64>,
+    /// The accounts of which a carrier is locked, or a gateway does not run.
+    pub(super) lagging: BTreeSet<String>,
+    /// When the switch was last asked which gateways run.
+    listed_at: Instant,
 }
 
 impl Carriers {
@@ -120,7 +125,11 @@ impl Carriers {
         let (mut changed, mut duties) = (self.documents.changed(), self.duties.subscribe());
         let mut synchronizer = GatewaySynchronizer::new(self, switch, api);
         let mut last_problem = None;
+        let mut progress = self.barriers.follow(Stage::Trunks, switch);
         loop {
+            if !progress.begin().is_empty() {
+                synchronizer.retry_lagging();
+            }
             changed.borrow_and_update();
             synchronizer
                 .assign(duties.borrow_and_update().get(switch).cloned().unwrap_or_default());
@@ -132,6 +141,8 @@ impl Carriers {
             }
             let is_done = problem.is_none();
             last_problem = problem;
+            progress.set_all_lagging(&synchronizer.lagging);
+            progress.finish(is_done);
             tokio::select! {
                 biased;
                 changed = changed.changed() => {
@@ -141,11 +152,12 @@ impl Carriers {
                     }
                 }
                 Ok(()) = duties.changed() => continue,
+                () = progress.raised() => continue,
                 () = sleep(if is_done { UNKNOWN_FOR } else { RETRY_PAUSE }) => {
                     synchronizer.look_again();
                 }
             }
-            sleep(SETTLE_PAUSE).await;
+            progress.pause(SETTLE_PAUSE).await;
         }
     }
 
@@ -271,6 +283,8 @@ where
             unusable,
             duties,
             done: None,
+            lagging: BTreeSet::new(),
+            listed_at: since,
         }
     }
 
@@ -285,6 +299,13 @@ where
     pub(super) fn look_again(&mut self) {
         self.refused.clear();
         self.done = None;
+    }
+
+    /// The same for a client that waits, unless all is done or the last attempt was recent.
+    fn retry_lagging(&mut self) {
+        if !self.refused.is_empty() && self.listed_at.elapsed() >= RETRY_PAUSE {
+            self.look_again();
+        }
     }
 
     async fn run(&self, command: impl Into<Inert>) -> Result<String, Error> {
@@ -306,6 +327,10 @@ where
             }
         }
         self.unusable.clone_from(&wanted.unusable);
+        self.lagging.clear();
+        for (account, _) in &wanted.locked {
+            self.lagging.insert(account.clone());
+        }
         let Some(mut files) = self.take_files(&wanted).await? else {
             self.done = Some(changes);
             return Ok(());
@@ -322,6 +347,9 @@ where
         }
         let removed = self.remove_gateways(&wanted, &known).await?;
         let started = self.start_gateways(&wanted).await?;
+        for name in wanted.gateways.keys().filter(|name| !self.running.contains_key(*name)) {
+            self.lagging.extend(id_of_gateway(name).map(|(account, _)| account));
+        }
         // Starting a gateway includes this.
         if is_stale && started == 0 {
             self.run("reloadxml").await?;
@@ -366,6 +394,7 @@ where
         let mut files = FileSet::CARRIERS.read(&self.api).await?;
         files.note_listed(&names);
         self.running.clear();
+        self.listed_at = Instant::now();
         for name in self.gateways_there().await? {
             let mark = self.mark(&name).await?;
             if !mark.is_empty() {

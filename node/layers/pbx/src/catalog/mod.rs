@@ -26,6 +26,8 @@ pub use switches::{Listed, Origin, Sip, Switches};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
+use crate::propagation::{Barriers, Stage};
+
 /// The shortest time between two updates, so that an import of many documents makes few.
 const UPDATE_PAUSE: Duration = Duration::from_millis(100);
 
@@ -44,12 +46,20 @@ pub struct Catalog {
     all: watch::Sender<Arc<Switches>>,
     /// False before the first update, and while the node is fetching its documents.
     is_known: watch::Sender<bool>,
+    /// Every synchronizer reads the catalog, so it passes each barrier first.
+    pub(crate) barriers: Barriers,
 }
 
 impl Catalog {
     pub(crate) fn new(documents: Documents, own: Vec<Announced>) -> Self {
         let own = watch::Sender::new(own);
-        Self { documents, own, all: watch::Sender::default(), is_known: watch::Sender::default() }
+        Self {
+            documents,
+            own,
+            all: watch::Sender::default(),
+            is_known: watch::Sender::default(),
+            barriers: Barriers::default(),
+        }
     }
 
     /// The switches at this moment.
@@ -118,7 +128,9 @@ impl Catalog {
         let (mut members, mut registry) = (cluster.members(), cluster.registry());
         let (mut own, mut changes) = (self.own.subscribe(), self.documents.changed());
         let (mut stored, mut count) = (Stored::default(), None);
+        let mut progress = self.barriers.follow(Stage::Catalog, "");
         loop {
+            progress.begin();
             let mut is_known = true;
             if self.documents.has_changed(CLUSTER_DATABASE, &mut count)
                 && let Err(error) = self.refresh(&cluster, &mut stored).await
@@ -136,6 +148,8 @@ impl Catalog {
                 self.all.send_if_modified(|known| std::mem::replace(known, all) != *known);
             }
             self.is_known.send_replace(is_known);
+            progress.finish(count.is_some());
+            // This pause also limits how often barriers cause a pass of all synchronizers.
             sleep(UPDATE_PAUSE).await;
             tokio::select! {
                 biased;
@@ -144,6 +158,7 @@ impl Catalog {
                 () = sleep(RETRY_PAUSE), if count.is_none() => {}
                 Ok(()) = members.changed() => {}
                 _ = changes.changed() => {}
+                () = progress.raised() => {}
             }
         }
     }

@@ -8,9 +8,9 @@ use std::time::Duration;
 use fipple_base::Error;
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of, subject_of};
 use tokio::sync::watch;
-use tokio::time::sleep;
 
 use super::{Catalog, Switches};
+use crate::propagation::{Progress, Stage};
 
 /// How long changes are gathered, so that an import causes few updates.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -30,6 +30,9 @@ pub(crate) struct Served {
     count: Option<u64>,
     accounts: BTreeSet<String>,
     unreported: BTreeSet<String>,
+    pub(crate) progress: Progress,
+    /// Whether the last update has succeeded.
+    is_current: bool,
 }
 
 impl Catalog {
@@ -52,6 +55,8 @@ impl Catalog {
             count: None,
             accounts: BTreeSet::new(),
             unreported: BTreeSet::new(),
+            progress: Progress::unobserved(),
+            is_current: false,
         }
     }
 
@@ -79,25 +84,44 @@ impl Catalog {
 }
 
 impl Served {
+    /// Makes its reader a stage that barriers wake, and wait for.
+    pub(crate) fn passing_as(mut self, stage: Stage) -> Self {
+        self.progress = self.catalog.barriers.follow(stage, &self.switch);
+        self
+    }
+
     pub(crate) fn contains(&self, account: &str) -> bool {
         self.accounts.contains(account)
     }
 
     /// Waits for accounts that have come, gone or changed. Canceling it loses nothing.
+    ///
+    /// The account of a barrier counts as changed. Calling this again passes that barrier, so the
+    /// caller must be done with the accounts that it got before.
     pub(crate) async fn next(&mut self) -> BTreeSet<String> {
+        if self.is_current {
+            self.progress.finish(true);
+        }
         loop {
-            sleep(PAUSE).await;
+            self.progress.pause(PAUSE).await;
+            self.is_current = false;
+            for account in self.progress.begin() {
+                self.unreported.extend(self.accounts.contains(&account).then_some(account));
+            }
             if let Err(error) = self.update().await {
                 tracing::debug!(switch = self.switch, %error, "cannot list the switch's accounts");
                 continue;
             }
+            self.is_current = true;
             if !self.unreported.is_empty() {
                 return take(&mut self.unreported);
             }
+            self.progress.finish(true);
             tokio::select! {
                 biased;
                 Ok(()) = self.switches.changed() => self.count = None,
                 _ = self.changes.changed() => {}
+                () = self.progress.raised() => {}
             }
         }
     }

@@ -43,6 +43,15 @@ impl Follower {
         let flush = |after| (Instant::now() + after, vec![FLUSH_ALL.into()]);
         self.again = [Duration::ZERO, FLUSH_AGAIN_AFTER].map(flush).into();
     }
+
+    /// The flushes that are planned. They stay so.
+    pub(super) fn planned_flushes(&self) -> Vec<Inert> {
+        let mut planned = Vec::new();
+        for (_, commands) in &self.again {
+            planned.extend_from_slice(commands);
+        }
+        planned
+    }
 }
 
 /// What the attached node has to do.
@@ -77,17 +86,8 @@ impl Directory {
     /// If the documents cannot be read at the moment. Wait a second and call it again.
     pub(crate) async fn next(&self, follower: &mut Follower) -> Result<Stale, Error> {
         loop {
-            follower.changed.borrow_and_update();
-            let (count, places) = self.documents.changed_since(follower.count);
-            let stale = match places {
-                None => Stale::everything(),
-                Some(places) => self.after(&follower.switch, places).await?,
-            };
-            follower.count = Some(count);
+            let stale = self.unreported(follower).await?;
             if !stale.commands.is_empty() {
-                let flushes = stale.commands.iter().filter(|line| line.starts_with(FLUSH_ALL));
-                let due = Instant::now() + FLUSH_AGAIN_AFTER;
-                follower.again.push_back((due, flushes.cloned().collect()));
                 return Ok(stale);
             }
             let due = follower.again.front().map(|(due, _)| *due);
@@ -105,6 +105,34 @@ impl Directory {
                 }
             }
         }
+    }
+
+    /// The update that the switch needs at this moment; without commands if it needs none.
+    pub(super) async fn unreported(&self, follower: &mut Follower) -> Result<Stale, Error> {
+        follower.changed.borrow_and_update();
+        let (count, places) = self.documents.changed_since(follower.count);
+        let stale = match places {
+            None => Stale::everything(),
+            Some(places) => self.after(&follower.switch, places).await?,
+        };
+        follower.count = Some(count);
+        if !stale.commands.is_empty() {
+            let flushes = stale.commands.iter().filter(|line| line.starts_with(FLUSH_ALL));
+            let due = Instant::now() + FLUSH_AGAIN_AFTER;
+            follower.again.push_back((due, flushes.cloned().collect()));
+        }
+        Ok(stale)
+    }
+
+    /// The commands that have a switch look up all of an account's phones again.
+    pub(super) async fn flushes(&self, switch: &str, account: &str) -> Result<Vec<Inert>, Error> {
+        let mut places = Vec::new();
+        for device in self.devices_of(account, None).await? {
+            places.push((database_of(account), device));
+        }
+        let mut commands = self.after(switch, places).await?.commands;
+        commands.retain(|line| line.starts_with(FLUSH_ALL));
+        Ok(commands)
     }
 
     /// The commands that log out those of a switch's registrations whose phone may not register any

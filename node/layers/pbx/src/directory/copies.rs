@@ -46,6 +46,8 @@ pub(super) struct Copies {
     outdated: BTreeSet<String>,
     /// Of these, those whose key this node lacks. They must not hold up the others.
     locked: BTreeSet<String>,
+    /// The accounts whose phones have not changed since a barrier confirmed them.
+    pub(super) confirmed: BTreeSet<String>,
     files: SwitchFiles,
     /// Whether the switch still has to read some of them.
     is_unread: bool,
@@ -65,6 +67,7 @@ impl Copies {
             accounts: BTreeSet::new(),
             outdated: BTreeSet::new(),
             locked: BTreeSet::new(),
+            confirmed: BTreeSet::new(),
             files: SwitchFiles::new(FileSet::PHONES),
             is_unread: false,
             round: None,
@@ -84,6 +87,9 @@ impl Copies {
 
     /// The phones of these accounts have changed.
     pub(super) fn outdate(&mut self, mut accounts: BTreeSet<String>) {
+        for account in &accounts {
+            self.confirmed.remove(account);
+        }
         accounts.retain(|account| self.accounts.contains(account));
         if !accounts.is_empty() {
             self.outdated.extend(accounts);
@@ -92,6 +98,7 @@ impl Copies {
     }
 
     pub(super) fn outdate_all(&mut self) {
+        self.confirmed.clear();
         self.outdate(self.accounts.clone());
     }
 
@@ -126,6 +133,19 @@ impl Copies {
         } else if !self.locked.is_empty() {
             self.next_copy = Some(Instant::now() + KEY_WAIT);
         }
+    }
+
+    async fn send_next(&mut self, switch: &str, api: &SwitchApi) -> Result<(), Error> {
+        let has_changed = self.files.step(api).await.map(|reply| reply.is_some());
+        self.is_unread |= tolerate_refusal(switch, has_changed)?;
+        Ok(())
+    }
+
+    async fn send_queued(&mut self, switch: &str, api: &SwitchApi) -> Result<(), Error> {
+        while self.files.is_sending() {
+            self.send_next(switch, api).await?;
+        }
+        Ok(())
     }
 
     async fn read_by(&mut self, api: &SwitchApi) -> Result<(), Error> {
@@ -178,6 +198,33 @@ impl Directory {
         Ok(())
     }
 
+    /// Brings the copy of one account up to date, outside of a round. False if that is not possible.
+    pub(super) async fn copy_now(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        account: &str,
+        copies: &mut Copies,
+    ) -> Result<bool, Error> {
+        if !self.seen().get(switch).is_some_and(|accounts| accounts.contains(account)) {
+            return Ok(true);
+        }
+        // A round may be sending an older text.
+        copies.send_queued(switch, api).await?;
+        let text = match self.offline_copy(switch, account).await {
+            Ok(Some(text)) => text,
+            Ok(None) | Err(Error::SecretsLocked) => return Ok(false),
+            Err(error) => return Err(error),
+        };
+        copies.files.want(account, &text);
+        copies.send_queued(switch, api).await?;
+        copies.read_by(api).await?;
+        if copies.next_copy.is_some() {
+            self.copy_shared_logins(switch, api, copies).await?;
+        }
+        Ok(copies.files.has(account, &text))
+    }
+
     /// Only the keeper of a managed switch reads them.
     async fn copy_shared_logins(
         &self,
@@ -200,8 +247,7 @@ impl Directory {
         copies: &mut Copies,
     ) -> Result<bool, Error> {
         if copies.files.is_sending() {
-            let has_changed = copies.files.step(api).await.map(|reply| reply.is_some());
-            copies.is_unread |= tolerate_refusal(switch, has_changed)?;
+            copies.send_next(switch, api).await?;
             return Ok(true);
         }
         let Some(account) = self.account_without_copy(switch, &copies.accounts) else {

@@ -15,9 +15,10 @@ use serde::Deserialize;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::changes::{FLUSH_ALL, Stale};
+use super::changes::{FLUSH_ALL, Follower, Stale};
 use super::copies::Copies;
 use super::{Directory, device_of_registration};
+use crate::propagation::{Progress, Stage};
 
 /// The pause after the documents or the switch could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -92,7 +93,8 @@ impl SwitchService for Directory {
 impl Directory {
     /// Reports the accounts that the switch has begun or ceased to serve.
     async fn follow_served(&self, switch: &str, changes: mpsc::Sender<BTreeSet<String>>) {
-        let (mut served, mut known) = (self.routes.catalog.served_by(switch), BTreeSet::new());
+        let mut served = self.routes.catalog.served_by(switch).passing_as(Stage::PhoneAccounts);
+        let mut known = BTreeSet::new();
         loop {
             let mut accounts = served.next().await;
             accounts.retain(|account| match served.contains(account) {
@@ -115,6 +117,7 @@ impl Directory {
         let mut newly_seen = self.newly_seen.subscribe();
         let mut forgets_at = Instant::now() + FORGETS_AFTER;
         let mut outlook = self.routes.outlook(switch);
+        let mut progress = self.routes.catalog.barriers.follow(Stage::Phones, switch);
         loop {
             let told = async {
                 tokio::select! {
@@ -136,6 +139,13 @@ impl Directory {
                         follower.flush_all();
                         Ok(())
                     }
+                    // After the branches above, whose work belongs to the pass.
+                    () = progress.raised() => {
+                        let pass = self.pass(switch, &api, &mut follower, &mut copies, &mut progress);
+                        let passed = Box::pin(pass).await;
+                        progress.finish(passed.is_ok());
+                        passed
+                    }
                     () = copies.due() => {
                         self.copy_next(switch, &api, &mut copies).await
                     }
@@ -153,9 +163,41 @@ impl Directory {
                 tracing::warn!(switch, %error, "cannot tell the switch which phones have changed");
                 // Updates for the switch may have been lost, so its whole cache is flushed.
                 follower = self.follow(switch);
+                copies.confirmed.clear();
                 sleep(RETRY_PAUSE).await;
             }
         }
+    }
+
+    /// Does at once for a barrier what is otherwise spread over seconds or minutes.
+    async fn pass(
+        &self,
+        switch: &str,
+        api: &SwitchApi,
+        follower: &mut Follower,
+        copies: &mut Copies,
+        progress: &mut Progress,
+    ) -> Result<(), Error> {
+        let accounts = progress.begin();
+        let stale = self.unreported(follower).await?;
+        self.tell(switch, api, stale, copies).await?;
+        // The switch may have cached the answer of a node that did not have a change yet.
+        let mut flushes = follower.planned_flushes();
+        for account in accounts {
+            if !copies.confirmed.contains(&account) {
+                flushes.extend(self.flushes(switch, &account).await?);
+                let is_copied = self.copy_now(switch, api, &account, copies).await?;
+                progress.set_lagging(&account, !is_copied);
+                copies.confirmed.extend(is_copied.then_some(account));
+            }
+        }
+        if flushes.iter().any(|command| *command == FLUSH_ALL) {
+            flushes = vec![FLUSH_ALL.into()];
+        }
+        for command in flushes {
+            api.run(command).await?;
+        }
+        Ok(())
     }
 
     pub(super) fn seen(&self) -> MutexGuard<'_, Seen> {

@@ -29,6 +29,8 @@ pub(super) struct File {
     pub(super) text: String,
     /// Whether it depends on more than the account's documents and the list of switches.
     pub(super) needs_review: bool,
+    /// Whether it leaves out music or a prompt that could not be copied to the switch.
+    pub(super) lacks_media: bool,
 }
 
 type Documents = BTreeMap<String, Fields>;
@@ -85,9 +87,11 @@ impl AccountFileSynchronizer {
         }
         let is_sound = |it: &_| matches!(it, Wanted::Sound(_));
         let needs_review = has_permits || facts.live.keys().any(is_sound);
+        let lacks_media =
+            facts.live.iter().any(|(wanted, found)| is_sound(wanted) && found.is_empty());
         // What people have written must not begin a line of its own.
         let text = lines.iter().filter(|line| !line.contains('\n')).flat_map(|line| [line, "\n"]);
-        Ok(File { text: text.collect(), needs_review })
+        Ok(File { text: text.collect(), needs_review, lacks_media })
     }
 
     /// The lines about other switches.

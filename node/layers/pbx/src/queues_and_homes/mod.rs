@@ -17,9 +17,10 @@ use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::esl::Event;
 use fipple_store::documents::{Documents, database_of};
 use tokio::sync::broadcast;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
 use crate::directory::Routes;
+use crate::propagation::Stage;
 use crate::routing::Router;
 
 /// The pause after a failure, and between two looks at a switch that lacks the scripts.
@@ -75,14 +76,9 @@ impl SwitchService for AccountFileSynchronizer {
     }
 
     async fn serve(&self, switch: &str, api: SwitchApi) {
-        let mut attached = loop {
-            match Attached::read(switch, &api).await {
-                Ok(Some(attached)) => break attached,
-                Ok(None) | Err(_) => sleep(RETRY_PAUSE).await,
-            }
-        };
+        let mut attached = self.wait_for_scripts(switch, &api).await;
         let mut requests = self.requests.0.subscribe();
-        let mut served = self.routes.catalog.servable_by(switch);
+        let mut served = self.routes.catalog.servable_by(switch).passing_as(Stage::QueuesAndHomes);
         let mut reviews: BTreeMap<String, Instant> = BTreeMap::new();
         for account in attached.files.names() {
             // `served` does not report one that was deleted before this node attached.
@@ -107,10 +103,18 @@ impl SwitchService for AccountFileSynchronizer {
             accounts.extend(reviews.iter().filter(|it| *it.1 <= now).map(|it| it.0.clone()));
             for account in accounts {
                 let updated = self.update(&mut attached, &account, served.contains(&account)).await;
-                let pause = updated.unwrap_or_else(|error| {
-                    tracing::warn!(switch, account, %error, "cannot update the switch's features");
-                    Some(RETRY_PAUSE)
-                });
+                let is_complete = updated.as_ref().is_ok_and(|file| !file.lacks_media);
+                served.progress.set_lagging(&account, !is_complete);
+                let pause = match updated {
+                    Ok(file) => file.needs_review.then_some(REVIEW_INTERVAL),
+                    Err(error) => {
+                        tracing::warn!(
+                            switch, account, %error,
+                            "cannot update the switch's features"
+                        );
+                        Some(RETRY_PAUSE)
+                    }
+                };
                 match pause {
                     Some(pause) => reviews.insert(account, now + pause),
                     None => reviews.remove(&account),
@@ -123,13 +127,26 @@ impl SwitchService for AccountFileSynchronizer {
 }
 
 impl AccountFileSynchronizer {
-    /// Returns when to do it again, unless only a change in the account calls for that.
+    async fn wait_for_scripts<'a>(&self, switch: &'a str, api: &SwitchApi) -> Attached<'a> {
+        let mut progress = self.routes.catalog.barriers.follow(Stage::QueuesAndHomes, switch);
+        loop {
+            progress.begin();
+            match Attached::read(switch, api).await {
+                Ok(Some(attached)) => return attached,
+                // A switch without the scripts keeps no file, so none is outdated.
+                without => progress.finish(without.is_ok()),
+            }
+            progress.pause(RETRY_PAUSE).await;
+        }
+    }
+
+    /// Returns the file that the switch has now.
     async fn update(
         &self,
         switch: &mut Attached<'_>,
         account: &str,
         is_served: bool,
-    ) -> Result<Option<Duration>, Error> {
+    ) -> Result<file::File, Error> {
         let file =
             if is_served { self.file(switch, account).await? } else { file::File::default() };
         if file.text.is_empty() {
@@ -137,7 +154,7 @@ impl AccountFileSynchronizer {
         } else {
             switch.files.put(&switch.api, account, &file.text).await?;
         }
-        Ok(file.needs_review.then_some(REVIEW_INTERVAL))
+        Ok(file)
     }
 }
 

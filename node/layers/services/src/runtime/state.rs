@@ -52,6 +52,8 @@ pub struct ApiState {
     pub phones: Phones,
     pub router: Arc<fipple_pbx::routing::Router>,
     pub rates: fipple_pbx::rates::Rates,
+    #[cfg(feature = "server")]
+    pub propagation: fipple_pbx::propagation::Propagation,
     pub records: Records,
     pub retention: fipple_store::retention::Retention,
     pub log: Log,

@@ -60,6 +60,33 @@ impl Documents {
             && self.changes(database, after, 1).await?.is_empty())
     }
 
+    /// Whether a member keeps a database, or a part of it.
+    pub fn is_any_kept_by(&self, cluster: &Cluster, member: NodeId, database: &str) -> bool {
+        self.scope(cluster).keeps(member, database)
+    }
+
+    /// A number that is equal here and at a member if both have the same changes of a database.
+    /// None unless both keep it.
+    ///
+    /// # Errors
+    /// As for [`Documents::get`].
+    pub async fn digest(
+        &self,
+        cluster: &Cluster,
+        member: NodeId,
+        database: &str,
+    ) -> Result<Option<u64>, Error> {
+        let verifier = self.verifier(cluster, member);
+        let database = database.to_owned();
+        // On that thread, so that `changed_since` has every change that the digest includes.
+        self.on_store_thread(move |store| store.digest(&database, &verifier)).await
+    }
+
+    /// Has this node and a member fetch each other's changes before their next round.
+    pub fn compare_with(&self, cluster: &Cluster, member: NodeId) {
+        ask(cluster, member);
+    }
+
     /// Waits briefly until another full member has the cluster's keys, if one is alive.
     pub(super) async fn wait_for_second_holder(&self, cluster: &Cluster) -> Result<(), Error> {
         let others = others_alive(&cluster.members().borrow(), cluster.local());

@@ -15,6 +15,7 @@ use super::{HAS_FILES, HAS_SCRIPT};
 use crate::carriers::Carriers;
 use crate::carriers::service::{PROFILE, SETTLE_PAUSE};
 use crate::catalog::Catalog;
+use crate::propagation::Stage;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -47,6 +48,8 @@ struct Known {
     gateways_up: String,
     refreshed: Option<Instant>,
     max_sessions: Option<u32>,
+    /// The accounts of which the switch has refused a file in the last update.
+    lagging: BTreeSet<String>,
 }
 
 #[async_trait]
@@ -54,9 +57,14 @@ impl SwitchService for EmergencyService {
     async fn serve(&self, switch: &str, api: SwitchApi) {
         let mut changed = self.carriers.documents.changed();
         let (mut known, mut reported) = (Known::default(), None);
+        let mut progress = self.catalog.barriers.follow(Stage::EmergencyRoutes, switch);
         loop {
+            progress.begin();
             changed.borrow_and_update();
+            known.lagging.clear();
             let problem = self.update(switch, &api, &mut known).await.err();
+            progress.set_all_lagging(&known.lagging);
+            progress.finish(problem.is_none() || !known.lagging.is_empty());
             let problem = problem.map(|error| error.to_string());
             if problem.is_some() && problem != reported {
                 tracing::warn!(switch, problem, "cannot update the switch's emergency routes");
@@ -64,7 +72,8 @@ impl SwitchService for EmergencyService {
             reported = problem;
             tokio::select! {
                 biased;
-                Ok(()) = changed.changed() => sleep(SETTLE_PAUSE).await,
+                Ok(()) = changed.changed() => progress.pause(SETTLE_PAUSE).await,
+                () = progress.raised() => {}
                 () = sleep(POLL_INTERVAL) => {}
             }
         }
@@ -116,10 +125,7 @@ impl EmergencyService {
         files.note_listed(&present);
         // Files that this node has never heard of stay: it may lack their documents.
         for name in &present {
-            let account = name
-                .strip_prefix("routes.")
-                .or_else(|| name.strip_prefix("trunk.")?.split('-').next());
-            let is_obsolete = match (wanted.get(*name), account) {
+            let is_obsolete = match (wanted.get(*name), account_of(name)) {
                 (Some(text), _) => text.is_empty(),
                 (None, Some(id)) => {
                     known.own.contains(*name)
@@ -135,6 +141,7 @@ impl EmergencyService {
             }
         }
         let mut problem = None;
+        let mut lagging = BTreeSet::new();
         // A trunk's settings arrive before the routes that use it.
         for is_trunk in [true, false] {
             for (name, text) in wanted.iter().rev() {
@@ -149,9 +156,22 @@ impl EmergencyService {
                 problem.get_or_insert(Error::from(error));
             }
         }
+        if problem.is_some() {
+            for (name, text) in &wanted {
+                if !text.is_empty() && !files.has(name, text) {
+                    lagging.extend(account_of(name).map(str::to_owned));
+                }
+            }
+        }
         api.run(inert!("global_setvar {}=true", HAS_FILES)).await?;
+        known.lagging = lagging;
         problem.map_or(Ok(()), Err).map(|()| known.changes = changes)
     }
+}
+
+/// The account to which a file belongs.
+fn account_of(name: &str) -> Option<&str> {
+    name.strip_prefix("routes.").or_else(|| name.strip_prefix("trunk.")?.split('-').next())
 }
 
 async fn is_set(api: &SwitchApi, variable: &str) -> Result<bool, Error> {

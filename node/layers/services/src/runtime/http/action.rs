@@ -19,6 +19,8 @@ pub enum Action {
     /// Redirects, transfers, mutes or ends a call.
     ControlCall,
     FetchRecording,
+    /// Waits until earlier changes are in force, as before placing a call.
+    AwaitChanges,
     /// Reads the part of the configuration that has no PINs.
     ReadSettings,
     /// Everything else, such as changing a setting or deleting a recording.
@@ -30,7 +32,9 @@ impl Action {
     pub fn scope(self) -> Option<Scope> {
         match self {
             Self::ManageSession | Self::WatchEvents | Self::ReadCalls => Some(Scope::Events),
-            Self::PlaceCall | Self::ControlCall | Self::FetchRecording => Some(Scope::Calls),
+            Self::PlaceCall | Self::ControlCall | Self::FetchRecording | Self::AwaitChanges => {
+                Some(Scope::Calls)
+            }
             Self::ReadSettings => Some(Scope::Read),
             Self::Administer => None,
         }
