@@ -102,8 +102,8 @@ impl Lookups {
         if self.cluster.can_store(self.cluster.local()) {
             return None;
         }
-        let keepers = self.documents.keepers(ACCOUNT_DATABASE)?;
-        Duty::Directory { switch }.ranking(&self.cluster, Some(&keepers)).first().copied()
+        let replicas = self.documents.replicas(ACCOUNT_DATABASE)?;
+        Duty::Directory { switch }.ranking(&self.cluster, Some(&replicas)).first().copied()
     }
 
     /// Answers relayed lookups until it is canceled.

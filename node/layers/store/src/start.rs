@@ -54,8 +54,8 @@ impl Store {
 }
 
 impl Custody for Documents {
-    fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>> {
-        Self::keepers(self, &database_of(account))
+    fn replicas(&self, account: &str) -> Option<BTreeSet<NodeId>> {
+        Self::replicas(self, &database_of(account))
     }
 
     fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool {

@@ -94,7 +94,7 @@ impl Sounds {
     pub(super) async fn place_for(&self, node: NodeId, switch: &str, key: &str) -> Option<String> {
         let (sound, cluster) = (SoundId::read(key)?, self.inner.cluster.get()?);
         let is_allowed = cluster.is_full(node)
-            || self.inner.documents.keepers(&sound.database)?.contains(&node)
+            || self.inner.documents.replicas(&sound.database)?.contains(&node)
                 && cluster.members().borrow().all.get(&node)?.zone
                     == self.inner.catalog.now().get(switch)?.zone;
         if is_allowed { self.place_here(switch, &sound, Pace::Urgent).await } else { None }

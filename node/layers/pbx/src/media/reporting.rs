@@ -57,7 +57,7 @@ impl Sounds {
         let written = self.write_here(&database, &document, fields.clone(), is_new, expected).await;
         let Err(Error::NotKept { .. } | Error::NotAllKept { .. }) = written else { return written };
         let text = Value::Object(fields.clone()).to_string();
-        for node in self.inner.documents.keepers(&database).unwrap_or_default() {
+        for node in self.inner.documents.replicas(&database).unwrap_or_default() {
             let question = Question::Report {
                 database: database.clone(),
                 document: document.clone(),

@@ -90,11 +90,11 @@ impl Router {
     ) -> Result<Reply, Message> {
         let nobody = || message!("this router reaches no full member that could send the request");
         let cluster = self.relay().cluster.get().ok_or_else(nobody)?;
-        let keepers = self.documents.keepers(&database_of(account));
+        let replicas = self.documents.replicas(&database_of(account));
         let mut members = cluster.members();
         let question =
             Question { account: account.to_owned(), id: id.to_owned(), request: request.clone() };
-        for node in Duty::Pivots.ranking(cluster, keepers.as_ref()).into_iter().take(MEMBERS_MAX) {
+        for node in Duty::Pivots.ranking(cluster, replicas.as_ref()).into_iter().take(MEMBERS_MAX) {
             let answer = tokio::select! {
                 biased;
                 answer = self.relay().rpc.ask(cluster, node, &question) => answer,
@@ -120,8 +120,8 @@ impl Router {
     async fn answer_router(&self, from: NodeId, question: Question) -> Answer {
         let Question { account, id, request } = question;
         // A stolen edge must not get requests signed for the accounts of other sites.
-        let keepers = self.documents.keepers(&database_of(&account));
-        let reply = match keepers.is_none_or(|all| all.contains(&from)) {
+        let replicas = self.documents.replicas(&database_of(&account));
+        let reply = match replicas.is_none_or(|all| all.contains(&from)) {
             true => self.pivots.ask(&account, &id, &request).await,
             false => {
                 Err(message!("this router reaches no full member that could send the request"))

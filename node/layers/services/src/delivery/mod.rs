@@ -111,7 +111,7 @@ impl Deliveries {
     pub(crate) async fn run_unless_relieved(outbox: Outbox, couriers: Couriers) {
         let (cluster, mut members) = (&outbox.cluster, outbox.cluster.members());
         let keeps_all = |node| {
-            outbox.documents.keepers(ACCOUNT_DATABASE).is_some_and(|all| all.contains(&node))
+            outbox.documents.replicas(ACCOUNT_DATABASE).is_some_and(|all| all.contains(&node))
         };
         let is_able = |member: &Member| {
             can_deliver(member) && cluster.storage(member.id).is_some() && keeps_all(member.id)

@@ -96,8 +96,8 @@ impl Notices {
                 );
                 found.push(notice.of_account(id));
             }
-            let keepers = self.documents.keepers(&database_of(id)).unwrap_or_default();
-            if is_up && switch.edge.is_some_and(|edge| !keepers.contains(&edge)) {
+            let replicas = self.documents.replicas(&database_of(id)).unwrap_or_default();
+            if is_up && switch.edge.is_some_and(|edge| !replicas.contains(&edge)) {
                 found.push(Notice::new(
                     format!("branch_partial/{zone}/{id}"),
                     message!("Branch {0} keeps only a part of {1}", zone, name),

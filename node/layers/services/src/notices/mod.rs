@@ -304,7 +304,7 @@ impl Notices {
     /// Whether this node looks at the cluster: the first living full member that has a log, and
     /// that can store and keeps all accounts if any does.
     fn is_lead(&self) -> bool {
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        let keep_all = self.documents.replicas(ACCOUNT_DATABASE);
         Duty::Notices.elect(&self.cluster, keep_all.as_ref()) == Some(self.cluster.local())
     }
 

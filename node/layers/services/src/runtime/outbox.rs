@@ -115,8 +115,8 @@ impl Outbox {
         let left_s = SendRequest(fields).timestamp();
         let now_s = self.host.clock.unix_ms() / 1_000 + GREGORIAN_1970_S;
         let turn = (now_s.saturating_sub(left_s) / TURN_S) as usize;
-        let keepers = self.documents.keepers(database);
-        let elected = Duty::Outbox { document, turn }.elect(&self.cluster, keepers.as_ref());
+        let replicas = self.documents.replicas(database);
+        let elected = Duty::Outbox { document, turn }.elect(&self.cluster, replicas.as_ref());
         elected == Some(self.cluster.local())
     }
 

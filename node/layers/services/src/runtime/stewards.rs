@@ -103,7 +103,7 @@ impl Stewards {
 
     /// The order in which members would do some work: those that keep all accounts, if any do.
     fn ranking(&self, work: &str) -> Vec<NodeId> {
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        let keep_all = self.documents.replicas(ACCOUNT_DATABASE);
         Duty::Steward { work }.ranking(&self.cluster, keep_all.as_ref())
     }
 

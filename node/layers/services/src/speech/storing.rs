@@ -182,8 +182,8 @@ impl Synthesizer {
 
     /// How many members are ahead of this one for an account. None if it takes no part.
     fn rank(&self, account: &str) -> Option<u32> {
-        let keepers = self.outbox.documents.keepers(&database_of(account));
-        let order = Duty::Speech { account }.ranking(&self.outbox.cluster, keepers.as_ref());
+        let replicas = self.outbox.documents.replicas(&database_of(account));
+        let order = Duty::Speech { account }.ranking(&self.outbox.cluster, replicas.as_ref());
         let local = self.outbox.cluster.local();
         (0..).zip(order).find(|(_, node)| *node == local).map(|(rank, _)| rank)
     }

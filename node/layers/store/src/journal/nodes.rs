@@ -70,7 +70,7 @@ pub struct Holder {
 /// Knows which members have to do with an account.
 pub(crate) trait Custody: Send + Sync {
     /// The members that keep the documents of an account; none if all full members do.
-    fn keepers(&self, account: &str) -> Option<BTreeSet<NodeId>>;
+    fn replicas(&self, account: &str) -> Option<BTreeSet<NodeId>>;
     /// Whether a member is believed about an account. `switch` is empty unless it reports a call.
     fn may_report(&self, member: NodeId, account: &str, switch: &str) -> bool;
 }

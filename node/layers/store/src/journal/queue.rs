@@ -35,8 +35,8 @@ impl Log {
     /// The members that can send for an account and live: the first one does.
     pub(super) fn senders(&self, account: &str) -> Vec<NodeId> {
         let Some(others) = self.others() else { return vec![self.inner.node] };
-        let keepers = self.custody().and_then(|custody| custody.keepers(account));
-        others.ranking(Duty::Delivery { account }, keepers.as_ref())
+        let replicas = self.custody().and_then(|custody| custody.replicas(account));
+        others.ranking(Duty::Delivery { account }, replicas.as_ref())
     }
 
     /// Whether this node sends for an account.
@@ -128,10 +128,10 @@ impl Log {
 
     /// Whether this node has only held an entry until a member that can send it took it over.
     pub(super) fn is_for_others_to_send(&self, head: &Head) -> bool {
-        let keepers = || self.custody().and_then(|custody| custody.keepers(&head.account));
+        let replicas = || self.custody().and_then(|custody| custody.replicas(&head.account));
         head.node == self.inner.node.to_string()
             && (self.others().is_some_and(|others| !others.is_sender())
-                || keepers().is_some_and(|keepers| !keepers.contains(&self.inner.node)))
+                || replicas().is_some_and(|replicas| !replicas.contains(&self.inner.node)))
     }
 
     /// How many such entries are still waiting, at least.

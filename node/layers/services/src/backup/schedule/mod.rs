@@ -110,7 +110,7 @@ impl Scheduler {
 
     /// The live full members, best first. The preferred one is known to reach the target.
     fn candidates(&self, preferred: &str) -> Vec<String> {
-        let keep_all = self.documents.keepers(ACCOUNT_DATABASE);
+        let keep_all = self.documents.replicas(ACCOUNT_DATABASE);
         let ranking = Duty::Backup { preferred }.ranking(&self.cluster, keep_all.as_ref());
         ranking.iter().map(ToString::to_string).collect()
     }
