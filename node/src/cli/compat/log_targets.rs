@@ -65,6 +65,7 @@ pub(crate) const MOVED: &[(&str, &str)] = &[
     ("pbx::features", "pbx::queues_and_homes"),
     ("pbx::media::disk::legacy", "pbx::media::disk::compat::sounds_redb"),
     ("pbx::media::maintenance", "pbx::media::disk::compat::migration"),
+    ("pbx::media::repairing", "base::repair"),
     ("services::backup_schedule", "services::backup::schedule"),
     ("services::credit", "services::billing::credit"),
     ("services::emergency_alerts", "services::emergency::alerts"),
