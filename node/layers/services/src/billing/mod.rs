@@ -1,4 +1,5 @@
-//! Billing: prepaid `credit`, `fraud` alarms, and the `routes` for rate decks, charges and statements.
+//! Billing: prepaid `credit`, `fraud` alarms, and the `routes` for rate decks, charges and
+//! statements.
 
 pub mod credit;
 mod feature;

@@ -1,4 +1,5 @@
-//! An account's calls: `placing` one, finding its `state`, `steering` it, and reading its `history`.
+//! An account's calls: `placing` one, finding its `state`, `steering` it, and reading its
+//! `history`.
 
 pub mod history;
 pub mod placing;
