@@ -2,7 +2,7 @@
 //!
 //! | piece | needed by | can go |
 //! |---|---|---|
-//! | `older_nodes` | the sentences of nodes before 0.3.0 | when none is sent or stored |
+//! | `runtime/http/compat.rs` | the sentences of nodes before 0.3.0 | when none is sent or stored |
 //! | `paths` | Rust code that was written for 0.3 | in a release that may break it |
 //!
 //! In place, since each is a line in a rule or a field, here and in `api`:
