@@ -194,13 +194,14 @@ pub fn sample(hook: &str, now_ms: u64) -> Option<Value> {
 }
 
 fn sample_notice(now_ms: u64) -> Notice {
-    let notice = Notice::new(
-        "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a",
-        "Node west-2 does not answer",
-        "The other nodes have its calls.",
-        "Start it.",
-    );
-    Notice { since_ms: now_ms, ..notice }
+    Notice {
+        key: "node_down/5c1d4f0a9b3e47d2a6c08f1e2d3c4b5a".to_owned(),
+        title: "Node west-2 does not answer".to_owned(),
+        effect: "The other nodes have its calls.".to_owned(),
+        remedy: "Start it.".to_owned(),
+        since_ms: now_ms,
+        ..Notice::default()
+    }
 }
 
 fn sample_emergency_call(now_ms: u64) -> EmergencyCall {
