@@ -17,6 +17,7 @@ pub mod events;
 pub mod hooks;
 pub mod operator;
 mod reader;
+mod responses;
 #[cfg(test)]
 mod schemas;
 pub mod sms;
@@ -24,3 +25,7 @@ pub mod speech;
 
 pub use envelope::{Envelope, UnansweredNode, entries, read_data};
 pub use reader::{Unreadable, read};
+pub use responses::{
+    About, CrossbarFailureBody, Empty, FailureBody, Fields, Gaps, ListedRoute, SuccessBody,
+    SuccessFields, WriteWarning,
+};

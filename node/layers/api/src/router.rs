@@ -178,7 +178,7 @@ async fn dispatch(
     routes: &[AccountRoute],
     mut request: AccountRequest,
 ) -> Result<Response, Failure> {
-    let route = find(routes, &request.method, &request.path)?;
+    let route = find(routes, &request)?;
     if !route.takes_key {
         refuse_key(&request.headers)?;
     }
@@ -216,15 +216,15 @@ async fn dispatch(
 
 fn find<'a>(
     routes: &'a [AccountRoute],
-    method: &Method,
-    path: &[String],
+    request: &AccountRequest,
 ) -> Result<&'a AccountRoute, Failure> {
-    let at_path: Vec<_> = routes.iter().filter(|route| matches(&route.path, path)).collect();
+    let method = &request.method;
+    let at_path: Vec<_> = routes.iter().filter(|route| request.fits(&route.path)).collect();
     let path_exists = !at_path.is_empty();
     let fitting = at_path.into_iter().filter(|route| route.method == *method);
     // `users/me` comes before `users/{id}`.
     fitting.min_by_key(|route| route.path.matches('{').count()).ok_or_else(|| {
-        let path = path.join("/");
+        let path = request.path_text();
         if path_exists {
             let message = format!("/v2/{path} does not support {method}.");
             Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message)
@@ -233,27 +233,4 @@ fn find<'a>(
             no_route("faulty_request", &format!("/v2/{path}"))
         }
     })
-}
-
-/// Whether a path such as `["accounts", "7"]` matches one of the table, such as
-/// `/v2/accounts/{account_id}`.
-fn matches(of_route: &str, path: &[String]) -> bool {
-    let parts = of_route.split('/').skip(2);
-    parts.clone().count() == path.len()
-        && parts.zip(path).all(|(part, given)| part.starts_with('{') || part == given)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_in_braces_match_anything() {
-        let path = |text: &str| text.split('/').map(str::to_owned).collect::<Vec<_>>();
-        let template = "/v2/accounts/{account_id}/users/{id}";
-        assert!(matches(template, &path("accounts/7/users/ada")));
-        for other in ["accounts/7/users", "accounts/7/devices/ada", "accounts/7/users/ada/x"] {
-            assert!(!matches(template, &path(other)), "{other}");
-        }
-    }
 }

@@ -1,10 +1,14 @@
 //! Responses about accounts and their calls.
 
+mod billing;
 mod carriers;
+mod conferences;
 mod credit;
+mod documents;
 mod emergency;
 mod import;
 mod lists;
+mod messages;
 mod people;
 mod phones;
 mod probes;
@@ -13,16 +17,29 @@ mod rates;
 mod records;
 mod retention;
 mod route;
+mod sessions;
 mod settings;
 mod usage;
 
+pub use billing::{Charge, LedgerService, LedgerTotal, NewLedgerEntry, Statement, StatementLine};
 pub use carriers::{GatewayState, RefusedCall, TrunkPreset, TrunkTestStep};
+pub use conferences::{
+    ConferenceAction, ConferenceCommand, Participant, ParticipantAction, ParticipantCommand,
+};
 pub use credit::{Credit, FraudAlarm, LedgerAccount, LedgerEntry, LedgerSource, SwitchBalance};
+pub use documents::{
+    Changed, CollectionName, DocumentSchema, HistoryEntry, Import, LostValue, NumberList,
+    NumberSummary, ReadOnly,
+};
 pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
 pub use import::{ImportedAudio, ImportedDocument};
 pub use lists::{
     ContactSample, ContactsImport, ImportColumn, ImportLayout, ImportSheet, ImportedExtension,
     PeopleImport,
+};
+pub use messages::{
+    Fax, FiledMessages, FolderChange, MailboxMessages, MessagesToFile, NewSms, VoicemailFolder,
+    VoicemailMessage,
 };
 pub use people::{DeletedDocument, Mention, Person, PersonPhone, PhoneSettings};
 pub use phones::{
@@ -40,6 +57,7 @@ pub use retention::{Erasure, ErasurePreview, ErasureProgress, KeptSetting, Reten
 pub use route::{
     CallRoute, RouteForward, RouteLeg, RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk,
 };
+pub use sessions::{KeyLogin, PasswordLogin, Session, UserLogin};
 pub use settings::{AllowedAddresses, StarCode};
 pub use usage::Usage;
 

@@ -16,12 +16,11 @@ use fipple_pbx::accounts::export_format::{
 };
 use fipple_pbx::accounts::{Accounts, Caller, Imported, Place, Rights};
 use fipple_pbx::media::{SOUND_MAX_BYTES, SoundId, Sounds};
-use fipple_rest::account::{ImportedAudio, ImportedDocument};
+use fipple_rest::account::{Import, ImportedAudio, ImportedDocument};
 #[cfg(feature = "server")]
 use fipple_services::billing::credit::Credit;
 use fipple_store::documents::database_of;
 use futures_util::stream;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::request::AccountRequest;
@@ -208,18 +207,12 @@ async fn import_audio(request: AccountRequest) -> Result<Response, Failure> {
 
 /// Writes documents into an account.
 async fn import(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Documents {
-        documents: Vec<Value>,
-        #[serde(default)]
-        is_part: bool,
-    }
     #[cfg(feature = "server")]
     if request.state.retention.rules().erases_account(request.account()) {
         let message = "This account was erased, so its ID cannot be used again.";
         return Err(crate::http::refusal::conflict("erased", message.to_owned()));
     }
-    let Documents { documents, is_part } = request.data()?;
+    let Import { documents, is_part } = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
     let outcomes = accounts.import_batch(&requester, request.account(), documents, is_part).await?;
     let shown =

@@ -7,6 +7,8 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Device, Document};
 use fipple_pbx::accounts::types::{TYPES, Type, USER, schema_named};
 use fipple_pbx::accounts::{Below, Caller, Edit, Place, Rejection, Rights, Shown};
+use fipple_rest::About;
+use fipple_rest::account::{CollectionName, DocumentSchema, LostValue};
 use fipple_rest::computed::{ListedRegistration, add_fields};
 use fipple_services::runtime::accounts::reach::Reach;
 use serde_json::{Map, json};
@@ -136,7 +138,7 @@ fn created(shown: Shown) -> Result<Response, Failure> {
 
 /// `GET /v2/schemas`
 async fn schemas(_: AccountRequest) -> Result<Response, Failure> {
-    let names: Vec<_> = TYPES.iter().map(|kind| kind.collection).collect();
+    let names: Vec<_> = TYPES.iter().map(|kind| CollectionName(kind.collection)).collect();
     Ok(Success::ok(&names)?.into_response())
 }
 
@@ -145,13 +147,13 @@ async fn schema(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.param("name")?;
     let schema =
         schema_named(name).ok_or_else(|| Rejection::Unknown(format!("schema {name:?}")))?;
-    Ok(Success::ok(&schema)?.into_response())
+    Ok(Success::ok(&DocumentSchema(schema))?.into_response())
 }
 
 /// `GET /v2/about`, and the same below an account.
 async fn about(request: AccountRequest) -> Result<Response, Failure> {
     let nodes = request.state.cluster.members().borrow().all.len();
-    let about = json!({ "version": env!("CARGO_PKG_VERSION"), "nodes": nodes });
+    let about = About { version: env!("CARGO_PKG_VERSION"), nodes };
     Ok(Success::ok(&about)?.into_response())
 }
 
@@ -352,7 +354,7 @@ async fn read_at(request: &AccountRequest, place: Place<'_>) -> Result<Response,
     let database = fipple_store::documents::database_of(place.account);
     let lost = request.state.documents.lost_values(&database, place.id).await?;
     if !lost.is_empty() {
-        let lost = lost.into_iter().map(|(kind, value)| json!({ "kind": kind, "value": value }));
+        let lost = lost.into_iter().map(|(kind, value)| json!(LostValue { kind, value }));
         shown.data["_read_only"]["conflicts"] = lost.collect();
     }
     derived::add(request, place.kind, &mut shown.data).await?;

@@ -3,8 +3,8 @@
 use axum::http::Method;
 use axum::response::Response;
 use fipple_pbx::changes::of_document;
+use fipple_rest::account::HistoryEntry;
 use fipple_store::journal::{Entry, Kind, Search, Term};
-use serde_json::Value;
 
 use super::request::AccountRequest;
 use crate::http::lists::Paging;
@@ -38,13 +38,21 @@ pub(crate) async fn list(request: AccountRequest) -> Result<Response, Failure> {
         ..log_search(&request)?
     };
     let page = request.state.log.page(search).await?;
-    let shown = |entry: Entry| {
-        let mut change = Value::Object(entry.content);
-        change["id"] = entry.id.into();
-        change["at_ms"] = entry.at_ms.into();
-        change["node"] = entry.node.into();
-        change
-    };
     let changes: Vec<_> = page.entries().map(shown).collect();
     log_page(&request, &changes, page.next, &page.unanswered)
+}
+
+fn shown(Entry { id, at_ms, node, mut content, .. }: Entry) -> HistoryEntry {
+    content.retain(|name, _| !["id", "at_ms", "node"].contains(&name.as_str()));
+    HistoryEntry {
+        id,
+        at_ms,
+        node,
+        action: content.remove("action"),
+        kind: content.remove("type"),
+        document: content.remove("document"),
+        fields: content.remove("fields"),
+        by: content.remove("by"),
+        other: content,
+    }
 }

@@ -3,12 +3,14 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Party, User};
-use fipple_pbx::accounts::{Caller, Login, Session, UserLogin};
+use fipple_pbx::accounts::{Caller, Login, Session};
+use fipple_rest::Empty;
+use fipple_rest::account::{self as rest, KeyLogin, PasswordLogin};
 #[cfg(feature = "server")]
 use fipple_services::speech::Synthesizer;
 use fipple_store::documents::database_of;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::request::AccountRequest;
 use crate::http::action::Action;
@@ -46,18 +48,13 @@ pub(crate) struct SecondFactor {
 
 /// `PUT /v2/user_auth`
 async fn log_in(request: AccountRequest) -> Result<Response, Failure> {
-    let login: UserLogin = request.data()?;
-    let (accounts, SecondFactor { code }) = (&request.state.accounts, request.data()?);
-    let login = accounts.log_in_with_code(&login, &code, &request.address).await?;
+    let PasswordLogin { user, multi_factor_response: code } = request.data()?;
+    let login = request.state.accounts.log_in_with_code(&user, &code, &request.address).await?;
     logged_in(&request.state, login).await
 }
 
 /// `PUT /v2/api_auth`
 async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct KeyLogin {
-        api_key: String,
-    }
     let KeyLogin { api_key } = request.data()?;
     let login = request.state.accounts.log_in_by_key(&api_key, &request.address).await?;
     logged_in(&request.state, login).await
@@ -66,11 +63,14 @@ async fn log_in_with_key(request: AccountRequest) -> Result<Response, Failure> {
 pub(crate) async fn logged_in(state: &ApiState, login: Login) -> Result<Response, Failure> {
     let Login { token, session, .. } = login;
     let success = Success::ok(&described(state, &session).await?)?;
-    Ok(success.with("auth_token", token).status(StatusCode::CREATED).into_response())
+    Ok(success.auth_token(token).status(StatusCode::CREATED).into_response())
 }
 
 /// A session with everything that clients of Kazoo want to know about it.
-pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Value, Failure> {
+pub(crate) async fn described(
+    state: &ApiState,
+    session: &Session,
+) -> Result<rest::Session, Failure> {
     let account = state.accounts.account(&session.account).await?;
     let account = account.map(|entry| entry.fields()).unwrap_or_default();
     let database = database_of(&session.account);
@@ -85,44 +85,36 @@ pub(crate) async fn described(state: &ApiState, session: &Session) -> Result<Val
     let transcribes = None;
     let transcription =
         json!({ "available": transcribes.is_some(), "default": transcribes == Some(true) });
-    let data = json!({
-        "account_id": session.account,
-        "account_name": account.name(),
-        "owner_id": session.subject,
-        "is_admin": session.is_admin,
-        "expires_at_s": session.expires_s,
-        "language": language.unwrap_or("en-US"),
-        "apps": [],
-        // Every account can have others below it.
-        "is_reseller": session.is_admin,
-        "reseller_id": account.reseller_id(),
-        "is_master_account": false,
-        "capabilities": { "voicemail": { "transcription": transcription } },
-    });
-    Ok(with_scopes(data, session))
+    Ok(rest::Session {
+        account_name: Some(account.name().to_owned()),
+        is_admin: Some(session.is_admin),
+        language: Some(language.unwrap_or("en-US").to_owned()),
+        apps: Some(Vec::new()),
+        is_reseller: Some(session.is_admin),
+        reseller_id: Some(account.reseller_id().to_owned()),
+        is_master_account: Some(false),
+        capabilities: Some(json!({ "voicemail": { "transcription": transcription } })),
+        ..shown(session)
+    })
 }
 
-/// Only a limited key has the field, which Kazoo's clients do not know.
-fn with_scopes(mut data: Value, session: &Session) -> Value {
-    if let Some(scopes) = &session.scopes {
-        data["scopes"] = scopes.iter().map(|scope| scope.name()).collect();
+fn shown(session: &Session) -> rest::Session {
+    let scopes = session.scopes.as_ref();
+    rest::Session {
+        account_id: Some(session.account.clone()),
+        owner_id: Some(session.subject.clone()),
+        is_admin: Some(session.is_admin && scopes.is_none()),
+        expires_at_s: Some(session.expires_s),
+        scopes: scopes.map(|scopes| scopes.iter().map(|scope| scope.name()).collect()),
+        ..rest::Session::default()
     }
-    data
 }
 
 /// `GET /v2/token_auth`
 async fn session(request: AccountRequest) -> Result<Response, Failure> {
     let data = match request.caller()? {
-        Caller::Operator => json!({ "method": "admin_key" }),
-        Caller::Member(session) => {
-            let data = json!({
-                "account_id": session.account,
-                "owner_id": session.subject,
-                "is_admin": session.is_admin && session.scopes.is_none(),
-                "expires_at_s": session.expires_s,
-            });
-            with_scopes(data, session)
-        }
+        Caller::Operator => rest::Session { method: Some("admin_key"), ..rest::Session::default() },
+        Caller::Member(session) => shown(session),
     };
     Ok(Success::ok(&data)?.into_response())
 }
@@ -134,5 +126,5 @@ async fn log_out(request: AccountRequest) -> Result<Response, Failure> {
         return Err(Failure::new(StatusCode::METHOD_NOT_ALLOWED, "invalid_method", message));
     };
     request.state.accounts.log_out(session).await?;
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }

@@ -9,10 +9,13 @@ use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection};
 use fipple_protocol::inert;
 use fipple_protocol::inert::plain_name;
+use fipple_rest::Empty;
+use fipple_rest::account::{
+    ConferenceAction, ConferenceCommand, Participant, ParticipantAction, ParticipantCommand,
+};
 use fipple_services::runtime::broadcast::ask_attached;
 use futures_util::future::try_join_all;
-use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde::Deserialize;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::action::Action;
@@ -107,19 +110,6 @@ struct Flags {
     is_moderator: bool,
 }
 
-#[derive(Serialize)]
-struct Participant<'a> {
-    /// The UUID of the participant's channel.
-    participant_id: &'a str,
-    caller_id_name: String,
-    caller_id_number: &'a str,
-    is_moderator: bool,
-    hear: bool,
-    speak: bool,
-    talking: bool,
-    duration_s: u64,
-}
-
 impl Member {
     fn shown(&self) -> Participant<'_> {
         Participant {
@@ -133,30 +123,6 @@ impl Member {
             duration_s: self.join_time,
         }
     }
-}
-
-/// What can be done to participants.
-#[derive(Clone, Copy, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum ParticipantAction {
-    Mute,
-    Unmute,
-    Deaf,
-    Undeaf,
-    Kick,
-}
-
-/// What can be done to a room.
-#[derive(Clone, Copy, Deserialize)]
-#[serde(rename_all = "lowercase")]
-enum RoomAction {
-    Lock,
-    Unlock,
-}
-
-#[derive(Deserialize)]
-struct ActionRequest<Action> {
-    action: Action,
 }
 
 /// The name of the room on the switches, if the caller may see the conference.
@@ -204,7 +170,7 @@ async fn participant(request: AccountRequest) -> Result<Response, Failure> {
 /// `PUT /v2/accounts/{account_id}/conferences/{id}/participants`, for all of them, and
 /// `PUT .../participants/{participant}`, for one.
 async fn control_participants(request: AccountRequest) -> Result<Response, Failure> {
-    let ActionRequest::<ParticipantAction> { action } = request.data()?;
+    let ParticipantAction { action } = request.data()?;
     let room = room(&request).await?;
     let mut people = people(&request, &room).await?;
     if let Some(wanted) = request.optional_param("participant") {
@@ -214,11 +180,11 @@ async fn control_participants(request: AccountRequest) -> Result<Response, Failu
         }
     }
     let word = match action {
-        ParticipantAction::Mute => "mute",
-        ParticipantAction::Unmute => "unmute",
-        ParticipantAction::Deaf => "deaf",
-        ParticipantAction::Undeaf => "undeaf",
-        ParticipantAction::Kick => "kick",
+        ParticipantCommand::Mute => "mute",
+        ParticipantCommand::Unmute => "unmute",
+        ParticipantCommand::Deaf => "deaf",
+        ParticipantCommand::Undeaf => "undeaf",
+        ParticipantCommand::Kick => "kick",
     };
     let run = |calls: Calls| async move {
         try_join_all(people.iter().map(async |(switch, member)| {
@@ -228,15 +194,15 @@ async fn control_participants(request: AccountRequest) -> Result<Response, Failu
         .await
     };
     request.state.ask_calls(run).await?;
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }
 
 /// `PUT /v2/accounts/{account_id}/conferences/{id}`
 async fn control_room(request: AccountRequest) -> Result<Response, Failure> {
-    let ActionRequest::<RoomAction> { action } = request.data()?;
+    let ConferenceAction { action } = request.data()?;
     let word = match action {
-        RoomAction::Lock => "lock",
-        RoomAction::Unlock => "unlock",
+        ConferenceCommand::Lock => "lock",
+        ConferenceCommand::Unlock => "unlock",
     };
     let command = inert!("conference {} {}", room(&request).await?, word);
     let answers = ask_attached(&request.state, &command).await?;
@@ -244,5 +210,5 @@ async fn control_room(request: AccountRequest) -> Result<Response, Failure> {
         let message = "The conference is empty. You can lock it while someone is in it.";
         return Err(Failure::new(StatusCode::CONFLICT, "empty_conference", message));
     }
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }

@@ -5,11 +5,11 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::enrollment::Enrollment;
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_pbx::accounts::{Place, Rejection};
+use fipple_rest::Empty;
 use fipple_rest::console::{
     PasswordChange, PersonInvitation, RecoveryCodes, ResetRequest, TotpSecret,
 };
 use fipple_services::https::listener;
-use serde_json::json;
 
 use super::phone_setup::qr_code;
 use super::session;
@@ -99,7 +99,7 @@ async fn recover(request: AccountRequest) -> Result<Response, Failure> {
     check_mail_server(&request).await?;
     let url = console_url(&request).ok_or_else(no_address)? + "/";
     request.state.accounts.request_reset((&name, &account), &url, &request.address).await?;
-    Ok(Success::ok(&json!({}))?.status(StatusCode::CREATED).into_response())
+    Ok(Success::ok(&Empty {})?.status(StatusCode::CREATED).into_response())
 }
 
 fn person(request: &AccountRequest) -> Result<Place<'_>, Failure> {
@@ -121,7 +121,7 @@ async fn invite(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn reset_factor(request: AccountRequest) -> Result<Response, Failure> {
     request.state.accounts.reset_factor(&request.requester()?, person(&request)?).await?;
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }
 
 /// Only a browser's session has a login of its own to change.
@@ -151,13 +151,13 @@ async fn confirmed(request: &AccountRequest) -> Result<(Visitor, String), Failur
 async fn change_password(request: AccountRequest) -> Result<Response, Failure> {
     let (visitor, password) = confirmed(&request).await?;
     request.state.accounts.change_password(&request.requester()?, &visitor, &password).await?;
-    renewed(&request, &visitor, Success::ok(&json!({}))?).await
+    renewed(&request, &visitor, Success::ok(&Empty {})?).await
 }
 
 async fn withdraw(request: AccountRequest) -> Result<Response, Failure> {
     let (visitor, _) = confirmed(&request).await?;
     request.state.accounts.set_factor(&request.requester()?, &visitor, None).await?;
-    renewed(&request, &visitor, Success::ok(&json!({}))?).await
+    renewed(&request, &visitor, Success::ok(&Empty {})?).await
 }
 
 async fn new_secret(request: AccountRequest) -> Result<Response, Failure> {

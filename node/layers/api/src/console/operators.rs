@@ -3,9 +3,9 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::invitations::INVITATION_MINUTES;
+use fipple_rest::Empty;
 use fipple_rest::operator::{self, Invitation};
 use fipple_services::https::listener;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -61,5 +61,5 @@ async fn invite(request: AccountRequest) -> Result<Response, Failure> {
 async fn remove(request: AccountRequest) -> Result<Response, Failure> {
     let name = request.param("name")?;
     request.state.accounts.remove_operator(name).await?;
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }

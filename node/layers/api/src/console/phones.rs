@@ -6,9 +6,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Device;
 use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_pbx::provisioning::mac_address;
+use fipple_rest::Empty;
 use fipple_rest::console::NewPhone;
 use fipple_services::runtime::accounts::documents::all_of;
-use serde_json::json;
 
 use crate::accounts::request::AccountRequest;
 use crate::http::outcome::{Failure, Success};
@@ -60,7 +60,7 @@ async fn forget(request: AccountRequest) -> Result<Response, Failure> {
     if !request.state.phones.provisioning.forget(request.account(), &mac).await? {
         return Err(Rejection::Unknown(format!("waiting phone {written:?}")).into());
     }
-    Ok(Success::ok(&json!({}))?.into_response())
+    Ok(Success::ok(&Empty {})?.into_response())
 }
 
 async fn refused(request: AccountRequest) -> Result<Response, Failure> {

@@ -175,7 +175,7 @@ async fn token(request: AccountRequest) -> Result<Response, Failure> {
         return Err(Rejection::NotAuthenticated.into());
     };
     let data = described(&request.state, &session).await?;
-    Ok(Success::ok(&data)?.with("auth_token", token).into_response())
+    Ok(Success::ok(&data)?.auth_token(token).into_response())
 }
 
 /// An empty list of something that fipple does not have.

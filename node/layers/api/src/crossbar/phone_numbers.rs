@@ -10,6 +10,7 @@ use fipple_callflow::number::{self, Class, Dialed};
 use fipple_model::{Callflow, Document, PhoneNumber};
 use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Accounts, Edit, Place, Problems, Rejection, Requester, Rights, Shown};
+use fipple_rest::account::{NumberList, NumberSummary};
 use fipple_rest::crossbar::{
     Availability, AvailableNumbers, ChangedPhoneNumbers, Classifier, Classifiers, PhoneNumberOwner,
     PhoneNumbers,
@@ -122,24 +123,21 @@ pub(crate) async fn list(
         accounts.list(request.rights()?, account, kind_of_numbers, &request.query()?).await?;
     let callflows = accounts.all_of(&Rights::All, account, kind("callflows")?).await?;
     let called: BTreeSet<_> = callflows.values().flat_map(|it| Callflow(it).numbers()).collect();
-    let shown = |entry: &Value| {
-        let (document, did) = (Document::of(entry), PhoneNumber::of(entry));
-        let id = document.id();
-        let used_by = Some("callflow").filter(|_| called.contains(id));
-        let mut number = json!({
-            "assigned_to": account,
-            "created": document.created(),
-            "updated": document.modified(),
-            "features": [],
-            "state": did.state(),
-        });
-        if let Some(used_by) = used_by.or(did.used_by()) {
-            number["used_by"] = used_by.into();
-        }
-        (id.to_owned(), number)
-    };
-    let numbers: Map<String, Value> = page.entries.iter().map(shown).collect();
-    request.page_with(&page, json!({ "cascade_quantity": 0, "numbers": numbers }))
+    let mut numbers = Vec::new();
+    for entry in &page.entries {
+        let document = Document::of(entry);
+        let did = PhoneNumber::of(entry);
+        let summary = NumberSummary {
+            assigned_to: account,
+            created: document.created(),
+            updated: document.modified(),
+            features: &[],
+            state: did.state(),
+            used_by: called.contains(document.id()).then_some("callflow").or(did.used_by()),
+        };
+        numbers.push((document.id(), summary));
+    }
+    request.page_with(&page, json!(NumberList { numbers, cascade_quantity: 0 }))
 }
 
 fn friendly_name(class: Class) -> &'static str {

@@ -11,6 +11,7 @@ use fipple_base::fair_share::Who;
 use fipple_crdt::{Contested, Edit, Entry, PastChange, Revision, Write};
 use fipple_pbx::accounts::Scrutiny;
 use fipple_pbx::accounts::filters::API_PAGE_ROWS_MAX;
+use fipple_rest::Fields;
 use fipple_rest::administration::{DatabaseName, Deleted};
 use fipple_rest::operator::{
     ChangedDocument, ContestedDocument, ContestedField, DatabaseCopy, Document, DocumentChange,
@@ -22,7 +23,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
 
-use crate::http::body::{Data, RequestData};
+use crate::http::body::Data;
 use crate::http::headers::expected;
 use crate::http::idempotency::NoKey;
 use crate::http::lists::Paging;
@@ -241,15 +242,6 @@ impl<S: Send + Sync> FromRequestParts<S> for Expected {
                 .for_commands("Invalid --revision. Send the `revision` from an earlier response.")
         })
     }
-}
-
-/// The fields of a document.
-#[derive(Deserialize)]
-#[serde(transparent)]
-pub(crate) struct Fields(Map<String, Value>);
-
-impl RequestData for Fields {
-    const EXAMPLE: &'static str = r#"{"data":{"name":"Reception","numbers":["100"]}}"#;
 }
 
 /// `PUT /v2/databases/{database}/documents/{document}`

@@ -86,6 +86,19 @@ impl Schemas {
         self.define("ListEntry", schema);
     }
 
+    /// Defines what stands for a document that every account has, until it is written.
+    pub(super) fn unset(&mut self) {
+        let schema = json!({
+            "title": "UnwrittenDocument",
+            "description": "A document that has not been written yet.",
+            "type": "object",
+            "required": ["id"],
+            "properties": { "id": { "type": "string" } },
+            "additionalProperties": false,
+        });
+        self.define("Unset", schema);
+    }
+
     pub(super) fn app_permission(&mut self) {
         let schema = self.object("AppPermission", &APP_PERMISSION_FIELDS, Usage::Input);
         self.define("AppPermission", schema);

@@ -17,6 +17,7 @@ use axum::http::{Method, header};
 use axum::response::{Html, IntoResponse};
 use fipple_base::embedded::Packed;
 use fipple_base::packed;
+use fipple_rest::ListedRoute;
 use serde_json::{Map, Value, json};
 
 use self::bodies::json_of;
@@ -67,8 +68,11 @@ async fn docs() -> impl IntoResponse {
 /// Builds the response of `GET /v2`.
 pub(super) fn list_of(routes: &[Route]) -> Value {
     let entry = |route: &Route| {
-        let method = route.method.as_str();
-        json!({ "method": method, "path": route.path, "purpose": route.summary })
+        json!(ListedRoute {
+            method: route.method.as_str(),
+            path: &route.path,
+            purpose: &route.summary
+        })
     };
     routes.iter().map(entry).collect()
 }
@@ -76,10 +80,10 @@ pub(super) fn list_of(routes: &[Route]) -> Value {
 /// Builds the response of `GET /openapi.json`.
 pub(super) fn document_of(routes: &[Route]) -> Bytes {
     let mut document = Value::Object(parsed(SCHEMAS));
-    let written = document.pointer_mut("/components/schemas").and_then(Value::as_object_mut);
-    let mut schemas = Schemas::new(written.map(std::mem::take).unwrap_or_default());
+    let mut schemas = Schemas::new();
     schemas.steps();
     schemas.list_entry();
+    schemas.unset();
     schemas.app_permission();
     for (status, name, description) in ERRORS {
         let mut response =

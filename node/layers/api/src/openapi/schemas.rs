@@ -7,9 +7,6 @@ use serde_json::{Map, Value, json};
 /// The files of `node/schemas/generated`, as an array.
 const GENERATED: Packed = packed!("schemas.json");
 
-/// The files with schemas that are written by hand.
-const FILES: &[Packed] = &[packed!("openapi_accounts.json"), packed!("openapi_calls.json")];
-
 /// Marks fields that the node adds to a document, and names that document's schema.
 const ADDS_TO: &str = "x-adds-to";
 
@@ -21,12 +18,11 @@ pub(super) struct Schemas {
 }
 
 impl Schemas {
-    /// Starts with those of openapi.json and the other files.
-    pub(super) fn new(named: Map<String, Value>) -> Self {
-        let mut schemas = Self { named, computed: Vec::new() };
-        let mut files: Vec<Map<String, Value>> =
+    /// Starts with those that were generated from types.
+    pub(super) fn new() -> Self {
+        let mut schemas = Self { named: Map::new(), computed: Vec::new() };
+        let files: Vec<Map<String, Value>> =
             serde_json::from_str(&GENERATED.text()).unwrap_or_default();
-        files.extend(FILES.iter().copied().map(parsed));
         for (name, schema) in files.into_iter().flatten() {
             if schema[ADDS_TO].is_string() {
                 schemas.computed.push(schema);

@@ -18,6 +18,14 @@ impl Schemas {
         let known = step_types().map(|step| self.step(step, Usage::Stored));
         let stored: Value = known.chain([named("OtherStep")]).collect();
         self.define("StoredStep", json!({ "anyOf": stored }));
+        self.define("OtherStep", other_step());
+
+        let children = |step| json!({ "type": "object", "additionalProperties": named(step) });
+        let mut input = children("Step");
+        input["description"] =
+            "The next steps by outcome, such as a digit; _ is for any other".into();
+        self.define("Children", input);
+        self.define("StoredChildren", children("StoredStep"));
         self.stream_command();
     }
 
@@ -51,6 +59,21 @@ impl Schemas {
         let schema = json!({ "description": step.about, "allOf": [own, next] });
         self.define(&usage.name(&name_of(step)), schema)
     }
+}
+
+/// What all steps have in common.
+fn other_step() -> Value {
+    json!({
+        "type": "object",
+        "description":
+            "A stored step with an unknown module, or with settings that do not fit its module",
+        "required": ["module"],
+        "properties": {
+            "module": { "type": "string" },
+            "data": { "type": "object" },
+            "children": named("StoredChildren"),
+        },
+    })
 }
 
 fn name_of(step: &StepType) -> String {

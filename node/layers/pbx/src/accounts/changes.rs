@@ -3,9 +3,8 @@
 use fipple_base::Error;
 use fipple_base::fair_share::{Share, Who};
 use fipple_model::Document;
+pub use fipple_rest::account::Changed;
 use fipple_store::documents::database_of;
-use serde::Serialize;
-use serde_json::Value;
 use tokio::time::{Instant, timeout_at};
 
 use super::audit::AUDIT_DOCUMENT;
@@ -35,21 +34,6 @@ pub struct Changes {
     pub results: Vec<Changed>,
     /// Where the next request continues.
     pub last_seq: String,
-}
-
-/// A document that has changed.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct Changed {
-    seq: String,
-    id: String,
-    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
-    kind: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    revision: Option<String>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    deleted: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    doc: Option<Value>,
 }
 
 impl Accounts {

@@ -9,6 +9,7 @@ use fipple_callflow::engine::useless_step;
 pub(super) use fipple_callflow::schema::check::is_private;
 use fipple_crdt::{Entry, Revision, Write};
 use fipple_model::{Account, Callflow, Document, PhoneNumber, Step};
+use fipple_rest::account::ReadOnly;
 use fipple_rest::computed::{AccountExtras, NewApiKey, add_fields};
 use fipple_store::documents::{
     HIDDEN, SECRET_FIELDS, TYPE_INDEX, database_of, newly_sealed, redacted,
@@ -88,7 +89,7 @@ const COMPUTED_FOR_ACCOUNTS: [&str; 5] =
 pub(super) fn show(id: &str, mut fields: Map<String, Value>) -> Value {
     webhook_login::hide(&mut fields);
     let (created, modified) = (Document(&fields).created(), Document(&fields).modified());
-    let times = json!({ "created": created, "modified": modified });
+    let times = json!(ReadOnly { created, modified, conflicts: Vec::new() });
     let of_account = (Document(&fields).kind() == ACCOUNT).then(|| {
         json!(AccountExtras {
             billing_mode: "manual",

@@ -12,6 +12,7 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_crdt::Write;
 use fipple_model::{Document, Fields, Principal, Role, Scope, User};
+pub use fipple_rest::account::UserLogin;
 use fipple_store::documents::{ACCOUNT_DATABASE, CLUSTER_DATABASE, database_of};
 use ring::hmac;
 use serde::Deserialize;
@@ -77,21 +78,6 @@ pub struct Login {
     pub session: Session,
     /// The name of the account.
     pub account_name: String,
-}
-
-/// What a user sends to log in. One of the three last fields names the account.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-pub struct UserLogin {
-    /// The digest of `username:password`, in hexadecimal.
-    pub credentials: String,
-    /// The account's name.
-    pub account_name: Option<String>,
-    /// The account's realm.
-    #[serde(alias = "realm")]
-    pub account_realm: Option<String>,
-    /// A phone number of the account.
-    pub phone_number: Option<String>,
 }
 
 /// How many accounts a login tries that have the same name: a stolen edge can claim the name of

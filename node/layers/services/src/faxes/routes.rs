@@ -7,9 +7,9 @@ use fipple_callflow::number::{account_country, normalized};
 use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Document, Fax, FaxStatus, Fields};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_rest::account as rest;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use fipple_store::journal::Key;
-use serde_json::{Value, json};
 
 use super::{FAX, Faxes, Order, Rejected};
 use crate::runtime::accounts::request::AccountRequest;
@@ -69,15 +69,23 @@ fn database(request: &AccountRequest) -> String {
     database_of(request.account())
 }
 
-fn shown(id: &str, fax: &Fields) -> Value {
-    let mut shown =
-        json!({ "id": id, "folder": Fax(fax).folder(), "created": Fax(fax).timestamp() });
-    let names = ["status", "error", "pages", "attempts", "retries", "owner_id"];
-    for name in names.into_iter().chain(["from_number", "from_name", "to_number", "email_problem"])
-    {
-        shown[name] = fax.get(name).cloned().unwrap_or_default();
+fn shown(id: &str, fax: &Fields) -> rest::Fax {
+    let stored = |name: &str| fax.get(name).cloned().unwrap_or_default();
+    rest::Fax {
+        id: id.to_owned(),
+        folder: Fax(fax).folder(),
+        created: Fax(fax).timestamp(),
+        status: stored("status"),
+        error: stored("error"),
+        pages: stored("pages"),
+        attempts: stored("attempts"),
+        retries: stored("retries"),
+        owner_id: stored("owner_id"),
+        from_number: stored("from_number"),
+        from_name: stored("from_name"),
+        to_number: stored("to_number"),
+        email_problem: stored("email_problem"),
     }
-    shown
 }
 
 async fn list(request: AccountRequest, folder: &str) -> Result<Response, Failure> {

@@ -25,21 +25,38 @@ const EVERY_MINUTES_MAX: u64 = 1_440;
 /// How long a call lasts after the answer, in seconds: see `fipple_signal.lua`.
 const CALL_SECONDS: u64 = 8;
 
-/// What is to be called, how often, and what is good enough.
+/// Regular test calls. See docs/operator/probes.md
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "ProbeSettings", transform = with_paths))]
 #[serde(default)]
 pub struct Probe {
     pub name: String,
     pub enabled: bool,
-    /// The switch that calls. For a number it may be empty: the switches take turns.
+    /// A switch, or * for each. For a number it may be empty: the switches take turns
     pub from: String,
-    /// A number in an account's probe, and a switch in the cluster's.
+    /// A number. Under /v2/probes a switch, or *
     pub to: String,
-    /// The ID of one of the account's carriers; empty for the way that other calls take.
+    /// The ID of a carrier; empty for the route that other calls take
     pub through: String,
+    #[cfg_attr(test, schemars(range(min = 1, max = EVERY_MINUTES_MAX)))]
     pub every_minutes: u64,
+    /// `delay_ms`, `lost_percent`, `quieter_db` and `ring_ms`
+    #[cfg_attr(test, schemars(with = "Map<String, Value>"))]
     pub limits: Limits,
 }
+
+/// A client may send a probe back as it has got it.
+#[cfg(test)]
+fn with_paths(schema: &mut schemars::Schema) {
+    if let Some(properties) = schema.get_mut("properties") {
+        properties["paths"] =
+            json!({ "type": "array", "readOnly": true, "items": { "type": "object" } });
+    }
+}
+
+#[cfg(test)]
+fipple_schemas::generate!("probe_settings", reads: [Probe]);
 
 /// A call that exceeds one of these has failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

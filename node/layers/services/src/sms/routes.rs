@@ -3,8 +3,8 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Problems, Rejection};
+use fipple_rest::account::NewSms;
 use fipple_store::journal::{Kind, Search};
-use serde::Deserialize;
 
 use super::{Draft, Message, Refused, Sms};
 use crate::runtime::accounts::request::AccountRequest;
@@ -81,14 +81,7 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 }
 
 async fn send(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct Given {
-        from: String,
-        to: String,
-        body: String,
-    }
-    let Given { from, to, body } = request.data()?;
+    let NewSms { from, to, body } = request.data()?;
     let (id, account) = (request.state.accounts.new_id()?, request.account().to_owned());
     let draft = Draft { id, account, from, to, body, ..Draft::default() };
     let message = request.state.service::<Sms>()?.accept(&draft).await?;

@@ -6,9 +6,11 @@ use fipple_crdt::{Edit, Write};
 use fipple_model::{Account, Audio, Fields, Folder, Message};
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Problems, Rejection};
+use fipple_rest::account::{
+    FiledMessages, FolderChange, MailboxMessages, MessagesToFile, VoicemailFolder, VoicemailMessage,
+};
 use fipple_store::documents::database_of;
-use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
 
 use crate::runtime::accounts::request::AccountRequest;
 use crate::runtime::audio::download;
@@ -90,22 +92,11 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// A folder in a request. Unlike in a stored message, an unknown one is an error.
-#[derive(Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Destination {
-    New,
-    Saved,
-    Deleted,
-}
-
-impl From<Destination> for Folder {
-    fn from(destination: Destination) -> Self {
-        match destination {
-            Destination::New => Self::New,
-            Destination::Saved => Self::Saved,
-            Destination::Deleted => Self::Deleted,
-        }
+fn folder_of(folder: VoicemailFolder) -> Folder {
+    match folder {
+        VoicemailFolder::New => Folder::New,
+        VoicemailFolder::Saved => Folder::Saved,
+        VoicemailFolder::Deleted => Folder::Deleted,
     }
 }
 
@@ -156,32 +147,29 @@ fn length_ms(audio: Audio<'_>) -> u64 {
     audio.bytes().saturating_sub(44) / 16
 }
 
-fn shown(id: &str, fields: &Fields, mailbox: &str) -> Value {
+fn shown(id: &str, fields: &Fields, mailbox: &str) -> VoicemailMessage {
     let realm = mailbox.split_once('@').map_or("", |(_, realm)| realm);
     let message = Message(fields);
     let caller = message.caller_number();
-    let mut shown = json!({
-        "media_id": id,
-        "folder": message.folder().word(),
-        "timestamp": message.timestamp(),
-        "caller_id_name": message.caller_name(),
-        "caller_id_number": caller,
-        "call_id": message.call_id(),
-        "from": format!("{caller}@{realm}"),
-        "to": mailbox,
-        "length": length_ms(Audio(fields)),
-    });
-    if let Some(transcription) = message.transcription() {
-        shown["transcription"] = transcription.clone();
+    VoicemailMessage {
+        media_id: id.to_owned(),
+        transcription: message.transcription().cloned(),
+        folder: message.folder().word(),
+        timestamp: message.timestamp(),
+        caller_id_name: message.caller_name().to_owned(),
+        caller_id_number: caller.to_owned(),
+        call_id: message.call_id().to_owned(),
+        from: format!("{caller}@{realm}"),
+        to: mailbox.to_owned(),
+        length: length_ms(Audio(fields)),
     }
-    shown
 }
 
 async fn messages_in(
     request: &AccountRequest,
     mailbox: &str,
     address: &str,
-) -> Result<Vec<Value>, Failure> {
+) -> Result<Vec<VoicemailMessage>, Failure> {
     let (documents, database) = (&request.state.documents, database(request));
     let found = documents.messages_in(&database, mailbox).await?;
     Ok(found.iter().map(|entry| shown(&entry.document, &entry.fields(), address)).collect())
@@ -205,9 +193,9 @@ async fn list_all(request: AccountRequest) -> Result<Response, Failure> {
     for (id, mailbox) in mailboxes {
         let number = fipple_model::Mailbox::new(&id, &mailbox).number();
         let messages = messages_in(&request, &id, &format!("{number}@{realm}")).await?;
-        all.insert(id, messages.into());
+        all.insert(id, json!(messages));
     }
-    Ok(Success::ok(&json!([all]))?.into_response())
+    Ok(Success::ok(&[MailboxMessages(all)])?.into_response())
 }
 
 /// `GET /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
@@ -218,12 +206,8 @@ async fn get(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `POST /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
 async fn file(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Filed {
-        folder: Destination,
-    }
-    let Filed { folder } = request.data()?;
-    file_in(&request, folder.into()).await
+    let FolderChange { folder } = request.data()?;
+    file_in(&request, folder_of(folder)).await
 }
 
 /// `DELETE /v2/accounts/{account_id}/vmboxes/{id}/messages/{message}`
@@ -233,30 +217,25 @@ pub(crate) async fn delete(request: AccountRequest) -> Result<Response, Failure>
 
 /// `POST` and `DELETE` on the messages of a mailbox: moves several to another folder.
 async fn file_many(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct Filed {
-        messages: Vec<String>,
-        folder: Option<Destination>,
-    }
-    let Filed { messages, folder } = request.data()?;
-    let folder = folder.map(Folder::from);
+    let MessagesToFile { messages, folder } = request.data()?;
+    let folder = folder.map(folder_of);
     let folder = if request.method == Method::DELETE { Some(Folder::Deleted) } else { folder };
     let missing = || Rejection::Invalid(Problems::one("folder", "required", "is missing"));
     let folder = folder.ok_or_else(missing)?;
     let mailbox = mailbox(&request).await?;
-    let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
+    let mut outcome = FiledMessages::default();
     for id in &messages {
         let moved = async {
             let fields = message_in(&request, mailbox.id, id).await?;
             file_message(&request, id, fields, folder).await
         };
         match moved.await {
-            Ok(_) => succeeded.push(id),
-            Err(failure) => failed.push(json!({ id: failure.message })),
+            Ok(_) => outcome.succeeded.push(id.clone()),
+            Err(failure) => {
+                outcome.failed.push(Map::from_iter([(id.clone(), failure.message.into())]))
+            }
         }
     }
-    let outcome = json!({ "succeeded": succeeded, "failed": failed });
     Ok(Success::ok(&outcome)?.into_response())
 }
 

@@ -10,7 +10,7 @@ use fipple_pbx::records::daily::Added;
 use fipple_pbx::records::totals::{Group, Subtotal, Totals, stored};
 use fipple_pbx::records::words;
 use fipple_protocol::NodeId;
-use fipple_rest::account::StoredTotal;
+use fipple_rest::account::{Charge, StoredTotal};
 use fipple_store::documents::database_of;
 use fipple_store::journal::{Key, PAGE_MAX, Search};
 use serde::Deserialize;
@@ -140,10 +140,23 @@ async fn charges(request: AccountRequest) -> Result<Response, Failure> {
     let Sums { totals, next, unanswered } = add_up(&request, search, times, PAGES_MAX).await?;
     let mut entries = Vec::new();
     for (group, total) in totals.0 {
-        let mut entry = total.with(&group);
-        entry["account"] = field(&request, &group.account_id, &group.account_id, "name").await;
-        entry["carrier"] = field(&request, own, &group.resource_id, "name").await;
-        entries.push(entry);
+        entries.push(Charge {
+            account: field(&request, &group.account_id, &group.account_id, "name").await,
+            carrier: field(&request, own, &group.resource_id, "name").await,
+            month: group.month,
+            account_id: group.account_id,
+            calling_account_id: group.calling_account_id,
+            seller_id: group.seller_id,
+            resource_id: group.resource_id,
+            currency: group.currency,
+            cost_currency: group.cost_currency,
+            calls: total.calls,
+            seconds: total.seconds,
+            charged_seconds: total.charged_seconds,
+            price: total.price,
+            tax: total.tax,
+            cost: total.cost,
+        });
     }
     log_page(&request, &entries, next, &unanswered)
 }

@@ -4,10 +4,9 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_model::Limits;
 use fipple_rates::Money;
-use fipple_rest::account::LedgerAccount;
+use fipple_rest::account::{LedgerAccount, LedgerService, LedgerTotal, NewLedgerEntry};
 use fipple_store::documents::database_of;
-use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use crate::billing::credit::{CALLS_SERVICE, Credit, Payment, Refused, SMS_SERVICE, Source};
 use crate::runtime::accounts::reach::check_above;
@@ -110,12 +109,12 @@ async fn list(request: AccountRequest) -> Result<Response, Failure> {
 
 async fn total(request: AccountRequest) -> Result<Response, Failure> {
     let balance = request.state.service::<Credit>()?.balance(request.account()).await?.balance;
-    Ok(Success::ok(&json!({ "amount": balance.to_number() }))?.into_response())
+    Ok(Success::ok(&LedgerTotal { amount: balance.to_number() })?.into_response())
 }
 
 async fn available(_: AccountRequest) -> Result<Response, Failure> {
     let services = [(CALLS_SERVICE, "Calls"), (SMS_SERVICE, "Text messages")];
-    let services = services.map(|(name, label)| json!({ "name": name, "friendly_name": label }));
+    let services = services.map(|(name, friendly_name)| LedgerService { name, friendly_name });
     Ok(Success::ok(&services)?.into_response())
 }
 
@@ -140,20 +139,8 @@ async fn write_off(request: AccountRequest) -> Result<Response, Failure> {
 
 /// `PUT` on `credit` and `debit`
 async fn record(request: AccountRequest) -> Result<Response, Failure> {
-    #[derive(Deserialize)]
-    struct Given {
-        #[serde(default)]
-        amount: Value,
-        #[serde(default)]
-        source: Value,
-        #[serde(default)]
-        description: String,
-        switch: Option<String>,
-        #[serde(flatten)]
-        details: Map<String, Value>,
-    }
     check_above(&request)?;
-    let Given { amount, source, description, switch, mut details } = request.data()?;
+    let NewLedgerEntry { amount, source, description, switch, mut details } = request.data()?;
     let is_debit = request.route().ends_with("/debit");
     let amount = match &amount {
         Value::String(text) => text.parse().ok(),

@@ -7,10 +7,10 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::records::closed::Amounts;
 use fipple_rates::Money;
+use fipple_rest::account::{Statement, StatementLine};
 use fipple_store::journal::{Key, Search};
 use jiff::civil::Date;
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::charges::{add_up, field};
 use crate::billing::StatementLines;
@@ -52,7 +52,7 @@ pub(crate) fn routes() -> Vec<Route> {
 /// The kind of item, the account that has used it, and the currency.
 type Heading = (&'static str, String, String);
 
-#[derive(Default, Serialize)]
+#[derive(Default)]
 struct Line {
     quantity: u64,
     billed_seconds: u64,
@@ -67,13 +67,19 @@ impl Line {
         (self.price, self.tax) = (self.price + more.price, self.tax + more.tax);
     }
 
-    fn shown(&self, (item, account_id, currency): &Heading) -> Value {
-        let (mut shown, hundredths) = (json!(self), (self.billed_seconds * 100 + 30) / 60);
-        shown["billed_minutes"] = format!("{}.{:02}", hundredths / 100, hundredths % 100).into();
-        shown["account_id"] = account_id.as_str().into();
-        shown["item"] = (*item).into();
-        shown["currency"] = currency.as_str().into();
-        shown
+    fn shown(&self, (item, account_id, currency): &Heading) -> StatementLine {
+        let hundredths = (self.billed_seconds * 100 + 30) / 60;
+        StatementLine {
+            item,
+            account_id: account_id.clone(),
+            account: None,
+            quantity: self.quantity,
+            billed_seconds: self.billed_seconds,
+            billed_minutes: format!("{}.{:02}", hundredths / 100, hundredths % 100),
+            price: self.price,
+            tax: self.tax,
+            currency: currency.clone(),
+        }
     }
 }
 
@@ -87,22 +93,23 @@ async fn statement(request: AccountRequest) -> Result<Response, Failure> {
     for (heading, line) in lines_of(&request, &period).await? {
         totals.entry(("total", String::new(), heading.2.clone())).or_default().add(&line);
         let mut shown = line.shown(&heading);
-        shown["account"] = field(&request, &heading.1, &heading.1, "name").await;
+        shown.account = Some(field(&request, &heading.1, &heading.1, "name").await);
         lines.push(shown);
     }
     let totals: Vec<_> = totals.iter().map(|(heading, line)| line.shown(heading)).collect();
     if request.wants_csv() {
         let name = format!("statement-{month}");
-        return spreadsheet::respond(&request, &name, &COLUMNS, &[lines, totals].concat()).await;
+        let rows: Vec<_> = lines.iter().chain(&totals).map(|line| json!(line)).collect();
+        return spreadsheet::respond(&request, &name, &COLUMNS, &rows).await;
     }
-    let statement = json!({
-        "month": month,
-        "account": field(&request, own, own, "name").await,
-        "is_final": period.times.end <= request.state.host.clock.unix_ms(),
-        "lines": lines,
-        "totals": totals,
-        "payments": request.state.service::<Credit>()?.payments_in(own, &period.times).await?,
-    });
+    let statement = Statement {
+        month,
+        account: field(&request, own, own, "name").await,
+        is_final: period.times.end <= request.state.host.clock.unix_ms(),
+        lines,
+        totals,
+        payments: request.state.service::<Credit>()?.payments_in(own, &period.times).await?,
+    };
     Ok(Success::ok(&statement)?.into_response())
 }
 

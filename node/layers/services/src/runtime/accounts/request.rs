@@ -56,8 +56,8 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(150);
 pub struct AccountRequest {
     pub state: Arc<ApiState>,
     pub method: Method,
-    /// The parts of the path after `/v2`.
-    pub path: Vec<String>,
+    /// The parts of the path after `/v2`. Handlers read them by name: see [`Self::param`].
+    path: Vec<String>,
     /// The path as its route declares it, with names in braces.
     route: Arc<str>,
     /// Whether the client asks for CSV.
@@ -171,6 +171,16 @@ impl AccountRequest {
             caller: None,
             rights: None,
         })
+    }
+
+    /// Whether the request's path is one of those that a route declares.
+    pub fn fits(&self, route: &str) -> bool {
+        matches(route, &self.path)
+    }
+
+    /// The path after `/v2/`, for an error message.
+    pub fn path_text(&self) -> String {
+        self.path.join("/")
     }
 
     /// Notes the route that the request is for.
@@ -451,4 +461,27 @@ pub fn basic_login(headers: &HeaderMap) -> Option<(String, String)> {
 pub fn malformed(why: &str) -> Failure {
     let message = format!("The request is malformed: {why}.");
     Failure::new(StatusCode::BAD_REQUEST, "parse_error", message)
+}
+
+/// Whether a path such as `["accounts", "7"]` matches one of the table, such as
+/// `/v2/accounts/{account_id}`.
+fn matches(of_route: &str, path: &[String]) -> bool {
+    let parts = of_route.split('/').skip(2);
+    parts.clone().count() == path.len()
+        && parts.zip(path).all(|(part, given)| part.starts_with('{') || part == given)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_in_braces_match_anything() {
+        let path = |text: &str| text.split('/').map(str::to_owned).collect::<Vec<_>>();
+        let template = "/v2/accounts/{account_id}/users/{id}";
+        assert!(matches(template, &path("accounts/7/users/ada")));
+        for other in ["accounts/7/users", "accounts/7/devices/ada", "accounts/7/users/ada/x"] {
+            assert!(!matches(template, &path(other)), "{other}");
+        }
+    }
 }

@@ -43,6 +43,10 @@ pub trait RequestData: DeserializeOwned {
     const EXAMPLE: &'static str;
 }
 
+impl RequestData for fipple_rest::Fields {
+    const EXAMPLE: &'static str = r#"{"data":{"name":"Reception","numbers":["100"]}}"#;
+}
+
 impl RequestData for ChannelCommand {
     const EXAMPLE: &'static str =
         r#"{"data":{"action":"play","file":"tone_stream://%(500,0,440)"}}"#;

@@ -12,9 +12,10 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Random;
 use fipple_cluster::request_id;
+use fipple_rest::{CrossbarFailureBody, FailureBody, SuccessBody};
 use fipple_store::journal::time_text;
 use serde::Serialize;
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
 use super::outcome::{Failure, Gaps, Outcome, Success};
@@ -30,17 +31,8 @@ pub struct RequestId(pub String);
 /// The JSON of a response.
 #[derive(Serialize)]
 struct Envelope<'a> {
-    data: &'a RawValue,
-    request_id: &'a str,
-    status: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    revision: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    next: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    message: Option<&'a str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<&'a str>,
+    #[serde(flatten)]
+    body: Body<'a>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     gaps: Option<&'a Gaps>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -50,6 +42,14 @@ struct Envelope<'a> {
     command_line: Option<&'a str>,
     #[serde(flatten)]
     extra: Option<&'a Map<String, Value>>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Body<'a> {
+    Success(SuccessBody<'a, &'a RawValue>),
+    Failure(FailureBody<'a>),
+    CrossbarFailure(CrossbarFailureBody<'a>),
 }
 
 /// The outermost layer: gives the request an ID, turns the outcome into JSON, counts and logs it.
@@ -106,37 +106,30 @@ fn prefers(headers: &HeaderMap, wanted: &str) -> bool {
 pub fn as_in_crossbar(state: &ApiState, token: Option<String>, mut response: Response) -> Response {
     if let Some(Outcome::Success(success)) = response.extensions_mut().get_mut::<Outcome>() {
         let now = time_text(state.host.clock.unix_ms());
-        let fields = [
-            ("auth_token", token.map(Value::from)),
-            ("node", Some(state.cluster.local().to_string().into())),
-            ("timestamp", Some(now.trim_end_matches('Z').into())),
-            ("version", Some(env!("CARGO_PKG_VERSION").into())),
-        ];
-        for (name, value) in fields {
-            if let Some(value) = value {
-                success.extra.entry(name).or_insert(value);
-            }
-        }
+        let fields = &mut success.fields;
+        fields.auth_token = fields.auth_token.take().or(token);
+        fields.node = Some(state.cluster.local().to_string());
+        fields.timestamp = Some(now.trim_end_matches('Z').to_owned());
+        fields.version = Some(env!("CARGO_PKG_VERSION"));
     }
     response
 }
 
 fn render_success(success: &Success, id: &str, messages: Option<Value>) -> Response {
     let envelope = Envelope {
-        data: &success.data,
-        request_id: id,
-        status: "success",
-        revision: success.revision.as_deref(),
-        next: success.next.as_deref(),
-        message: None,
-        error: None,
+        body: Body::Success(SuccessBody {
+            data: &success.data,
+            request_id: id,
+            status: "success",
+            fields: &success.fields,
+        }),
         gaps: success.gaps.as_ref(),
         command_line: None,
         messages,
         extra: Some(&success.extra),
     };
     let mut response = (success.status, to_json(&envelope)).into_response();
-    let tag = success.revision.as_ref().map(|revision| format!("\"{revision}\""));
+    let tag = success.fields.revision.as_ref().map(|revision| format!("\"{revision}\""));
     if let Some(tag) = tag.and_then(|tag| HeaderValue::try_from(tag).ok()) {
         response.headers_mut().insert(header::ETAG, tag);
     }
@@ -149,25 +142,26 @@ fn render_failure(
     messages: Option<Value>,
     is_command: bool,
 ) -> Response {
-    let status = failure.status.as_str().to_owned();
-    // Crossbar puts the status into `error`, the word for programs into `message`, and the sentence
-    // for people into `data`.
-    let (error, message, data) = if failure.is_crossbar {
-        let data = failure.data.clone().unwrap_or_else(|| json!({ "message": failure.message }));
-        (status.as_str(), failure.code, Some(data))
+    let sentence = json!({ "message": failure.message });
+    let body = if failure.is_crossbar {
+        Body::CrossbarFailure(CrossbarFailureBody {
+            data: failure.data.as_ref().unwrap_or(&sentence),
+            request_id: id,
+            status: "error",
+            message: failure.code,
+            error: failure.status.as_str(),
+        })
     } else {
-        (failure.code, failure.message.as_str(), failure.data.clone())
+        Body::Failure(FailureBody {
+            data: failure.data.as_ref(),
+            request_id: id,
+            status: "error",
+            message: &failure.message,
+            error: failure.code,
+        })
     };
-    // A `Value` always serializes.
-    let data = data.and_then(|data| to_raw_value(&data).ok());
     let envelope = Envelope {
-        data: data.as_deref().unwrap_or(RawValue::NULL),
-        request_id: id,
-        status: "error",
-        revision: None,
-        next: None,
-        message: Some(message),
-        error: Some(error),
+        body,
         gaps: None,
         command_line: is_command
             .then(|| failure.for_commands.as_deref().unwrap_or(&failure.message)),

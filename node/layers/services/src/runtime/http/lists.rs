@@ -233,7 +233,7 @@ mod tests {
         let mut success = Success::ok(&[1, 2, 3, 4, 5])?;
         cut(&mut success, Slice::read(&pairs(query))?.as_ref());
         let data: Vec<Value> = serde_json::from_str(success.data.get()).unwrap();
-        assert_eq!(success.extra["page_size"], data.len());
+        assert_eq!(success.fields.page_size, Some(data.len()));
         Ok((data.into(), success.cursor().map(str::to_owned)))
     }
 

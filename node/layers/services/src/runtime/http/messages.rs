@@ -40,6 +40,9 @@ pub(crate) fn of(outcome: &Outcome) -> Value {
         }
         Outcome::Success(success) => {
             success.extra.values().for_each(|beside| found.search(beside, false));
+            for warning in &success.fields.warnings {
+                warning.message.lines().for_each(|line| found.add(line, None));
+            }
             // Long lists of documents have none, and are not parsed again.
             let (json, mut fields) = (success.data.get(), FIELDS.split(' ').chain([HOLIDAY]));
             if fields.any(|field| json.contains(&format!("\"{field}\":"))) {

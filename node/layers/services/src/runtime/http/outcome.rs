@@ -4,7 +4,8 @@ use axum::body::Body;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, Message};
-use fipple_rest::UnansweredNode;
+pub use fipple_rest::Gaps;
+use fipple_rest::SuccessFields;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Map, Value};
@@ -26,22 +27,12 @@ pub struct Success {
     pub status: StatusCode,
     pub data: Box<RawValue>,
     pub gaps: Option<Gaps>,
-    pub revision: Option<String>,
-    pub next: Option<String>,
-    /// Further fields next to `data`.
+    pub fields: SuccessFields,
+    /// The fields next to `data` that only this route has.
     pub(crate) extra: Map<String, Value>,
     pub codes: Codes,
     /// What a CSV file has in place of `data`.
     pub csv: Option<Box<CsvPage>>,
-}
-
-/// What may be missing from a list that other nodes contribute to.
-#[derive(Clone, Debug, Serialize)]
-pub struct Gaps {
-    /// Nodes whose entries are missing.
-    pub unanswered: Vec<UnansweredNode>,
-    /// Whether there are more entries than one response can hold.
-    pub truncated: bool,
 }
 
 impl Success {
@@ -56,8 +47,7 @@ impl Success {
             status,
             data,
             gaps: None,
-            revision: None,
-            next: None,
+            fields: SuccessFields::default(),
             extra,
             codes: Codes::default(),
             csv: None,
@@ -75,13 +65,21 @@ impl Success {
     }
 
     /// Adds the revision of the document in `data`.
-    pub fn revision(self, revision: String) -> Self {
-        Self { revision: Some(revision), ..self }
+    pub fn revision(mut self, revision: String) -> Self {
+        self.fields.revision = Some(revision);
+        self
+    }
+
+    /// Adds the token of a session.
+    pub fn auth_token(mut self, token: String) -> Self {
+        self.fields.auth_token = Some(token);
+        self
     }
 
     /// Adds the name after which the next page of a list starts, if there may be one.
-    pub fn next(self, next: Option<String>) -> Self {
-        Self { next, ..self }
+    pub fn next(mut self, next: Option<String>) -> Self {
+        self.fields.next = next;
+        self
     }
 
     /// Adds a field next to `data`.
@@ -105,7 +103,7 @@ impl Success {
 
     /// Where the next page of a list starts.
     pub(super) fn cursor(&self) -> Option<&str> {
-        self.next.as_deref().or_else(|| self.extra.get("next_start_key")?.as_str())
+        self.fields.next.as_deref().or(self.fields.next_start_key.as_deref())
     }
 
     /// Whether the entries of a node that does not answer are missing from a list.

@@ -127,13 +127,10 @@ pub(crate) fn with_keys(
     start: Option<&str>,
     next: Option<String>,
 ) {
-    success.extra.insert("page_size".to_owned(), size.into());
-    if let Some(start) = start {
-        success.extra.insert("start_key".to_owned(), start.into());
-    }
-    if let Some(next) = next {
-        success.extra.insert("next_start_key".to_owned(), next.into());
-    }
+    success.extra.remove("page_size");
+    success.fields.page_size = Some(size);
+    success.fields.start_key = start.map(str::to_owned);
+    success.fields.next_start_key = next;
 }
 
 /// Whether the client wants a file even if it is incomplete.

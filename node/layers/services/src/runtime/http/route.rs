@@ -83,7 +83,7 @@ pub enum Handler {
 pub type AccountHandler =
     Arc<dyn Fn(AccountRequest) -> BoxFuture<'static, Result<Response, Failure>> + Send + Sync>;
 
-/// What a successful response contains. Schemas are named as in openapi.json, or by a collection.
+/// What a successful response contains. A schema has the name of its type, or of a collection.
 #[derive(Clone, Copy, Debug)]
 pub enum Content {
     /// JSON with this schema in `data`.

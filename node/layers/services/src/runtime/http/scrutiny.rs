@@ -5,7 +5,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use fipple_base::message;
 use fipple_pbx::accounts::{Problems, Rejection, Scrutiny};
-use serde_json::{Value, json};
+use fipple_rest::WriteWarning;
 
 use super::outcome::{Failure, Outcome};
 
@@ -30,18 +30,12 @@ pub fn unsupported(parameter: &str) -> Failure {
 /// Adds the warnings to a successful response.
 pub fn report(scrutiny: &Scrutiny, mut response: Response) -> Response {
     if let Some(Outcome::Success(success)) = response.extensions_mut().get_mut::<Outcome>() {
-        let mut warnings = Vec::new();
         for finding in scrutiny.warnings() {
             let message = finding.message.into_part(&mut success.codes);
-            warnings
-                .push(json!({ "path": finding.path, "rule": finding.rule, "message": message }));
+            let warning = WriteWarning { path: finding.path, rule: finding.rule, message };
+            success.fields.warnings.push(warning);
         }
-        if !warnings.is_empty() {
-            success.extra.insert("warnings".to_owned(), warnings.into());
-        }
-        if scrutiny.is_dry_run {
-            success.extra.insert("dry_run".to_owned(), Value::Bool(true));
-        }
+        success.fields.dry_run = scrutiny.is_dry_run.then_some(true);
     }
     response
 }
