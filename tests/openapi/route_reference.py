@@ -11,8 +11,8 @@ bodies, open `/docs` on any node, or on [the demo](../demo.md).
 
 The operator can use every route. The last column names the other [roles](../office/logins.md) that
 can, and *owner* is an employee, for their own documents. Lists also take
-[paging and filters](../provider/accounts.md#lists), and writes
-[`strict` and `dry_run`](../developer/validation.md)."""
+[paging, CSV](../developer/rest.md#pagination) and [filters](../provider/accounts.md#lists), and
+writes [`strict` and `dry_run`](../developer/validation.md)."""
 
 COLLECTIONS = """These collections have the [usual routes](../provider/accounts.md#read-and-write)
 and [`used_by`](../office/references.md#rest), which the table leaves out:"""
@@ -23,7 +23,8 @@ USUAL = [
     *((method, "/{id}") for method in ("get", "post", "patch", "delete")),
     ("get", "/{id}/used_by"),
 ]
-COMMON_PARAMETERS = ("strict", "dry_run", "page_size", "start_key", "has_key", "full_docs")
+LIST_PARAMETERS = ("page_size", "start_key", "accept", "partial", "has_key", "full_docs")
+COMMON_PARAMETERS = ("strict", "dry_run", *LIST_PARAMETERS)
 HEADINGS = ["route", "purpose", "query", "also for"]
 
 

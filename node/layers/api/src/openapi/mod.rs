@@ -1,7 +1,6 @@
 //! What the API says about itself: `/v2`, `/openapi.json` and `/docs`. All of it comes from the
 //! table in `routes`. Schemas follow from the declarations of documents and steps, and from the
-//! structs in `fipple_rest`. The rest is written in openapi*.json, which tests/openapi compares
-//! with what a node sends.
+//! types that handlers write and read: see `node/schemas`. openapi.json has the parameters.
 
 mod bodies;
 mod documents;
