@@ -1,8 +1,8 @@
 //! All routes.
 //!
 //! Each file with handlers declares their routes in its function `routes`. The router,
-//! `/openapi.json`, `/docs` and the list at `/v2` follow from these. Query parameters are defined in
-//! openapi.json.
+//! `/openapi.json`, `/docs` and the list at `/v2` follow from these. Query parameters are
+//! defined in openapi.json.
 
 use std::collections::BTreeSet;
 

@@ -9,7 +9,6 @@ use fipple_rest::account::{self as rest, KeyLogin, PasswordLogin};
 #[cfg(feature = "server")]
 use fipple_services::speech::Synthesizer;
 use fipple_store::documents::database_of;
-use serde::Deserialize;
 use serde_json::json;
 
 use super::request::AccountRequest;
@@ -37,13 +36,6 @@ pub(crate) fn routes() -> Vec<Route> {
             .does(Action::ManageSession)
             .returns(Data("Empty")),
     ]
-}
-
-/// The field in which clients of Kazoo send a code.
-#[derive(Deserialize)]
-pub(crate) struct SecondFactor {
-    #[serde(default, rename = "multi_factor_response")]
-    pub(crate) code: String,
 }
 
 /// `PUT /v2/user_auth`
