@@ -1,4 +1,4 @@
-"""What /openapi.json describes by hand is what a node sends."""
+"""What /openapi.json describes is what a node sends."""
 
 import json
 import re

@@ -5,9 +5,17 @@
 //! [`generate!`]. Doc comments become descriptions. The node merges all files in `generated` into
 //! `/openapi.json`. After a change, run
 //! `UPDATE_SCHEMAS=1 cargo test --package CRATE --lib schemas_are_up_to_date`.
+//!
+//! | with `schemars(extend(...))` | means |
+//! |---|---|
+//! | `"x-nullable" = true` | this optional field can also be null |
+//! | `"x-variants" = "Command"` | this enum's variants get names, such as `PlayCommand` |
+//! | `"x-adds-to" = "accounts"` | the node adds this struct's fields to that schema's documents |
 
 #![expect(clippy::disallowed_methods, reason = "it runs in a test, not in a node")]
 
+#[cfg(test)]
+mod tests;
 mod tidy;
 mod variants;
 
