@@ -71,7 +71,11 @@ mod tests {
             ("fipple::credit=debug", "services::billing::fraud", false),
             ("fipple_api=debug", "services::backup::routes::contents", true),
             ("fipple_api=debug", "services::backup::gathering", false),
-            ("fipple_api=debug,fipple_api::http=off", "services::runtime::http::server", false),
+            (
+                "fipple_api=debug,fipple_services::runtime::http=off",
+                "services::runtime::http::server",
+                false,
+            ),
             ("fipple_services::notices=debug", "services::billing::fraud", true),
             ("fipple_services::billing=debug", "services::billing::fraud", true),
             ("fipple=debug", "pbx::media", true),

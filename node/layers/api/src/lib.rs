@@ -2,9 +2,8 @@
 //!
 //! Code belongs here if it turns HTTP into calls of the layers below, which hold the rules.
 //!
-//! Start with `routes`, which lists all handlers. In `http`, a request passes through `server`
-//! (connections), `envelope` (request IDs and the JSON of responses), `admission` (its turn),
-//! `router` and `authentication`. Each of the other folders has the handlers of one subject.
+//! Start with `routes`, which lists all handlers, and `router`. Each folder has the handlers of one
+//! subject. Those of features, and the HTTP server itself, are in `fipple_services`.
 
 #![allow(missing_docs, rustdoc::private_intra_doc_links, reason = "only other layers use it")]
 #![cfg_attr(not(feature = "server"), allow(dead_code, reason = "routers do not link it"))]
@@ -45,10 +44,10 @@ pub use fipple_services::runtime::http::published::PublishedApi;
 pub use fipple_services::runtime::http::server::Listening;
 use fipple_services::runtime::http::server::Server;
 pub use fipple_services::runtime::http::tls::{ShownCertificate, TlsMaterial, acceptor};
-use fipple_services::runtime::state;
 use fipple_services::runtime::state::ApiState;
 use fipple_services::runtime::support::Support;
 use fipple_services::runtime::switch_login::Phones;
+// Public paths of 0.3.0.
 pub use fipple_services::runtime::{http, support};
 use prometheus_client::registry::Registry;
 

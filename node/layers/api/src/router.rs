@@ -12,18 +12,20 @@ use axum::response::Response;
 use axum::routing::any;
 use fipple_model::Role;
 use fipple_pbx::accounts::{Caller, Rejection, Rights};
+use fipple_services::runtime::accounts::request::{AccountRequest, malformed};
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::idempotency::refuse_key;
+use fipple_services::runtime::http::lists::{self, Fetch, List};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::refusal::missing;
+use fipple_services::runtime::http::route::{Access, AccountHandler, Handler, Route};
+use fipple_services::runtime::http::{
+    admission, authentication, cors, envelope, proxies, scrutiny,
+};
+use fipple_services::runtime::state::ApiState;
 
-use crate::accounts::request::{AccountRequest, malformed};
 #[cfg(feature = "server")]
 use crate::calls::websocket;
-use crate::http::action::Action;
-use crate::http::idempotency::refuse_key;
-use crate::http::lists::{self, Fetch, List};
-use crate::http::outcome::Failure;
-use crate::http::refusal::missing;
-use crate::http::route::{Access, AccountHandler, Handler, Route};
-use crate::http::{admission, authentication, cors, envelope, proxies, scrutiny};
-use crate::state::ApiState;
 
 /// Builds the router for all routes.
 pub(crate) fn router(state: Arc<ApiState>, routes: Vec<Route>) -> Router {

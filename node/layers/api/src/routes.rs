@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::http::route::Route;
+use fipple_services::runtime::http::route::Route;
 
 pub(super) fn all() -> Vec<Route> {
     let declared = [
@@ -71,7 +71,7 @@ fn of_servers() -> Vec<Route> {
 mod tests {
     use axum::http::Method;
 
-    use crate::http::action::Action::{
+    use fipple_services::runtime::http::action::Action::{
         AwaitChanges, ControlCall, FetchRecording, ManageSession, PlaceCall,
     };
 

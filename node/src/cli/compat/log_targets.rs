@@ -66,6 +66,7 @@ pub(crate) const MOVED: &[(&str, &str)] = &[
     ("pbx::media::disk::legacy", "pbx::media::disk::compat::sounds_redb"),
     ("pbx::media::maintenance", "pbx::media::disk::compat::migration"),
     ("pbx::media::repairing", "base::repair"),
+    ("pbx::media::repairing", "pbx::media::repair"),
     ("services::backup_schedule", "services::backup::schedule"),
     ("services::credit", "services::billing::credit"),
     ("services::emergency_alerts", "services::emergency::alerts"),

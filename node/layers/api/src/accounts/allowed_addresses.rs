@@ -8,14 +8,13 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::AllowedAddresses;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, Operator};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_services::runtime::web_client::{allow, allowed};
 use serde::Deserialize;
-
-use super::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, Operator};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// More than an account has programs. Each connection reads the list.
 const ADDRESSES_MAX: usize = 100;

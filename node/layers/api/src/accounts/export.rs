@@ -19,15 +19,14 @@ use fipple_pbx::media::{SOUND_MAX_BYTES, SoundId, Sounds};
 use fipple_rest::account::{Import, ImportedAudio, ImportedDocument};
 #[cfg(feature = "server")]
 use fipple_services::billing::credit::Credit;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::Operator;
+use fipple_services::runtime::http::route::Content::{Data, Lines, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::documents::database_of;
 use futures_util::stream;
 use serde_json::{Value, json};
-
-use super::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Operator;
-use crate::http::route::Content::{Data, Lines, List};
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![
@@ -210,7 +209,10 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
     #[cfg(feature = "server")]
     if request.state.retention.rules().erases_account(request.account()) {
         let message = "This account was erased, so its ID cannot be used again.";
-        return Err(crate::http::refusal::conflict("erased", message.to_owned()));
+        return Err(fipple_services::runtime::http::refusal::conflict(
+            "erased",
+            message.to_owned(),
+        ));
     }
     let Import { documents, is_part } = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);

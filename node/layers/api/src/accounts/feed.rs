@@ -10,18 +10,18 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::{Error, message};
 use fipple_pbx::accounts::filters::API_PAGE_ROWS_MAX;
 use fipple_pbx::accounts::{Feed, Problems, Rejection};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::proxies::UNBUFFERED;
+use fipple_services::runtime::http::recheck::Recheck;
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use futures_util::stream;
 use tokio::time::Instant;
 
-use super::request::AccountRequest;
 use crate::data::documents::{API_CHANGES_WAIT_MAX_SECONDS, API_PAGE_ROWS_DEFAULT};
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::proxies::UNBUFFERED;
-use crate::http::recheck::Recheck;
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -11,18 +11,18 @@ use fipple_rest::About;
 use fipple_rest::account::{CollectionName, DocumentSchema, LostValue};
 use fipple_rest::computed::{ListedRegistration, add_fields};
 use fipple_services::runtime::accounts::reach::Reach;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success, to_the_end};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{LIST, Route, account_route};
 use serde_json::{Map, json};
 
 use super::own_login::LoginChange;
-use super::request::AccountRequest;
 use crate::crossbar::recovery::Welcome;
 use crate::crossbar::{derived, secrets, speech};
-use crate::http::action::Action;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success, to_the_end};
-use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn, Open};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{LIST, Route, account_route};
 use crate::phones::registered::registered_devices;
 
 pub(crate) fn routes() -> Vec<Route> {

@@ -4,15 +4,14 @@ use axum::http::Method;
 use axum::response::Response;
 use fipple_pbx::changes::of_document;
 use fipple_rest::account::HistoryEntry;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::paging::{log_page, log_search};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::journal::{Entry, Kind, Search, Term};
-
-use super::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::Failure;
-use crate::http::paging::{log_page, log_search};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -3,16 +3,16 @@
 use axum::http::Method;
 use axum::response::Response;
 use fipple_pbx::accounts::types::{CONTACT, Naming, RECORDING, SMS_OPT_OUT, TYPES, Type};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::route::Access::AccountUser;
+use fipple_services::runtime::http::route::Content::{Data, DataOrUnset, List};
+use fipple_services::runtime::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
 
 use super::handlers;
-use super::request::AccountRequest;
 use crate::crossbar;
-use crate::http::action::Action;
-use crate::http::lists::Paging;
-use crate::http::outcome::Failure;
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::{Data, DataOrUnset, List};
-use crate::http::route::{BOTH_ROLES, LIST, RECEPTION, Route, account_route};
 
 /// The collections that the scope `read` opens. Others have secrets that are not masked, such as a
 /// conference's PINs.

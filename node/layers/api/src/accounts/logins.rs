@@ -6,18 +6,17 @@ use fipple_model::{Account, Party, User};
 use fipple_pbx::accounts::{Caller, Login, Session};
 use fipple_rest::Empty;
 use fipple_rest::account::{self as rest, KeyLogin, PasswordLogin};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{LoggedIn, Open};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
+use fipple_services::runtime::state::ApiState;
 #[cfg(feature = "server")]
 use fipple_services::speech::Synthesizer;
 use fipple_store::documents::database_of;
 use serde_json::json;
-
-use super::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{LoggedIn, Open};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -14,5 +14,3 @@ pub(crate) mod propagation;
 pub(super) mod star_codes;
 pub(super) mod usage;
 pub(super) mod validation;
-
-pub(crate) use fipple_services::runtime::accounts::request;

@@ -6,11 +6,10 @@ use fipple_callflow::language::Language;
 use fipple_model::{Fields, Party, User, no_fields};
 use fipple_pbx::accounts::types::USER;
 use fipple_pbx::accounts::{Caller, Edit, Place, Rights, Session};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::HIDDEN;
 use fipple_store::journal::{Entry, Kind};
-
-use super::request::AccountRequest;
-use crate::http::outcome::Failure;
 
 /// A request that changes its sender's login.
 pub(crate) struct LoginChange<'a> {

@@ -7,14 +7,13 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::account::PropagationWait;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action::AwaitChanges;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use tokio::time::Instant;
-
-use super::request::AccountRequest;
-use crate::http::action::Action::AwaitChanges;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     let summary = "Wait until earlier changes are in force on the account's switches";

@@ -2,12 +2,11 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-
-use super::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

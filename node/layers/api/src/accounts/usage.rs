@@ -4,12 +4,11 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::Place;
 use fipple_pbx::accounts::types::{ACCOUNT, Naming, TYPES, Type};
-
-use super::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     let kinds = TYPES.iter().filter(|kind| matches!(kind.naming, Naming::Random | Naming::Number));

@@ -8,12 +8,11 @@ use fipple_model::{Document, Fields};
 use fipple_pbx::accounts::checker::findings;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::accounts::{Place, Rejection, checked};
-
-use super::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, Open};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, Open};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     let alone = account_route(

@@ -18,14 +18,14 @@ use fipple_protocol::peer::{IdempotencyKey, OriginateCommand, PhoneDials};
 use fipple_services::runtime::calls::placing::{NewCall, call_id, place};
 use fipple_services::runtime::calls::state::{CallState, get};
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, limits_of};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 use fipple_services::runtime::web_client::request::target;
 use fipple_services::runtime::web_client::{Purpose, permitted};
 use fipple_store::documents::database_of;
 use serde_json::json;
 
 use crate::calls::dry_run::authorize_placed;
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// How long a call rings by default, and at most, in seconds, as at Twilio.
 pub(super) const RING_S: u64 = 60;

@@ -8,18 +8,18 @@ use fipple_callflow::engine::Fields;
 use fipple_callflow::schema::check::flow_findings;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_services::delivery::applications::hand_down;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::calls::{state, steering};
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::idempotency::key_in;
+use fipple_services::runtime::http::outcome::{Failure, Success, to_the_end};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde::Deserialize;
 use serde_json::json;
 
 use super::requests::{RING_S, Tenant, Wish, invalid, occasions};
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::idempotency::key_in;
-use crate::http::outcome::{Failure, Success, to_the_end};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 const ALL: &str = "/v2/accounts/{account_id}/calls";
 

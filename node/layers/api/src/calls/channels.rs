@@ -8,21 +8,20 @@ use fipple_base::fair_share::Who;
 use fipple_control::calls::Calls;
 use fipple_protocol::peer::{ChannelCommand, ChannelInfo, OriginateCommand};
 use fipple_rest::operator::{Channel, CommandResult, StartedCall};
+use fipple_services::runtime::http::body::{Data, RequestData};
+use fipple_services::runtime::http::capacity::waits_for_people;
+use fipple_services::runtime::http::idempotency::Key;
+use fipple_services::runtime::http::outcome::{Failure, Gaps, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::route::Content::{self, ListWithGaps};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::http::slot::Slot;
+use fipple_services::runtime::state::ApiState;
 #[cfg(feature = "server")]
 use fipple_services::streams::actions::{self, Afterwards};
 use serde::{Deserialize, Deserializer};
 #[cfg(feature = "server")]
 use serde_json::{Map, Value};
-
-use crate::http::body::{Data, RequestData};
-use crate::http::capacity::waits_for_people;
-use crate::http::idempotency::Key;
-use crate::http::outcome::{Failure, Gaps, Success};
-use crate::http::path::Names;
-use crate::http::route::Content::{self, ListWithGaps};
-use crate::http::route::{Route, route};
-use crate::http::slot::Slot;
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

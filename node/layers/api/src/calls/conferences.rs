@@ -13,16 +13,15 @@ use fipple_rest::Empty;
 use fipple_rest::account::{
     ConferenceAction, ConferenceCommand, Participant, ParticipantAction, ParticipantCommand,
 };
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use futures_util::future::try_join_all;
 use serde::Deserialize;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -9,18 +9,17 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::Error;
 use fipple_pbx::accounts::{Caller, Problems, Rejection, Rights};
 use fipple_pbx::events::{EventId, Filter, Listening, LiveEvent};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::proxies::UNBUFFERED;
+use fipple_services::runtime::http::recheck::Recheck;
+use fipple_services::runtime::http::route::Access::LoggedIn;
+use fipple_services::runtime::http::route::Content::Events;
+use fipple_services::runtime::http::route::{Route, account_route};
 use futures_util::stream;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
-
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::outcome::Failure;
-use crate::http::proxies::UNBUFFERED;
-use crate::http::recheck::Recheck;
-use crate::http::route::Access::LoggedIn;
-use crate::http::route::Content::Events;
-use crate::http::route::{Route, account_route};
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

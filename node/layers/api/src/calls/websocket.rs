@@ -16,6 +16,10 @@ use fipple_control::calls::Calls;
 use fipple_pbx::accounts::{Caller, Rights};
 use fipple_pbx::events::{EventId, Filter, LiveEvent, MISSED};
 use fipple_protocol::peer::ChannelCommand;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::server::Peer;
+use fipple_services::runtime::state::ApiState;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tokio::sync::mpsc;
@@ -25,10 +29,6 @@ use tokio::time::{Instant, interval_at};
 use super::blackhole::{Binding, as_in_kazoo};
 use super::events::group_of;
 use crate::crossbar::control_channel;
-use crate::http::action::Action;
-use crate::http::outcome::Failure;
-use crate::http::server::Peer;
-use crate::state::ApiState;
 
 /// The path that also has server-sent events.
 const PATH: &str = "/v2/events";

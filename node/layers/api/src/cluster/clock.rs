@@ -6,11 +6,10 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_cluster::Doubt;
 use fipple_rest::operator::{Clock, ClockState};
-
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -6,13 +6,12 @@ use axum::extract::State;
 use axum::http::Method;
 use fipple_rest::administration::Resolution;
 use fipple_rest::operator::{Claimant, Conflict, ResolvedConflict};
-
-use crate::http::body::Data;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Content::{self, List};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Content::{self, List};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

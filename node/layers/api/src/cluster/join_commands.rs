@@ -5,8 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use fipple_cluster::net::address_towards;
 use fipple_cluster::{DEFAULT_ZONE, Role, Terms};
 use fipple_rest::operator::JoinCommands;
-
-use crate::state::ApiState;
+use fipple_services::runtime::state::ApiState;
 
 /// Documentation addresses, which only a default route covers. Nothing is sent to them.
 const ELSEWHERE: [&str; 2] = ["192.0.2.1:9", "[2001:db8:ffff::1]:9"];

@@ -7,15 +7,14 @@ use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_cluster::planted::Planted;
 use fipple_services::redundancy::copies::{Copies, Leaving};
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::refusal::conflict;
+use fipple_services::runtime::http::route::{Content, Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::journal::Counts;
 use tokio::time::sleep;
-
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::conflict;
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
 
 /// Time for webhook requests in progress to end, and for their receivers' positions to be saved.
 const DELIVERY_PAUSE: Duration = Duration::from_secs(3);

@@ -14,18 +14,18 @@ pub use fipple_rest::administration::TOKEN_TTL_DEFAULT_SECONDS;
 use fipple_rest::administration::{MemberAction, NewToken, RevokedToken, TokenRole};
 use fipple_rest::operator::{Authority, ChangedMember, Token, ZoneAccounts};
 use fipple_services::redundancy::copies::Copies;
+use fipple_services::runtime::http::admin_key::TOKEN_HEADER;
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::refusal::missing;
+use fipple_services::runtime::http::route::Content::{self, List};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::journal::Counts;
 
 use super::join_commands;
-use crate::http::admin_key::TOKEN_HEADER;
-use crate::http::body::Data;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::missing;
-use crate::http::route::Content::{self, List};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -11,16 +11,15 @@ use axum::response::{IntoResponse, Response};
 use fipple_cluster::{MemberState, Role, SwitchLink};
 use fipple_rest::administration::SupportReport;
 use fipple_rest::operator::Health;
+use fipple_services::runtime::http::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
+use fipple_services::runtime::http::headers::credentials;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::refusal::API_RETRY_AFTER_SECONDS;
+use fipple_services::runtime::http::route::Content::{Data, Other};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_services::runtime::support;
 use serde::Serialize;
-
-use crate::http::admin_key::{CHALLENGE_HEADER, KeyDigest, PROOF};
-use crate::http::headers::credentials;
-use crate::http::outcome::{Failure, Success};
-use crate::http::refusal::API_RETRY_AFTER_SECONDS;
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -15,15 +15,14 @@ use fipple_rest::operator::{
 };
 #[cfg(feature = "server")]
 use fipple_services::failover::what_if::Failover;
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::route::Content::{self, List};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use serde::Serialize;
-
-use crate::http::body::Data;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::route::Content::{self, List};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -8,14 +8,13 @@ use axum::http::{Method, StatusCode};
 use fipple_cluster::{Role, Terms, tokens};
 use fipple_pbx::accounts::zones::ZoneChange;
 use fipple_rest::operator::{Zone, ZoneAccount, ZoneAccounts};
-
-use crate::http::body::Data;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::missing;
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::refusal::missing;
+use fipple_services::runtime::http::route::{Content, Route, route};
+use fipple_services::runtime::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

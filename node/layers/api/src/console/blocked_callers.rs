@@ -3,12 +3,11 @@
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_rest::console::BlockedCaller;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{RECEPTION, Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{RECEPTION, Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let all = "/v2/accounts/{account_id}/blocked_callers";

@@ -7,14 +7,13 @@ use fipple_model::User;
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_rest::console::{BrowserConnection, BrowserLogin};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_all;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::refusal::concealed;
-use crate::http::route::Access::{AccountUser, Open};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::refusal::concealed;
+use fipple_services::runtime::http::route::Access::{AccountUser, Open};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 /// Where a switch takes the WebSockets of phones, and of visitors: see `deploy/freeswitch`.
 const PHONE_PORT: u16 = 7443;

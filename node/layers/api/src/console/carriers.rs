@@ -10,13 +10,12 @@ use fipple_pbx::carriers::state::{
 };
 use fipple_pbx::carriers::{presets, refusals};
 use fipple_services::runtime::accounts::documents::{all_of, kind};
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::{ask_all, ask_attached};
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/resources/status";

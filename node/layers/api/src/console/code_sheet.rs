@@ -4,13 +4,12 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_model::Callflow;
 use fipple_rest::console::ListedStarCode;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountUser;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::documents::{TYPE_INDEX, database_of};
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/star_codes";

@@ -9,14 +9,14 @@ use fipple_pbx::accounts::{Place, Rights};
 use fipple_protocol::inert;
 use fipple_rest::console::{ParkedCall, Presence};
 use fipple_services::reports::calls::calls_up;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountUser;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
-use crate::accounts::request::AccountRequest;
 use crate::crossbar::channels::places_in;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 use crate::phones::states::Registrations;
 
 pub(super) fn routes() -> Vec<Route> {

@@ -3,11 +3,10 @@
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_rest::console::Customer;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success, to_the_end};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success, to_the_end};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/customers";

@@ -2,12 +2,11 @@
 
 use axum::http::Method;
 use axum::response::{IntoResponse, Response};
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success, to_the_end};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success, to_the_end};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/did_blocks";

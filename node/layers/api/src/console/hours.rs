@@ -6,15 +6,14 @@ use fipple_callflow::{GREGORIAN_1970_S, REGIONS, holidays, rule_applies};
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_rest::console::{Holiday, Hours, Region};
 use fipple_services::runtime::accounts::documents::{all_of, timezone};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let below = |path: &str| format!("/v2/accounts/{{account_id}}/{path}");

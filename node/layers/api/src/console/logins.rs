@@ -10,15 +10,15 @@ use fipple_rest::console::{
     PasswordChange, PersonInvitation, RecoveryCodes, ResetRequest, TotpSecret,
 };
 use fipple_services::https::listener;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, LoggedIn, Open};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 use super::phone_setup::qr_code;
 use super::session;
-use crate::accounts::request::AccountRequest;
 use crate::crossbar::recovery::{check_mail_server, has_mail_server};
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, LoggedIn, Open};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 const FACTOR: &str = "/v2/session/second_factor";
 const PERSON: &str = "/v2/accounts/{account_id}/people/{id}";

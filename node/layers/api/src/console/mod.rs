@@ -20,7 +20,7 @@ mod phones;
 mod session;
 mod trunk_test;
 
-use super::http::route::Route;
+use fipple_services::runtime::http::route::Route;
 
 pub(super) fn routes() -> Vec<Route> {
     let all = [

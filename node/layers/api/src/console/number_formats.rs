@@ -6,12 +6,11 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_callflow::number::{Format, calling_code, formats};
 use fipple_rest::console::NumberFormats;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountUser;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/v2/accounts/{account_id}/number_formats";

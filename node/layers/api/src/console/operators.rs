@@ -6,12 +6,11 @@ use fipple_pbx::accounts::invitations::INVITATION_MINUTES;
 use fipple_rest::Empty;
 use fipple_rest::operator::{self, Invitation};
 use fipple_services::https::listener;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Operator;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::Operator;
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

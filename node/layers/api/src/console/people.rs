@@ -6,15 +6,15 @@ use fipple_pbx::accounts::people::{PersonChange, Saved};
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection, Rights};
 use fipple_rest::account::Person;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success, to_the_end};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 
 use super::{phone_setup, session};
 use crate::accounts::own_login::LoginChange;
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success, to_the_end};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 use crate::phones::servers::default_zone;
 
 const ALL: &str = "/v2/accounts/{account_id}/people";

@@ -11,16 +11,16 @@ use fipple_base::Error;
 use fipple_pbx::provisioning::{Placement, linphone};
 use fipple_rest::account::PhoneSettings;
 use fipple_services::https::listener;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::route::Content::Other;
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::http::server::Peer;
+use fipple_services::runtime::state::ApiState;
 use qrcode::QrCode;
 use qrcode::render::svg;
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::http::route::Content::Other;
-use crate::http::route::{Route, route};
-use crate::http::server::Peer;
 use crate::phones::servers;
-use crate::state::ApiState;
 
 pub(super) fn routes() -> Vec<Route> {
     let path = "/provision/{account}/{key}/linphone.xml";

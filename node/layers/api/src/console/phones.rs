@@ -9,12 +9,12 @@ use fipple_pbx::provisioning::mac_address;
 use fipple_rest::Empty;
 use fipple_rest::console::NewPhone;
 use fipple_services::runtime::accounts::documents::all_of;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 use crate::phones::states::unknown_logins;
 
 const NEW: &str = "/v2/accounts/{account_id}/devices/new";

@@ -10,12 +10,11 @@ use fipple_pbx::accounts::sessions::SESSION_SECONDS;
 use fipple_pbx::accounts::visitors::Visitor;
 use fipple_rest::console::BrowserSession;
 use fipple_services::https::listener;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Open;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::Open;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 const PATH: &str = "/v2/session";
 

@@ -9,10 +9,9 @@ use fipple_pbx::accounts::Caller;
 use fipple_pbx::accounts::queue_settings::CRM_PLACEHOLDERS;
 use fipple_protocol::inert::plain_name;
 use fipple_rest::crossbar::AgentCall;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_some;
 use serde_json::{Value, json};
-
-use crate::accounts::request::AccountRequest;
 
 /// None unless the call is from one of these queues.
 pub(super) async fn current_call(

@@ -15,19 +15,19 @@ use fipple_rest::crossbar::{
 use fipple_services::queues::agent_states::{Staff, best, callers_in};
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_services::runtime::accounts::reach::Reach;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, SUPERVISORS, account_route};
 use fipple_store::documents::database_of;
 use serde_json::{Map, json};
 
 use super::agent_call::current_call;
 use super::below;
 use super::registrations::Devices;
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, SUPERVISORS, account_route};
 
 const GET: Method = Method::GET;
 const POST: Method = Method::POST;

@@ -6,16 +6,16 @@ use fipple_model::Account;
 use fipple_pbx::accounts::types::APP_PERMISSION_FIELDS;
 use fipple_pbx::accounts::{Edit, Place};
 use fipple_rest::crossbar::AppBlacklist;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::monster_ui::{HIDDEN_APPS, app_named};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let permission_route = |method: Method, summary: &str| {

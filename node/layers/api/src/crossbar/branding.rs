@@ -5,14 +5,14 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Place, Rejection, Rights};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser, Open};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 use super::below;
 use crate::accounts::handlers;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser, Open};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let route = |method: Method, path: &str, summary: &str| {

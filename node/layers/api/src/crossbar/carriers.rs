@@ -4,12 +4,12 @@ use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_rest::crossbar::{Carriers, NewCarriers};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::{Route, account_route};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let path = below("resources/collection");

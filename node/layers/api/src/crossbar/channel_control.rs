@@ -14,13 +14,13 @@ use fipple_protocol::{Inert, inert};
 use fipple_rest::crossbar::{ChannelAction, ChannelVerb};
 use fipple_services::runtime::calls::state::Switch;
 use fipple_services::runtime::calls::steering::{PHONE_CONTEXT, pass_on_limits, spare_emergency};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 #[cfg(feature = "server")]
 use fipple_services::streams::actions::{self, Afterwards};
 use serde::Deserialize;
 
 use crate::calls::dry_run::{authorize_transfer, refuse_emergency};
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// The device in whose name an application transfers a channel: see `fipple_arrival.lua`.
 const TRANSFEROR_VARIABLE: &str = "fipple_transferor";

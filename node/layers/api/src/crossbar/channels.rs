@@ -11,23 +11,23 @@ use fipple_pbx::routing::Trial;
 use fipple_protocol::inert;
 use fipple_protocol::peer::{ChannelInfo, OriginateCommand, PhoneDials};
 use fipple_rest::crossbar::{AccountChannel, ClickedCall, ParkedCalls};
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
 use fipple_services::runtime::calls::placing::{self, NewCall, call_id};
 use fipple_services::runtime::calls::steering::limits_of;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::BROWSER_DEVICE;
 use serde_json::{Map, json};
 
 use super::below;
 use super::channel_control::{channel, control_channel};
 use super::registrations::{Devices, Owner, devices};
-use crate::accounts::request::AccountRequest;
 use crate::calls::dry_run::{authorize_call, refuse_emergency};
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
-use crate::state::ApiState;
 
 /// How long a phone rings that is to dial a number, in seconds, as in Kazoo.
 const QUICKCALL_SECONDS: u32 = 30;

@@ -14,20 +14,20 @@ use fipple_pbx::routing::Trial;
 use fipple_protocol::peer::{OriginateCommand, PhoneDials};
 use fipple_rest::crossbar::ClickToCallEntry;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::calls::steering::PHONE_CONTEXT;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::refusal::concealed;
+use fipple_services::runtime::http::route::Access::{AccountAdmin, Open};
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::journal::{Entry, Kind, Search, Term};
 use serde_json::{Value, json};
 
 use super::below;
 use super::channels::start_call;
-use crate::accounts::request::AccountRequest;
 use crate::calls::dry_run::{authorize_call, is_intercepted};
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::refusal::concealed;
-use crate::http::route::Access::{AccountAdmin, Open};
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 /// How many calls the history of a button shows.
 const HISTORY_MAX: u32 = 50;

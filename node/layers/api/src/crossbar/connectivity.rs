@@ -14,16 +14,16 @@ use fipple_pbx::accounts::types::{CONNECTIVITY, Type};
 use fipple_pbx::accounts::{Edit, Place, Rights};
 use fipple_rest::crossbar::Ids;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::documents::database_of;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::secrets::reveal;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// The private field that names the trunks to which a document belongs.
 const OWNER: &str = "pvt_connectivity";

@@ -9,12 +9,12 @@ use fipple_pbx::accounts::types::Type;
 use fipple_pbx::accounts::{Place, Rights};
 use fipple_rest::computed::{CallflowExtras, ListedMailbox, add_fields};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::{Value, json};
 
 use super::secrets::reveal;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
 
 /// How many documents of a callflow are named. Each is a read, and no chart has more steps.
 const NAMED_MAX: usize = 1_000;

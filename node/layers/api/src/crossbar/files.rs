@@ -12,14 +12,14 @@ use fipple_base::message;
 use fipple_pbx::accounts::types::WHITELABEL;
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser, Open};
+use fipple_services::runtime::http::route::Content::{Data, Other};
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::json;
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser, Open};
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, account_route};
 
 /// The largest file, in bytes. Every node that keeps the account stores it.
 const FILE_MAX_BYTES: usize = 128 * 1024;

@@ -9,15 +9,15 @@ use fipple_pbx::accounts::checker::findings;
 use fipple_pbx::accounts::types::LIST_ENTRY_FIELDS;
 use fipple_pbx::accounts::{Place, Problems, Rejection, checked};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::{Data, List, Other};
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::people::vcard;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, List, Other};
-use crate::http::route::{Route, account_route};
 
 /// How many entries a list has at most. A call compares its number with each of them.
 const ENTRIES_MAX: usize = 1_000;

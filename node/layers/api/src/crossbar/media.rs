@@ -7,13 +7,13 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::Media;
 use fipple_rest::crossbar::{Count, Ids};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountUser;
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountUser;
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 /// How Kazoo counts sounds without a language.
 const MISSING: &str = "missing";

@@ -35,8 +35,7 @@ mod webhooks;
 
 #[cfg(feature = "server")]
 pub(super) use channel_control::control_channel;
-
-use super::http::route::Route;
+use fipple_services::runtime::http::route::Route;
 
 /// All routes of these resources.
 pub(super) fn routes() -> Vec<Route> {

@@ -8,16 +8,16 @@ use axum::response::{IntoResponse, Response};
 use fipple_model::{Account, Document, MonsterUi};
 use fipple_pbx::accounts::{Caller, Rejection};
 use fipple_rest::crossbar::{App, TokenToCheck};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountUser, Open};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::documents::CLUSTER_DATABASE;
 use serde_json::{Value, json};
 
 use super::below;
 use crate::accounts::logins::described;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountUser, Open};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 const GET: Method = Method::GET;
 

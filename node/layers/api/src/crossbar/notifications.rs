@@ -7,15 +7,15 @@ use fipple_model::fields::at;
 use fipple_model::{EmailTemplate, Fields};
 use fipple_pbx::accounts::{Edit, Place, Problems, Rejection};
 use fipple_rest::crossbar::{Notification, NotificationKind};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, LoggedIn};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, LoggedIn};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 /// An email that accounts can change.
 struct Email {

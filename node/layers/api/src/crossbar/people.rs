@@ -9,19 +9,19 @@ use fipple_model::{Callflow, Device, Document, Fields, Group, Recording, User};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_rest::crossbar::{Contact, Hotdesk};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::paging::asks_for_page;
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{List, Other};
+use fipple_services::runtime::http::route::{LIST, Route, account_route};
 use serde_json::json;
 
 use super::below;
 use super::registrations::{devices, owned_by};
 use crate::accounts::logins::logged_in;
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::asks_for_page;
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{List, Other};
-use crate::http::route::{LIST, Route, account_route};
 
 const GET: Method = Method::GET;
 const PUT: Method = Method::PUT;

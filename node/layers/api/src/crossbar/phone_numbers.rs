@@ -16,15 +16,15 @@ use fipple_rest::crossbar::{
     PhoneNumbers,
 };
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// How many numbers one request can add or remove.
 const COLLECTION_MAX: usize = 1_000;

@@ -8,17 +8,17 @@ use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
 use fipple_rest::crossbar::{DialogState, PresenceAction, PresenceVerb, Subscriptions};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::registrations::{Owner, devices, owned_by};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 pub(super) fn routes() -> Vec<Route> {
     let set = |path: &str, owner: Option<Owner>, summary: &str| {

@@ -7,14 +7,14 @@ use fipple_model::{Document, User};
 use fipple_pbx::accounts::types::{Type, USER};
 use fipple_pbx::accounts::{Problems, RecoveryRequest, Rejection};
 use fipple_rest::crossbar::RecoveryLink;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::Open;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::documents::{CLUSTER_DATABASE, MAIL_SERVER};
 use serde_json::{Map, Value, json};
 
 use crate::accounts::logins::logged_in;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::Open;
-use crate::http::route::{Route, account_route};
 
 const PATH: &str = "/v2/user_auth/recovery";
 

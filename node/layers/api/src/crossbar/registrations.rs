@@ -10,16 +10,16 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::directory::{log_out, read_configuration};
 use fipple_rest::crossbar::{Count, Registration};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::{Map, json};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::action::Action;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, AccountUser};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 use crate::phones::registered::registered;
 use crate::phones::states::Registrations;
 

@@ -7,14 +7,14 @@ use fipple_model::{Callflow, Document, User};
 use fipple_pbx::accounts::types::{ACCOUNT, TYPES};
 use fipple_pbx::accounts::{Below, Caller, Problems, Query, Rejection};
 use fipple_rest::crossbar::{SearchResults, Summary};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, LoggedIn};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::{Map, Value, json};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, LoggedIn};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 /// How many results a response has. People look at the first few.
 const RESULTS_MAX: usize = 50;

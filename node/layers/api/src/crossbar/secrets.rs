@@ -2,11 +2,10 @@
 //! they save it, and people type the passwords into their phones.
 
 use fipple_pbx::accounts::{Caller, Place, Rights};
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::{HIDDEN, database_of};
 use serde_json::{Map, Value};
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
 
 /// Where they are, by the kind of document.
 const SHOWN: [(&str, &str); 4] = [

@@ -4,14 +4,14 @@ use axum::http::Method;
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::types::{Naming, TYPES};
 use fipple_rest::crossbar::Services;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::Map;
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// How far documents are counted: far more than the phones of a large company.
 const COUNTED_MAX: usize = 100_000;

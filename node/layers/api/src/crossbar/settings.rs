@@ -5,15 +5,15 @@ use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Edit, Place};
 use fipple_rest::crossbar::Setting;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::{Map, Value, json};
 
 use super::below;
 use super::registrations::Owner;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// A field of the account, or else of a user or a device.
 #[derive(Clone, Copy)]

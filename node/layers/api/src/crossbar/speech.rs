@@ -3,12 +3,11 @@
 use axum::http::StatusCode;
 use fipple_model::{Fields, Media};
 use fipple_pbx::accounts::Edit;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_all;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 use serde_json::Value;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// Lets a new text in what a client sends replace the media's audio. `before` is empty for a new
 /// one.

@@ -11,18 +11,18 @@ use fipple_pbx::accounts::{Below, Edit, Place, Problems, Query, Rejection, Right
 use fipple_pbx::webhook_events::{HOOKS, OBJECT, failures_of, sample};
 use fipple_rest::crossbar::{Hook, Ids, ReEnable, WebhookAttempt};
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::paging::{asks_for_page, coded_page, log_search};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
+use fipple_services::runtime::http::route::Content::{Data, List};
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_store::journal::{Entry, Kind, MAIL, PAGE_MAX, Search, receiver_of};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::below;
-use crate::accounts::request::AccountRequest;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::paging::{asks_for_page, coded_page, log_search};
-use crate::http::route::Access::{AccountAdmin, AccountUser, LoggedIn};
-use crate::http::route::Content::{Data, List};
-use crate::http::route::{Route, account_route};
 
 const GET: Method = Method::GET;
 

@@ -5,12 +5,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{Method, StatusCode};
 use fipple_crdt::Erasure;
-
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::route::{Content, Route, route};
+use fipple_services::runtime::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/databases/{database}/documents/{document}/history";

@@ -17,23 +17,22 @@ use fipple_rest::operator::{
     ChangedDocument, ContestedDocument, ContestedField, DatabaseCopy, Document, DocumentChange,
     FieldWrite,
 };
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::headers::expected;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::query::Parameters;
+use fipple_services::runtime::http::route::Content::{self, List};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::http::slot::Slot;
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::{Pulled, redact};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, timeout_at};
-
-use crate::http::body::Data;
-use crate::http::headers::expected;
-use crate::http::idempotency::NoKey;
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::query::Parameters;
-use crate::http::route::Content::{self, List};
-use crate::http::route::{Route, route};
-use crate::http::slot::Slot;
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     const DOCUMENT: &str = "/v2/databases/{database}/documents/{document}";

@@ -5,12 +5,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::Method;
 use fipple_rest::operator::{AudioFormat, DocumentFormat};
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::{Content, Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::FormatState;
-
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
 
 pub const ROUTE: &str = "/v2/cluster/document-format";
 

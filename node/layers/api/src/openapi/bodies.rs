@@ -2,11 +2,11 @@
 
 use axum::http::Method;
 use fipple_pbx::accounts::types::type_of_collection;
+use fipple_services::runtime::http::route::{Content, Route};
 use serde_json::{Value, json};
 
 use super::documents::Usage;
 use super::schemas::{Schemas, named, type_name};
-use crate::http::route::{Content, Route};
 
 pub(super) fn json_of(schema: &Value) -> Value {
     json!({ "application/json": { "schema": schema } })

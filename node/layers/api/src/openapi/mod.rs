@@ -17,17 +17,17 @@ use axum::response::{Html, IntoResponse};
 use fipple_base::embedded::Packed;
 use fipple_base::packed;
 use fipple_rest::ListedRoute;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::refusal::ERRORS;
+use fipple_services::runtime::http::route::Content::{List, Other};
+use fipple_services::runtime::http::route::{Access, Content, Handler, Route, parameter_in, route};
+use fipple_services::runtime::state::ApiState;
 use serde_json::{Map, Value, json};
 
 use self::bodies::json_of;
 use self::operation_ids::operation_id;
 use self::schemas::{Schemas, named, parsed};
-use super::http::lists::Paging;
-use super::http::outcome::{Failure, Success};
-use super::http::route::Content::{List, Other};
-use super::http::route::{Access, Content, Handler, Route, parameter_in, route};
-use super::state::ApiState;
-use crate::http::refusal::ERRORS;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -206,9 +206,9 @@ mod tests {
 
     use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 
-    use super::super::http::body::RequestData;
     use super::super::routes;
     use super::*;
+    use fipple_services::runtime::http::body::RequestData;
 
     fn document() -> Value {
         serde_json::from_slice(&document_of(&routes::all())).unwrap()

@@ -5,8 +5,7 @@
 
 use axum::http::Method;
 use fipple_pbx::accounts::types::type_of_collection;
-
-use crate::http::route::{Route, parameter_in};
+use fipple_services::runtime::http::route::{Route, parameter_in};
 
 /// Where the rule gives a name twice, or a poor one.
 const EXCEPTIONS: [(&str, &str, &str); 19] = [

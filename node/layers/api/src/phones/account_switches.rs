@@ -14,15 +14,15 @@ use fipple_pbx::provisioning::servers::{Server, Servers};
 use fipple_rest::account::{AccountSwitches, PhoneServer, ZoneServers};
 use fipple_rest::operator::PreferredSwitches;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, Operator};
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use futures_util::future::join_all;
 use tokio::time::timeout;
 
 use super::servers;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, Operator};
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 
 /// How long a response waits for the catalog to follow a change, which takes about 100 ms.
 const CATALOG_WAIT: Duration = Duration::from_secs(5);

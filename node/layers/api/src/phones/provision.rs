@@ -11,15 +11,15 @@ use fipple_pbx::accounts::Rejection;
 use fipple_pbx::accounts::types::type_of_collection;
 use fipple_pbx::provisioning::FileRequest;
 use fipple_rest::console::AdminPassword;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::{Data, Other};
+use fipple_services::runtime::http::route::{Route, account_route, route};
+use fipple_services::runtime::http::server::Peer;
+use fipple_services::runtime::state::ApiState;
 
 use super::servers;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, account_route, route};
-use crate::http::server::Peer;
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -4,12 +4,11 @@ use std::collections::BTreeSet;
 
 use fipple_control::switch::scripts::Script;
 use fipple_pbx::directory::device_of_registration;
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::{Answers, ask_all};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 use serde::Deserialize;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// A row of the answer.
 #[derive(Default, Deserialize)]

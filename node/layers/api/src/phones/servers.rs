@@ -8,9 +8,8 @@ use fipple_pbx::catalog::{Listed, Sip};
 use fipple_pbx::provisioning::servers::Servers;
 use fipple_pbx::provisioning::{Placement, Security, Transport};
 use fipple_services::runtime::broadcast::ask_some;
+use fipple_services::runtime::state::ApiState;
 use serde_json::{Map, Value};
-
-use crate::state::ApiState;
 
 const QUESTION: &str = "eval ${internal_sip_port},${local_ip_v4},${external_sip_ip},\
                         ${fipple_phone_host},${internal_ssl_enable},${internal_tls_port}";

@@ -13,18 +13,18 @@ use fipple_pbx::directory::{
 };
 use fipple_rest::account::{DeviceStatus, Phone, PhoneListing, RefusedLogin};
 use fipple_services::runtime::broadcast::ask_all;
+use fipple_services::runtime::http::lists::Paging;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::query::Parameters;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::database_of;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::registered::{all_rows, ask_about};
-use crate::http::lists::Paging;
-use crate::http::outcome::{Failure, Success};
-use crate::http::query::Parameters;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -8,12 +8,11 @@ use axum::http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::directory::{FETCH_MAX_BYTES, NOT_FOUND};
+use fipple_services::runtime::http::body;
+use fipple_services::runtime::http::route::Content::Other;
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use futures_util::TryStreamExt;
-
-use crate::http::body;
-use crate::http::route::Content::Other;
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     vec![

@@ -17,16 +17,15 @@ use fipple_pbx::tie_lines::ECHO;
 use fipple_rest::operator::{AddedSwitch, NewSwitch, RemovedSwitch};
 #[cfg(all(unix, feature = "server"))]
 use fipple_services::managed::LocalSwitch;
+use fipple_services::runtime::http::body::Data;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::refusal::missing;
+use fipple_services::runtime::http::route::{Content, Route, route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::{CLUSTER_DATABASE, TYPE_INDEX};
 use serde_json::{Value, json};
-
-use crate::http::body::Data;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::missing;
-use crate::http::route::{Content, Route, route};
-use crate::state::ApiState;
 
 const EVENT_SOCKET_PORT: u16 = 8_021;
 

@@ -9,16 +9,16 @@ use fipple_pbx::catalog::choices::{self, drained_switches};
 use fipple_pbx::sip_health::Report;
 use fipple_pbx::sip_proxies::{self, Format, is_alive};
 use fipple_rest::operator::Drain;
+use fipple_services::runtime::http::idempotency::NoKey;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::path::Names;
+use fipple_services::runtime::http::refusal::{conflict, missing};
+use fipple_services::runtime::http::route::Content::{Data, Other};
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::state::ApiState;
 use serde::Deserialize;
 
 use crate::cluster::monitoring::check_metrics_key;
-use crate::http::idempotency::NoKey;
-use crate::http::outcome::{Failure, Success};
-use crate::http::path::Names;
-use crate::http::refusal::{conflict, missing};
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, route};
-use crate::state::ApiState;
 
 pub(crate) fn routes() -> Vec<Route> {
     let path = "/v2/cluster/switches/{name}/drain";

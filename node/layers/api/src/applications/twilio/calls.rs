@@ -12,6 +12,9 @@ use fipple_pbx::records::words;
 use fipple_protocol::peer::IdempotencyKey;
 use fipple_services::runtime::calls::state::{self, CallState, Channel, Switch};
 use fipple_services::runtime::calls::steering;
+use fipple_services::runtime::http::idempotency::{IDEMPOTENCY_KEY, key_in};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::paging::place;
 use fipple_store::journal::Search;
 use fipple_twiml::{API_VERSION, Context, date, sid, sip_user, translate};
 use serde_json::{Value, json};
@@ -19,9 +22,6 @@ use serde_json::{Value, json};
 use super::Asked;
 use super::form::wrong;
 use crate::applications::requests::{RING_S, Tenant, Wish, invalid, occasions};
-use crate::http::idempotency::{IDEMPOTENCY_KEY, key_in};
-use crate::http::outcome::Failure;
-use crate::http::paging::place;
 
 /// How many calls that are up a list shows. Each takes a command on its switch.
 const LIVE_MAX: usize = 200;

@@ -4,10 +4,9 @@ use std::sync::Mutex;
 
 use axum::http::StatusCode;
 use fipple_cluster::net::Locked;
+use fipple_services::runtime::http::outcome::Failure;
 use serde_json::Value;
 use url::form_urlencoded;
-
-use crate::http::outcome::Failure;
 
 /// Parameters of features that fipple lacks, with the value that asks for nothing.
 const HARMLESS: [(&str, &str); 3] = [("Record", "false"), ("AsyncAmd", "false"), ("Page", "0")];

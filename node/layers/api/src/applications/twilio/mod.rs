@@ -12,19 +12,18 @@ use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use fipple_pbx::accounts::{Caller, Rejection, Requester, Rights, Scrutiny};
+use fipple_services::runtime::accounts::request::basic_login;
+use fipple_services::runtime::http::action::Action;
+use fipple_services::runtime::http::body;
+use fipple_services::runtime::http::envelope::RequestId;
+use fipple_services::runtime::http::outcome::{Failure, to_the_end};
+use fipple_services::runtime::http::route::Content::Other;
+use fipple_services::runtime::http::route::{Route, route};
+use fipple_services::runtime::http::server::Peer;
+use fipple_services::runtime::state::ApiState;
 use fipple_twiml::{API_VERSION, sid};
 use form::Form;
 use serde_json::{Value, json};
-
-use crate::accounts::request::basic_login;
-use crate::http::action::Action;
-use crate::http::body;
-use crate::http::envelope::RequestId;
-use crate::http::outcome::{Failure, to_the_end};
-use crate::http::route::Content::Other;
-use crate::http::route::{Route, route};
-use crate::http::server::Peer;
-use crate::state::ApiState;
 
 /// The longest form, in bytes: the longest TwiML, percent-encoded.
 const FORM_MAX_BYTES: usize = 192 * 1024;

@@ -10,6 +10,7 @@ use fipple_model::{Audio, Fields, view};
 use fipple_pbx::accounts::types::{Type, type_of_collection};
 use fipple_pbx::accounts::{Place, Query, Rejection, Rights};
 use fipple_services::runtime::audio::respond_with;
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::database_of;
 use fipple_twiml::{API_VERSION, date, recording_path, sid};
 use serde_json::{Value, json};
@@ -17,7 +18,6 @@ use tokio::time::{Instant, sleep};
 
 use super::Asked;
 use super::form::wrong;
-use crate::http::outcome::Failure;
 
 /// How long a request waits for a new recording. Applications fetch it as soon as they learn its
 /// URL, while it is still on its way from the switch.

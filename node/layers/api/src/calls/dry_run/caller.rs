@@ -4,11 +4,11 @@ use fipple_base::Error;
 use fipple_callflow::number::normalized;
 use fipple_model::{Callflow, Device, Document, Fields};
 use fipple_pbx::routing::Trial;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::{BROWSER_DEVICE, TYPE_INDEX, database_of};
 
 use super::invalid;
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// The documents are empty where there are none.
 pub(super) struct Caller {

@@ -7,10 +7,10 @@ use fipple_pbx::carriers::emergency::{Route, Site, standard_test_number};
 use fipple_pbx::catalog::preference::zone_of;
 use fipple_pbx::emergency_numbers::{EVERYWHERE, country, may_be_emergency, ranges};
 use fipple_services::notices::Notices;
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::database_of;
 
 use super::caller::Caller;
-use crate::state::ApiState;
 
 /// How many switches are asked, each with a timeout: a phone's own, and a backup.
 const SWITCHES_ASKED: usize = 2;

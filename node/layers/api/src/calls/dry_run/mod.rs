@@ -14,14 +14,13 @@ use fipple_callflow::policy::Reason;
 use fipple_pbx::accounts::{Problems, Rejection};
 use fipple_pbx::routing::Trial;
 use fipple_rest::account::RouteRefusal;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
+use fipple_services::runtime::state::ApiState;
 use fipple_store::documents::database_of;
-
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
-use crate::state::ApiState;
 
 /// The longest parameter, in bytes: that of a device's name.
 const PARAMETER_MAX_BYTES: usize = 128;

@@ -6,8 +6,7 @@ use fipple_pbx::routing::{DryRun, End, Rule, Trial};
 use fipple_rest::account::RouteRefusal;
 #[cfg(feature = "server")]
 use fipple_services::billing::credit::Credit;
-
-use crate::state::ApiState;
+use fipple_services::runtime::state::ApiState;
 
 /// The code for a number that nothing matches.
 pub(super) const UNASSIGNED: &str = "unassigned";

@@ -12,13 +12,13 @@ use fipple_rest::account::{
     CallRoute, RouteForward, RouteLeg, RoutePrice, RouteRefusal, RouteReport, RouteRule, RouteTrunk,
 };
 use fipple_services::emergency::alerts::Office;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::http::refusal::try_again;
 
 use super::caller::{Caller, document, name_of};
 use super::emergency;
 use super::refusal::{coded, of_denial, of_inbound, of_run};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::Failure;
-use crate::http::refusal::try_again;
 
 pub(super) async fn report(
     request: &AccountRequest,

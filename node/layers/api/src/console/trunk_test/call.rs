@@ -7,13 +7,13 @@ use fipple_base::message::Message;
 use fipple_control::switch::scripts::{self, Command, Script};
 use fipple_model::{Account, Settings, User};
 use fipple_pbx::routing::outside::{Outgoing, limit_argument, reason_for};
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
 use super::Verdict::{self, Failed, Passed, Skipped};
 use super::{OLD_SCRIPTS, POLL, Test};
-use crate::http::outcome::Failure;
 
 /// The call rings for 30 seconds. All steps together must fit the 90 that a client waits.
 const CALL_MAX: Duration = Duration::from_secs(45);

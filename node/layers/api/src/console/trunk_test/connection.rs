@@ -18,12 +18,12 @@ use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::ping::{Reply, ping};
 use fipple_pbx::carriers::state::GATEWAYS;
 use fipple_protocol::inert;
+use fipple_services::runtime::http::outcome::Failure;
 use fipple_services::runtime::web_client::{Purpose, permitted};
 use tokio::time::{Instant, sleep};
 
 use super::Verdict::{self, Failed, Passed, Skipped};
 use super::{POLL, Test};
-use crate::http::outcome::Failure;
 
 /// The switch pings 20 s after its last ping has ended, which can take five.
 const NEXT_PING_MAX: Duration = Duration::from_secs(28);

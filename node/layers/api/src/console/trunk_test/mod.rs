@@ -21,15 +21,15 @@ use fipple_protocol::{Inert, inert};
 use fipple_rest::account::{GatewayState, TrunkTestStep};
 use fipple_rest::console::TrunkTest;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use futures_util::future::{try_join, try_join_all};
 use tokio::time::{Instant, sleep};
 
 use super::carriers::switches_of;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 /// How often the switch is asked for a result.
 const POLL: Duration = Duration::from_millis(500);

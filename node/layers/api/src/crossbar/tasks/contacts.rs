@@ -11,17 +11,17 @@ use fipple_model::{Contact, Fields};
 use fipple_pbx::accounts::contacts::{Change, List, MEANINGS, PhoneBook};
 use fipple_pbx::accounts::{Rejection, Rights};
 use fipple_rest::account::{ContactSample, ContactsImport};
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::accounts::spreadsheets::{self, choices};
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{RECEPTION, Route, account_route};
 use fipple_sheet::{FILE_MAX_BYTES, Layout};
 
 use super::failures::reason;
 use super::run::Run;
 use super::{CONTACTS, INPUT_MAX_BYTES, Input, ROWS_MAX, below, invalid, kind, written};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{RECEPTION, Route, account_route};
 
 /// How many contacts a preview shows.
 const SAMPLES: usize = 10;

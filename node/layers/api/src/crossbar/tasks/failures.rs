@@ -7,14 +7,14 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, Message};
 use fipple_model::{Task, view};
 use fipple_rest::crossbar::TaskFailure;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::List;
+use fipple_services::runtime::http::route::{Route, account_route};
 use serde_json::{Value, json};
 
 use super::{below, content, damaged, kind};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::List;
-use crate::http::route::{Route, account_route};
 
 /// They have to fit into the task's document. Later errors are only in its output, in English.
 const REASONS_MAX_BYTES: usize = 160 * 1024;

@@ -24,17 +24,17 @@ use fipple_pbx::accounts::types::{Naming, TYPES, Type};
 use fipple_pbx::accounts::{Attachment, Place, Problems, Rejection, Rights, checked};
 use fipple_rest::crossbar::TaskCatalogue;
 use fipple_services::runtime::accounts::documents::kind;
+use fipple_services::runtime::accounts::request::AccountRequest;
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::{AccountAdmin, LoggedIn};
+use fipple_services::runtime::http::route::Content::{Data, Other};
+use fipple_services::runtime::http::route::{Route, account_route};
 use run::Run;
 use serde_json::{Map, Value, json};
 use sheet::{Row, Sheet};
 
 use super::below;
 use crate::accounts::handlers;
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::{AccountAdmin, LoggedIn};
-use crate::http::route::Content::{Data, Other};
-use crate::http::route::{Route, account_route};
 
 /// The largest file, in bytes: all nodes of the account store it.
 const INPUT_MAX_BYTES: usize = 128 * 1024;

@@ -11,17 +11,17 @@ use fipple_pbx::accounts::people::Roster;
 use fipple_pbx::accounts::people::list::{Entry, List, extension_in, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
 use fipple_rest::account::{ImportedExtension, PeopleImport};
+use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::accounts::spreadsheets::{self, choices};
+use fipple_services::runtime::http::outcome::{Failure, Success};
+use fipple_services::runtime::http::route::Access::AccountAdmin;
+use fipple_services::runtime::http::route::Content::Data;
+use fipple_services::runtime::http::route::{Route, account_route};
 use fipple_sheet::{Choices, FILE_MAX_BYTES, Layout};
 
 use super::failures::reason;
 use super::run::{Line, Run};
 use super::{CREATE, INPUT_MAX_BYTES, Input, PEOPLE, begin, below, create, invalid, lines};
-use crate::accounts::request::AccountRequest;
-use crate::http::outcome::{Failure, Success};
-use crate::http::route::Access::AccountAdmin;
-use crate::http::route::Content::Data;
-use crate::http::route::{Route, account_route};
 use crate::phones::servers::default_zone;
 
 pub(super) fn route() -> Route {

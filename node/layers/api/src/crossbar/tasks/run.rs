@@ -8,14 +8,14 @@ use fipple_model::{Document, Fields, Task, TaskStatus};
 use fipple_pbx::accounts::contacts::PhoneBook;
 use fipple_pbx::accounts::types::{Naming, Type};
 use fipple_pbx::accounts::{Place, Requester, Rights};
+use fipple_services::runtime::http::outcome::Failure;
+use fipple_services::runtime::state::ApiState;
 use serde_json::{Map, Value, json};
 
 use super::failures::{Reasons, reason};
 use super::people::People;
 use super::sheet::Row;
 use super::{CONTACTS, CREATE, DELETE, columns, contacts, content, csv_file, kind, lines, read};
-use crate::http::outcome::Failure;
-use crate::state::ApiState;
 
 /// The most characters of an error: what became of all lines has to fit into one document.
 const ERROR_MAX_CHARACTERS: usize = 100;
