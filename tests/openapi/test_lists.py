@@ -171,7 +171,9 @@ def test_every_list_comes_as_csv(lists, way):
         assert status == 200 and body.decode().startswith("\ufeff"), body[:200]
         separator = ";" if route == f"{ACCOUNT}/calls" else ","
         rows = csv.DictReader(io.StringIO(body.decode("utf-8-sig")), delimiter=separator)
-        assert len(list(rows)) == lists.count(route)
+        entries = [entry for page in lists.pages(route) for entry in page]
+        # Kazoo's form of some empty lists is one object without fields, which has no cells.
+        assert len(list(rows)) == (0 if entries == [{}] else len(entries))
 
     lists.check_each(check)
 
