@@ -21,7 +21,7 @@ from rig.media import STUDIO
 from rig.office import CONTACT, HungUpError, display, transfer
 from rig.peer import Answer
 from rig.rest import Failed, envelope
-from rig.tenant import SPREADS_S, step
+from rig.tenant import step
 from rig.waiting import wait_for
 
 # Who is reached by the first move, the second, and so on. 101 starts outbound calls.
@@ -198,7 +198,7 @@ class Player:
         queue = office.add("queues", agent_ring_timeout=30, permanent_agents=True, **settings)
         roster = envelope([office.users[name] for name in agents])
         office.rest("POST", f"queues/{queue}/roster", roster)
-        time.sleep(SPREADS_S)
+        office.wait_until_applied()
         return step("acdc_member", id=queue)
 
     def with_rule(self, target, person):
@@ -221,7 +221,7 @@ class Player:
             login = {"username": office.username(name), "password": office.password}
             office.devices[name] = office.add("devices", owner_id=user, sip=login)
         if target not in ("follow-me", "when-offline"):
-            time.sleep(SPREADS_S)
+            office.wait_until_applied()
             office.phones[name] = office.register(name, office.cluster.switches[0])
             office.phones[name].script = []
         return office.ring(name)

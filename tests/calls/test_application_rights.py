@@ -28,7 +28,7 @@ class Application:
     def __init__(self, office: Tenant) -> None:
         self.office = office
         self.key = office.rest("PUT", "api_keys", {"name": "CRM", "scopes": ["calls"]})["api_key"]
-        time.sleep(1)
+        office.wait_until_applied()
         login = office.provider.ask("PUT", "api_auth", envelope({"api_key": self.key}))
         self.headers = {"X-Auth-Token": json.loads(login)["auth_token"]}
 
@@ -128,7 +128,7 @@ def test_a_phone_transfers_an_applications_caller_for_help(office: Tenant, numbe
     path = f"accounts/{office.provider.id}/resources"
     for trunk in office.provider.rest("GET", path):
         office.provider.rest("PATCH", f"{path}/{trunk['id']}", {"emergency": True})
-    time.sleep(2)
+    office.wait_until_applied()
     desk.transfer(number)
     psap = office.provider.trunk.gets_call(15)
     assert psap.number == "112"

@@ -169,7 +169,7 @@ def test_a_key_places_one_call_on_any_node_and_through_a_takeover(office, ask, t
 def test_the_outbound_policy_and_mistakes_refuse_a_call_before_it_rings(office, app, ask, trunk):
     office.change("", call_restriction=deny("international"))
     office.rest("PATCH", "limits", {"own_caller_ids": True})
-    time.sleep(1)
+    office.wait_until_applied()
     for change, status, why in [
         ({"to": "+12125550123"}, 403, "restricted"),
         ({"to": "112"}, 403, "automatic_emergency"),
@@ -238,7 +238,7 @@ def test_no_leg_of_an_emergency_call_or_its_callback_can_be_ended_or_moved(offic
     path = f"accounts/{office.provider.id}/resources"
     for own in office.provider.rest("GET", path):
         office.provider.rest("PATCH", f"{path}/{own['id']}", {"emergency": True})
-    time.sleep(2)
+    office.wait_until_applied()
     caller, dispatcher = office.connect("101", "112")
     is_spared()
     talk(caller, dispatcher)

@@ -8,7 +8,7 @@ from rig.hearing import accept, hears
 from rig.media import STUDIO
 from rig.office import Office, transfer
 from rig.peer import Answer
-from rig.tenant import SPREADS_S, step
+from rig.tenant import step
 from rig.waiting import wait_for
 
 
@@ -32,7 +32,7 @@ def dial_code(office, name, code):
     """Returns the user's forward afterward."""
     call = office.dial(name, code)
     wait_for("the call ends", lambda: call.has_ended, 20)
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     return office.rest("GET", f"users/{office.users[name]}").get("call_forward")
 
 

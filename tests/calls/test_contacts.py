@@ -7,7 +7,7 @@ import pytest
 from rig.hearing import hears, talk
 from rig.mail import MailServer, use_mail_server
 from rig.peer import RINGS
-from rig.tenant import CUSTOMER, MOBILE, SPREADS_S, step
+from rig.tenant import CUSTOMER, MOBILE, step
 from rig.waiting import wait_for
 
 NAME = "Jörg O'Roth"
@@ -24,7 +24,7 @@ def office(tenant):
     others = "".join(f"Client {n},089 555{n:04}\n" for n in range(120))
     file = f"Name,Phone\n{NAME},(0160) 123-7777\n{others}"
     office.rest("POST", "contacts/raw", file.encode(), "text/csv")
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     return office
 
 

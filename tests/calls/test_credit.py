@@ -70,7 +70,6 @@ def test_a_wait_for_credit_ends_when_the_caller_hangs_up(tenant, provider, way):
         number = office.queue("101")
         forward = {"enabled": True, "number": MOBILE}
         office.change(f"users/{office.users['101']}", call_forward=forward)
-        time.sleep(2)
     lock = f"fipplelock/credit.{office.id}"
     switch.ask(f"hash insert/{lock}/test")
     switch.ask(f"hash delete/fipple_open/{office.id}")

@@ -9,7 +9,7 @@ from calls.provisioned import BRANDS, Grandstream, Polycom, Snom, Yealink
 from rig.dialog import Dialog
 from rig.office import Office, transfer
 from rig.rest import Failed
-from rig.tenant import SPREADS_S, step
+from rig.tenant import step
 from rig.waiting import wait_for
 
 SWITCHES = 2
@@ -250,7 +250,7 @@ def test_custom_lines_override_the_brands_and_fipples(site, brand, tmp_path):
     file = tmp_path / "lines"
     file.write_text(f"# From Notepad\r\n\r\n{brand.VOICEMAIL}=*2\r\n", "utf-8-sig")
     site.cluster.run("phone", "config", site.id, site.username(DESKS[brand]), "--lines", str(file))
-    time.sleep(SPREADS_S)
+    site.wait_until_applied()
     assert site.fetch(brand).settings == before | {brand.VOICEMAIL: "*2", brand.OTHER: text}
 
 

@@ -90,7 +90,7 @@ def emergency(office):
     provider, trunks = office.provider, f"accounts/{office.provider.id}/resources"
     [first] = (it["id"] for it in provider.rest("GET", trunks) if it["name"] == "first")
     provider.rest("PATCH", f"{trunks}/{first}", {"emergency": True})
-    time.sleep(5)
+    office.wait_until_applied()
     return office.connect("101", "112")
 
 

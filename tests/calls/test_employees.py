@@ -10,7 +10,7 @@ import pytest
 from rig.hearing import accept, hears, talk
 from rig.media import STUDIO
 from rig.rest import Rest, envelope
-from rig.tenant import CUSTOMER, MOBILE, SPREADS_S, deny, step
+from rig.tenant import CUSTOMER, MOBILE, deny, step
 from rig.waiting import wait_for
 
 
@@ -33,7 +33,7 @@ def plant(office, document, **fields):
     office.cluster.run(
         "docs", "put", f"account.{office.id}", document, "--merge", json.dumps(fields)
     )
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
 
 
 def mailbox(office, name):
@@ -97,7 +97,7 @@ def test_an_employee_chooses_one_of_the_accounts_greetings(tenant):
     own, greeting = mailbox(office, "101"), office.add("media")
     office.rest("POST", f"media/{greeting}/raw", STUDIO.file("announcement", 5), "audio/wav")
     assert log_in(office, "101")("PATCH", f"vmboxes/{own}", media={"unavailable": greeting}) == 200
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     hears(office.call("customer", "8101"), "announcement")
 
 
@@ -105,7 +105,7 @@ def test_forwarding_to_a_feature_code_does_not_divert_the_callers_calls(tenant):
     office = tenant()
     trap = {"enabled": True, "number": "*72103"}
     assert log_in(office, "101")("PATCH", f"users/{office.users['101']}", call_forward=trap) == 200
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     call = office.call("102", "101")
     wait_for("the call ends", lambda: call.has_ended)
     assert "call_forward" not in office.rest("GET", f"users/{office.users['102']}")
@@ -118,7 +118,6 @@ def test_a_call_that_they_take_on_their_mobile_is_in_their_list(tenant, provider
     group = step("ring_group", endpoints=[{"id": user, "endpoint_type": "user"}])
     number = office.queue("102") if way == "queue" else office.flow(group)
     office.change(f"users/{user}", call_forward={"enabled": True, "number": MOBILE})
-    time.sleep(3 * SPREADS_S)
     customer, mobile = office.call("customer", number), provider.trunk.gets_call()
     accept(mobile)
     talk(customer, mobile)

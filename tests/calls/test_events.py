@@ -10,7 +10,7 @@ from rig.hearing import talk
 from rig.listener import Lines, Socket
 from rig.peer import Answer, answers, refuses
 from rig.rest import Failed, Rest, envelope
-from rig.tenant import MOBILE, SPREADS_S, Tenant, step, texts
+from rig.tenant import MOBILE, Tenant, step, texts
 from rig.waiting import wait_for
 from rig.webhooks import Receiver
 
@@ -28,7 +28,7 @@ class Key:
         self.document = office.rest("PUT", "api_keys", {"name": "app", **fields})
         attached = cluster.attached()
         self.api = cluster.at(next(name for name in cluster.nodes if name != attached)).api
-        time.sleep(SPREADS_S)
+        office.wait_until_applied()
         login = envelope({"api_key": self.document["api_key"]})
         self.token = json.loads(Rest(self.api).fetch("PUT", "/v2/api_auth", login))["auth_token"]
 
@@ -41,7 +41,8 @@ class Key:
 
     def listen(self):
         lines = Lines(self.api, self.token)
-        time.sleep(SPREADS_S)
+        # Until all nodes know who listens.
+        time.sleep(1)
         return lines
 
 
@@ -291,7 +292,7 @@ def test_a_limited_key_reaches_only_the_routes_of_its_scopes(tenant):
     assert status == 200 and office.password not in body
 
     button = f"clicktocall/{office.add('clicktocall', extension='101')}/connect"
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     assert keys["events"].ask("POST", button, {"contact": "102"})[0] == 403
     assert keys["calls"].ask("POST", button, {"contact": "102"})[0] == 202
     called = answered(office.phones["102"].gets_call())

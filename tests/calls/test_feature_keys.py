@@ -8,7 +8,7 @@ from calls.provisioned import BRANDS, Snom, Yealink
 from calls.test_desk_phones import DESKS, Key, Site
 from calls.test_employees import log_in
 from rig.hearing import hears
-from rig.tenant import SPREADS_S, step
+from rig.tenant import step
 from rig.waiting import wait_for
 
 SWITCHES = 2
@@ -40,7 +40,7 @@ class FrontDesk(Site):
             values = [f"night+{night}", f"forward+{user}", f"agent+{user}", f"vm+{self.box}"]
             keys = {at: {"type": "presence", "value": it} for at, it in enumerate(values, NIGHT)}
             self.rest("PATCH", self.device(brand), {"provision": {"combo_keys": keys}})
-        time.sleep(SPREADS_S)
+        self.wait_until_applied()
         self.files = {brand: self.fetch(brand) for brand in BRANDS}
 
     def reaches(self, number, party):
@@ -124,13 +124,13 @@ def test_the_agent_key_shows_a_pause_and_an_automatic_logout(site, brand):
     key.shows(FLASHING)
     ends(key.press())
     key.shows(ON)
-    time.sleep(2 * SPREADS_S)
+    site.wait_until_applied()
     site.reaches("201", "105")
     key.shows(OFF)
     for state, party in (ON, key.desk), (OFF, "105"):
         ends(key.press())
         key.shows(state)
-        time.sleep(2 * SPREADS_S)
+        site.wait_until_applied()
         site.reaches("201", party)
 
 
@@ -178,7 +178,7 @@ def test_lamps_outlive_their_node_and_their_switch(site):
     key.shows(ON)
     cluster.settle()
     with cluster.switch.dead():
-        site.change(site.night, enabled=False)
+        site.rest("PATCH", site.night, {"enabled": False})
     wait_for("the lamp goes out", lambda: key.subscription.lamp == OFF, 40)
     ends(key.press())
     show(ON, key, Key(site, Yealink, NIGHT))

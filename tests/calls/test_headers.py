@@ -1,13 +1,11 @@
 """Only allowed SIP headers cross between a trunk and a phone."""
 
-import time
-
 import pytest
 
 from rig.hearing import talk
 from rig.peer import Answer
 from rig.rest import Failed
-from rig.tenant import MOBILE, SPREADS_S
+from rig.tenant import MOBILE
 from rig.waiting import wait_for
 
 NODES, SWITCHES = ["a"], 2
@@ -19,7 +17,7 @@ SCRIPT = [Answer(0.1, 180, PRIVATE), Answer(0.2, 200, PRIVATE)]
 
 def change(provider, *flags):
     provider.cluster.run("carrier", "change", provider.id, "first", *flags)
-    time.sleep(SPREADS_S)
+    provider.cluster.wait_until_applied(provider.id)
 
 
 def calls(office, extension):

@@ -1,7 +1,6 @@
 """Inbound calls on registered trunks, in the forms that carriers use. Tenants share a carrier."""
 
 import itertools
-import time
 from urllib.parse import quote
 
 import pytest
@@ -156,7 +155,7 @@ def test_unknown_sources_cannot_flood_the_list(provider, tenant, telco):
     wait_for("they are listed", lambda: refusals(office) == expected)
     assert carrier("refused", office)[-1]["source"] == telco.host
     carrier("change", office, "--address", unknown[0].host)
-    time.sleep(2)
+    office.wait_until_applied()
     rings(unknown[0].sends(did), office, "101")
 
 

@@ -1,7 +1,5 @@
 """No text of a document or a SIP message takes effect on a switch. 102 is behind a tie line."""
 
-import time
-
 import pytest
 
 from rig.injection import MARKERS, injection
@@ -10,9 +8,6 @@ from rig.provider import TRUNK_HOST, Provider
 from rig.running import running_nodes, running_switches
 from rig.tenant import CUSTOMER
 from rig.waiting import wait_for
-
-# Longer than a change takes to reach the switches' files.
-SETTLES_S = 4
 
 
 class AddedSwitch(ManagedSwitch):
@@ -43,7 +38,7 @@ def test_a_marker_stays_text(tenant, provider, marker):
         twins = marked.mark_documents()
         marked.mark_trunks()
         assert marked.accepted > 50
-        time.sleep(SETTLES_S)
+        office.wait_until_applied()
         # FreeSWITCH prefers an identity header to From, and treats a name without a number apart.
         marked.take_the_long_way(marked.call_in(TRUNK_HOST), queue)
         asserted = marked.call_in(f"{CUSTOMER}@{TRUNK_HOST}", marked.identities())

@@ -292,7 +292,6 @@ def test_groups_and_emergency_calls_follow_it_to_an_approved_address(tenant, pro
     members = [{"id": office.users[it], "endpoint_type": "user"} for it in ("102", "109")]
     group = office.flow(step("ring_group", endpoints=members))
     provider.trunk.script = provider.backup.script = forwards("operator", server.address)
-    time.sleep(2)
     provider.switch.ask(f"global_setvar fipple_emergency_gateway={provider.gateways()[0]}")
     for number in "112", MOBILE, group:
         desk, called = office.call("101", number), server.gets_call()

@@ -87,7 +87,6 @@ def test_a_name_from_a_document_arrives_whole(tenant, provider, name):
     office.add("contacts", name=name, number=CUSTOMER)
     office.change(f"users/{office.users['102']}", caller_id={"internal": {"name": name}})
     office.change("", caller_id={"external": {"name": name}})
-    time.sleep(2)
     for who in ("customer", "102"):
         caller, called = office.connect(who, "101")
         shows(called, name)

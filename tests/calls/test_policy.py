@@ -8,7 +8,7 @@ import pytest
 
 from rig.fax_page import PDF
 from rig.rest import Rest, envelope
-from rig.tenant import MOBILE, SPREADS_S, deny, step
+from rig.tenant import MOBILE, deny, step
 from rig.waiting import wait_for
 
 ONE_CALL = {"resource_consuming_calls": 1}
@@ -49,7 +49,7 @@ def test_deleted_user_cannot_transfer_outside(tenant, provider):
     office.change(user, call_restriction=deny("mobile"))
     _, phone = office.connect("customer", "101")
     office.rest("DELETE", user)
-    time.sleep(SPREADS_S)
+    office.wait_until_applied()
     phone.transfer(MOBILE)
     assert phone.answer_to("REFER") == 202
     time.sleep(3)
@@ -88,7 +88,7 @@ def test_own_admin_cannot_escape_with_a_sub_account(tenant, provider):
     key = office.rest("PUT", "api_keys", {"name": "admin"})["api_key"]
     login = {"X-Auth-Token": send("PUT", "api_auth", {"api_key": key}, {})["auth_token"]}
     send("PATCH", f"accounts/{branch.id}/limits", {"resource_consuming_calls": 500}, login)
-    time.sleep(SPREADS_S)
+    branch.wait_until_applied()
     branch.connect("101", MOBILE)
     branch.refused("102", MOBILE)
 

@@ -26,7 +26,7 @@ def state(office, name):
 def dial_code(office, name, code):
     call = office.dial(name, code)
     wait_for("the prompt is over", lambda: call.has_ended)
-    time.sleep(SETTLES_S)
+    office.wait_until_applied()
 
 
 def test_a_login_follows_the_person_and_not_the_phone(center):
@@ -34,7 +34,6 @@ def test_a_login_follows_the_person_and_not_the_phone(center):
     office.change(f"devices/{office.devices['103']}", owner_id=office.users["101"])
     office.change(f"devices/{office.devices['102']}", owner_id=office.users["101"])
     office.change(f"devices/{office.devices['101']}", owner_id=office.users["105"])
-    time.sleep(SETTLES_S)
     caller = office.dial("customer", "300")
     wait_for("the new phones ring", lambda: office.ringing() == ["102", "103"])
     office.talk(caller, office.answer(office.rung("103")))
@@ -51,7 +50,7 @@ def test_a_pause_has_a_reason(center):
     path = f"agents/{office.users['101']}/status"
     with pytest.raises(Failed, match="pause reasons"):
         office.rest("POST", path, {"status": "pause", "reason": "Golf"})
-    time.sleep(SETTLES_S)
+    office.wait_until_applied()
     dial_code(office, "101", "*293")
     assert state(office, "101")["status"] == "ready"
     dial_code(office, "101", "*292")

@@ -25,7 +25,7 @@ SWITCHES = 2
 
 AGENTS = ["101", "102", "103", "104", "107"]
 
-# Longer than a change takes to reach the switches, and than a queue takes to ring a free agent.
+# Longer than a queue takes to ring a free agent, or to hear of a call at the other switch.
 SETTLES_S = 2.5
 
 # How long a directory lookup waits for each node: see xml_curl.conf.xml.
@@ -42,7 +42,7 @@ class Center(Office):
         self.rest("POST", f"queues/{self.queue}/roster", self.ids(agents))
         for name in agents:
             self.status(name, "login")
-        time.sleep(SETTLES_S)
+        self.wait_until_applied()
 
     def ids(self, names):
         listed = ",".join(f'"{self.users[name]}"' for name in names)
@@ -53,7 +53,7 @@ class Center(Office):
 
     def configure_queue(self, **settings):
         self.rest("PATCH", f"queues/{self.queue}", settings)
-        time.sleep(SETTLES_S)
+        self.wait_until_applied()
 
     def board(self):
         return self.rest("GET", f"queues/{self.queue}/board")
@@ -141,6 +141,7 @@ def test_dnd_pause_and_other_calls_keep_agents_from_ringing(center):
     assert office.status("103", "pause")["status"] == "paused"
     # The home switch has no part in this call.
     busy, _ = office.connect("102", "104")
+    office.wait_until_applied()
     time.sleep(SETTLES_S)
     office.dial("customer", "300")
     time.sleep(SETTLES_S)
@@ -237,6 +238,7 @@ def test_a_feature_code_logs_in_at_every_switch(center):
         code = office.flow(step("acdc_queue", id=office.queue, action=action), f"31{len(action)}")
         call = office.dial("102", code)
         wait_for("the prompt is over", lambda call=call: call.has_ended)
+        office.wait_until_applied()
         caller = office.dial("customer", "300")
         time.sleep(SETTLES_S)
         assert office.ringing() == (["102"] if action == "login" else [])
@@ -247,7 +249,7 @@ def test_a_feature_code_logs_in_at_every_switch(center):
 def test_an_agent_who_leaves_the_roster_is_logged_out(center):
     office = center(["101", "102"])
     office.rest("POST", f"queues/{office.queue}/roster", office.ids(["102"]))
-    time.sleep(SETTLES_S)
+    office.wait_until_applied()
     office.dial("customer", "300")
     assert office.first_rung() == ["102"]
 
@@ -257,7 +259,6 @@ def test_a_forwarded_agent_pays_for_the_call(center):
     mobile = f"{office.mobile}1"
     forward = {"enabled": True, "number": mobile, "require_keypress": False}
     office.change(f"users/{office.users['101']}", call_forward=forward)
-    time.sleep(SETTLES_S)
     caller, agent = office.connect("104", "300", mobile)
     caller.hang_up()
     office.check_money(agent)

@@ -121,7 +121,6 @@ def test_a_held_call_is_resumed_with_and_without_sdp(tenant, who):
 def test_a_phone_holds_with_music_in_each_form(tenant):
     office = tenant()
     office.add_music()
-    time.sleep(2)
     customer, desk = office.connect("customer", "101")
     for form in HOLDS:
         desk.quirks = Quirks(holds_with=form)

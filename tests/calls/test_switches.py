@@ -18,14 +18,11 @@ from rig.waiting import wait_for
 
 SWITCHES = 2
 
-# Longer than a change takes to reach the switches.
-SETTLES_S = 2.5
-
 
 @pytest.fixture
 def office(provider):
     office = Office(provider, remote=("102", "104", "108"))
-    time.sleep(SETTLES_S)
+    office.wait_until_applied()
     yield office
     provider.cluster.settle()
     provider.end_calls()
@@ -153,7 +150,7 @@ def trunk(office, provider):
     [resource] = office.rest("GET", "resources")
     office.change(f"resources/{resource['id']}", emergency=True, identity_header="preferred")
     wait_for("the switch has it", lambda: peer.address in provider.switch.ask("sofia status"))
-    time.sleep(SETTLES_S)
+    office.wait_until_applied()
     yield peer
     peer.forget()
 
@@ -184,7 +181,7 @@ def test_a_switch_prefers_its_own_trunk_and_pays_once_for_anothers(office, provi
     paid = []
     for name, peer in [("first", provider.backup), ("second", provider.trunk)]:
         provider.rest("PATCH", trunks[name], {"switches": ["fs1"]})
-        time.sleep(SETTLES_S)
+        office.wait_until_applied()
         peer.script = answers()
         caller = office.dial("102", f"{office.mobile}1")
         paid.append(peer.gets_call())

@@ -18,9 +18,6 @@ const SPEECH_TONES = [
   "warning",
 ];
 
-/** How long a change takes to reach the switch. */
-const SPREADS_MS = 3000;
-
 export const csv = (...rows) => ({
   name: "list.csv",
   mimeType: "text/csv",
@@ -254,8 +251,12 @@ class Installer {
 
   // Calls
 
-  settle() {
-    return sleep(SPREADS_MS);
+  /** Returns when all changes so far are in force on the switch. */
+  async waitUntilApplied() {
+    for (const { id } of await this.node.ask("GET", "/v2/accounts")) {
+      const report = await this.node.ask("POST", `/v2/accounts/${id}/wait`, { timeout: 60 });
+      if (!report.confirmed) throw new Error(`not in force: ${JSON.stringify(report)}`);
+    }
   }
 
   dial(extension, number) {

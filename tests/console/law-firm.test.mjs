@@ -148,7 +148,7 @@ officeTest(FIRM, async (it) => {
     await peers("transfer", await it.reaches(client, SECRETARY), key.value);
     await key.shows(true);
     await peers("transfer", await it.reaches(client, SECRETARY, 70), key.value);
-    await it.settle();
+    await sleep(3000);
     await peers("talk", client, await it.dial(PARALEGAL, key.value));
     await key.shows(false);
     await it.add("Ring groups", "Add a ring group", { Name: "Desk" }, () =>

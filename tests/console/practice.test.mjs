@@ -242,7 +242,7 @@ officeTest(PRACTICE, async (it) => {
     await it.saveNumber();
     await visit(page, "SIP trunks", "Telco");
     await it.save({ "Source IP addresses": it.real.host });
-    await it.settle();
+    await it.waitUntilApplied();
     await peers("fax", `${BASE}29`);
     await it.email("fax@office.example", "Subject: Fax von", "application/pdf");
   });

@@ -38,6 +38,11 @@ officeTest(DESK, async (it) => {
     return call;
   }
   let [ana, sue] = [];
+  async function isReady() {
+    await ana.getByRole("button", { name: "Log out of queues" }).waitFor();
+    await ana.getByRole("button", { name: "Resume" }).waitFor({ state: "hidden" });
+    await it.waitUntilApplied();
+  }
 
   await it.step("the queues and their number", async () => {
     await it.typeGreeting("Hello", "Thanks for calling.");
@@ -88,7 +93,7 @@ officeTest(DESK, async (it) => {
   await it.meets("S10 voicemail if nobody is in; else greeting, music and message", async () => {
     await it.leaveMessage(await it.callIn(HOTLINE));
     await press(ana, "Log in");
-    await it.settle();
+    await isReady();
     await occupyAgent();
     const caller = await waits();
     await it.hears(caller, "Thanks for calling");
@@ -97,7 +102,7 @@ officeTest(DESK, async (it) => {
   });
 
   await it.meets("S7 the report has those three calls, and the agent's one", async () => {
-    await it.settle();
+    await sleep(3000);
     await visit(sue, "Queue reports");
     const download = async (name) => {
       const [file] = await Promise.all([sue.waitForEvent("download"), press(sue, `CSV: ${name}`)]);
@@ -136,7 +141,7 @@ officeTest(DESK, async (it) => {
     await it.dialCode(AGENT, "*222");
     await sees(sue, "Training");
     await press(ana, "Resume");
-    await it.settle();
+    await isReady();
     const [first, second] = [await occupyAgent(), await waits()];
     await peers("hang_up", first);
     await sleep(2500);
@@ -174,7 +179,7 @@ officeTest(DESK, async (it) => {
       await press(sue, "Join the call of Ana Silva");
       await press(sue, mode);
       own ??= await peers("gets_call", SUPERVISOR);
-      await it.settle();
+      await sleep(3000);
       assert.deepEqual(await peers("tones_heard", own), [AGENT, "customer"]);
       const heard = [await peers("tones_heard", agent), await peers("tones_heard", caller)];
       assert.deepEqual(
@@ -217,7 +222,7 @@ officeTest(DESK, async (it) => {
     await it.submit({ "Call recordings": "90" });
     await press(it.dialog, "Save");
     await sees(page, "Days kept: 90");
-    await it.settle();
+    await it.waitUntilApplied();
     const caller = await it.callIn(HOTLINE, LATER);
     const agent = await it.reaches(caller, AGENT);
     await it.hears(caller, "recorded");

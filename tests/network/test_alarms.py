@@ -121,7 +121,7 @@ def test_a_changed_password_is_not_taken_for_guessing(site):
     device = next(it for it in devices if it["username"] == site.other.user)
     password = "another-Passw0rd-of-its-own"
     site.office.rest("PATCH", f"devices/{device['id']}", {"sip": {"password": password}})
-    time.sleep(3)
+    site.pbx.wait_until_applied()
     for _ in range(12):
         caller = site.other.call(MOBILE)
         wait_for("it is refused", lambda it=caller: it.status)

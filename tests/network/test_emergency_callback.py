@@ -1,10 +1,8 @@
 """A dispatcher's callback reaches the phone that dialed, and admins learn when it would not."""
 
-import time
-
 import pytest
 
-from network.lab.emergency import SETTLE_SECONDS, Site
+from network.lab.emergency import Site
 from network.lab.pbx import Managed
 from rig.peer import answers, refuses
 from rig.waiting import wait_for
@@ -29,7 +27,7 @@ def site(kind, internet):
         site.front = site.phone("101", "Shop", f"--number {CALLBACK}")
         site.dock = site.phone("102", "Shop")
         address(site, "--street '1 Main St' --city Chicago --callback 3125550200")
-        time.sleep(SETTLE_SECONDS)
+        site.pbx.wait_until_applied(site.shop)
         yield site
 
 
@@ -99,7 +97,7 @@ def test_a_suspended_caller_is_called_back(site, request):
     request.addfinalizer(lambda: site.change(site.shop, enabled=True))
     suspend = f"""docs put account.{site.shop} {site.shop} --merge '{{"enabled": false}}' 2>&1"""
     assert "cannot register" in site.pbx.fipple(suspend)
-    time.sleep(SETTLE_SECONDS)
+    site.pbx.wait_until_applied(site.shop)
     site.reaches(site.front.call("911"), site.telco, within=10)
     calls_back(site, site.front.register())
     refused = site.front.call(PSAP)

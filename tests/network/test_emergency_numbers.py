@@ -1,9 +1,7 @@
 """A country's emergency numbers go out, unless an older extension has one."""
 
-import time
-
 from network.lab import notices
-from network.lab.emergency import SETTLE_SECONDS, Site
+from network.lab.emergency import Site
 
 
 def test_an_older_extension_rings_until_it_is_renumbered(kind, internet):
@@ -19,5 +17,5 @@ def test_an_older_extension_rings_until_it_is_renumbered(kind, internet):
 
         person = next(it for it in site.office.rest("GET", "people") if it["extension"] == "105")
         site.office.rest("PATCH", f"people/{person['id']}", {"extension": "205"})
-        time.sleep(SETTLE_SECONDS)
+        site.pbx.wait_until_applied()
         assert "sip:105@" in site.reaches(desk.call("105"), trunk).start

@@ -1,8 +1,6 @@
 """Emergency aliases inside the extension range of another PBX."""
 
-import time
-
-from network.lab.emergency import SETTLE_SECONDS, Site
+from network.lab.emergency import Site
 
 
 def test_an_alias_yields_to_the_range_of_another_pbx(kind, internet):
@@ -13,7 +11,7 @@ def test_an_alias_yields_to_the_range_of_another_pbx(kind, internet):
         desk = site.phone("101")
 
         def reaches(peer, number):
-            time.sleep(SETTLE_SECONDS)
+            site.pbx.wait_until_applied()
             assert f"sip:{number}@" in site.reaches(desk.call("9999"), peer, within=10).start
             assert peer.name in site.pbx.fipple(f"route Office {desk.extension} 9999")
 

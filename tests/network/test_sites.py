@@ -4,7 +4,6 @@ Both are behind NAT. Only headquarters has forwarded ports, and the trunk.
 """
 
 import re
-import time
 from types import SimpleNamespace
 
 import pytest
@@ -16,9 +15,6 @@ from network.lab.office import Office
 from network.lab.pbx import Managed
 from network.lab.ties import wait_for_line
 from rig.waiting import wait_for
-
-# Longer than a change takes to reach the branch's switch.
-SETTLES_SECONDS = 5
 
 
 @pytest.fixture(scope="module")
@@ -108,7 +104,7 @@ def test_a_queue_rings_an_agent_at_the_branch(hq, branch):
     user = hq.office.rest("GET", f"devices/{branch.secure.login['id']}")["owner_id"]
     hq.office.rest("POST", f"queues/{hq.queue}/roster", [user])
     hq.office.rest("POST", f"agents/{user}/status", {"status": "login"})
-    time.sleep(SETTLES_SECONDS)
+    hq.pbx.wait_until_applied()
     for caller in (hq.phone, branch.phone):
         call(caller, branch.secure, "600", seconds=5)
     wait_for(

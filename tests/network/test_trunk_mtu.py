@@ -1,12 +1,10 @@
 """INVITEs to a trunk fit one packet, on a path that drops IP fragments."""
 
-import time
-
 import pytest
 
 from network.lab import notices
 from network.lab.calls import talk
-from network.lab.emergency import SETTLE_SECONDS, Carrier, Site
+from network.lab.emergency import Carrier, Site
 from network.lab.linphone import Linphone
 from rig.waiting import wait_for
 
@@ -101,7 +99,7 @@ def test_an_emergency_call_keeps_the_trunks_settings_at_any_size(site):
     gateway = site.office.rest("GET", site.path)["gateways"][0]
     gateway |= {"custom_sip_headers": headers, "codecs": ["G722"]}
     site.office.rest("PATCH", site.path, {"gateways": [gateway]})
-    time.sleep(2 * SETTLE_SECONDS)
+    site.pbx.wait_until_applied()
     invite = site.reaches(site.desk.call("911"), site.telco, within=10)
     assert {name: invite.header(name) for name in headers} == headers
     assert "+13125550101" in invite.header("P-Asserted-Identity")

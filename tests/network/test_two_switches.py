@@ -77,7 +77,7 @@ def test_it_rings_at_its_backup_when_the_primary_has_lost_it(office):
     places = {"pvt_switch": office.pbx.name, "pvt_switches": {office.pbx.name: True}}
     path = f"databases/account.{office.id}/documents/{device_of(office, phone)}"
     office.pbx.rest("PATCH", path, places)
-    time.sleep(1)
+    office.pbx.wait_until_applied()
     rings_once(office.early, phone)
     rings_once(office.late, phone)
 
@@ -104,7 +104,7 @@ def test_a_line_that_is_up_works_after_the_peer_has_dropped_its_connections(offi
 
 def test_a_telephone_system_gets_the_called_number(office, dual):
     office.rest("PATCH", f"devices/{device_of(office, dual)}", {"sip": {"invite_format": "e164"}})
-    time.sleep(2)
+    office.pbx.wait_until_applied()
     for caller in (office.early, office.late):
         mark = len(dual.log)
         rings_once(caller, dual)

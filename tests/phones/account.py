@@ -81,6 +81,9 @@ class Account:
         """Sends a request to the account's REST API."""
         return self.cluster.at().ask(method, f"/v2/accounts/{self.id}/{path}", data)
 
+    def wait_until_applied(self):
+        self.cluster.wait_until_applied(self.id)
+
     def visit(self, path):
         """What a stranger asks over REST: the status of the refusal, or none."""
         status, _ = Rest(self.cluster.at().api).raw("GET", f"/v2/accounts/{self.id}/{path}")

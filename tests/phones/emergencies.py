@@ -137,7 +137,7 @@ def transferred_customer(company):
 def beyond_limit(company):
     """All places for calls outside are taken: an emergency call needs none."""
     company.account.ask("POST", "limits", {"resource_consuming_calls": 1})
-    time.sleep(1)
+    company.account.wait_until_applied()
     try:
         talk(company.phone("101").call(MOBILE), company.carrier.gets_call())
         talk(company.phone("102").call("911"), company.ambulance.gets_call())

@@ -57,7 +57,7 @@ def ported_number(company):
 def limit(company):
     """Two calls outside at a time: a third one has to wait until one of them ends."""
     company.account.ask("POST", "limits", {"resource_consuming_calls": 2})
-    time.sleep(1)
+    company.account.wait_until_applied()
     try:
         phones = [company.phone(name) for name in ["101", "102", "103"]]
         calls = []

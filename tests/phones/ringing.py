@@ -57,8 +57,7 @@ def short_ringback(company):
     member = {"endpoint_type": "device", "id": account.devices["102"], "timeout": 10}
     account.add_flow(["209"], "ring_group", {"endpoints": [member], "ringback": music})
     company.phone("102").script = answers(after=4)
-    # Any node may own the call.
-    time.sleep(1)
+    account.wait_until_applied()
     caller = company.phone("101").call("209")
     talk(caller, company.phone("102").gets_call())
     hears(caller, "music", 2.5, within=0)

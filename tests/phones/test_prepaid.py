@@ -135,7 +135,7 @@ def test_fraud(company):
     account, cluster = company.account, company.cluster
     fill_up(company, 10 * CENTS)
     account.ask("PATCH", "limits", {"fraud": {"calls_abroad": 2, "stop": True}})
-    time.sleep(1)
+    account.wait_until_applied()
     phone = company.phone("101")
     at_home = phone.call(MOBILE)
     talk(at_home, company.carrier.gets_call())
@@ -150,5 +150,5 @@ def test_fraud(company):
     wait_for("the next call is refused", lambda: refused.has_ended)
     assert not company.carrier.received + company.backup.received
     cluster.run("fraud", "clear", account.id)
-    time.sleep(1)
+    account.wait_until_applied()
     talk(phone.call(ABROAD), company.carrier.gets_call())

@@ -128,7 +128,7 @@ def test_access_lists(office):
     allowed, path = "127.0.65.7", f"devices/{office.account.devices['103']}"
     lists = {"order": "allow,deny", "cidrs": [f"{allowed}/32"]}
     office.account.ask("PATCH", path, {"access_lists": lists})
-    time.sleep(2)
+    office.account.wait_until_applied()
     office.phone("103", host=allowed).register()
     stranger = office.phone("103")
     stranger.ask_to_register()

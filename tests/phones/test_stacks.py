@@ -8,7 +8,7 @@ from phones.stacks import Linphone, Twinkle
 from rig.hearing import hears
 from rig.peer import RINGS, Answer
 from rig.ports import HOST
-from rig.tenant import CUSTOMER, MOBILE, SPREADS_S
+from rig.tenant import CUSTOMER, MOBILE
 from rig.waiting import wait_for
 
 pytestmark = [pytest.mark.group("stacks"), pytest.mark.needs("linphonec", "twinkle-console")]
@@ -39,7 +39,7 @@ def start(provider, office, machines):
             run("carrier", "add", provider.id, "stack", *where)
             machines.callback(run, "carrier", "remove", provider.id, "stack")
             wait_for("the switch has it", lambda: stack.address in switch.ask("sofia status"))
-            time.sleep(SPREADS_S)
+            office.wait_until_applied()
         machines.callback(stack.stop)
         stack.start()
         return stack

@@ -27,12 +27,12 @@ def changed(company, name, gateway=None, **fields):
     path = f"resources/{found['id']}"
     before = account.ask("GET", path)
     account.ask("PATCH", path, {**fields, "gateways": [before["gateways"][0] | (gateway or {})]})
-    time.sleep(1)
+    account.wait_until_applied()
     try:
         yield
     finally:
         account.ask("POST", path, before)
-        time.sleep(1)
+        account.wait_until_applied()
 
 
 def is_passed_on(company, *script):
@@ -169,7 +169,7 @@ def priced(company):
         file = cluster.folder / f"{company.account.id}-{name}.csv"
         file.write_text(f"Destination,Prefix,Rate USD,Increment\nChicago (IL),1312,{price},1/1\n")
         cluster.run("rates", "import", str(file), "--deck", name, "--yes", *own, *user)
-        time.sleep(1)
+        company.account.wait_until_applied()
 
     def record():
         lines = cluster.text("records", *own).splitlines()
@@ -197,7 +197,7 @@ def priced(company):
     finally:
         users = ["--for", company.account.id, "--carrier", "telco", "--carrier", "backup"]
         cluster.run("rates", "unset", *own, *users)
-        time.sleep(1)
+        company.account.wait_until_applied()
 
 
 TRUNKS = {

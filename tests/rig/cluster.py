@@ -1,13 +1,18 @@
 """Nodes that control switches, and are killed and started again."""
 
 import json
+import time
 
+from rig.installed import can_wait
 from rig.node import Machines
 from rig.ports import HOST, free_address
 from rig.rest import Failed
 from rig.waiting import eventually
 
 NODES = ["a", "b", "c"]
+
+# How long a change takes to reach the nodes of an older release, which cannot confirm it.
+SPREADS_S = 1
 
 
 class Cluster(Machines):
@@ -77,6 +82,16 @@ class Cluster(Machines):
                 self.start_node(name)
         nodes = self.all.values()
         eventually("all are up", lambda: all(it.sees(*nodes) for it in nodes) and self.attached())
+
+    def wait_until_applied(self, account):
+        """Returns when all changes so far are in force on the account's nodes and switches."""
+        if not all(can_wait(node.binary) for node in self.all.values()):
+            time.sleep(SPREADS_S)
+            return
+        request = "POST", f"/v2/accounts/{account}/wait", {"timeout": 60}
+        # A test may kill the node that is asked.
+        report = eventually("a node answers", lambda: self.at().ask(*request), 10)
+        assert report["confirmed"], f"the changes are not in force: {report}"
 
     def attached(self):
         """The name of the node that is attached to the first switch."""

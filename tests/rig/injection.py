@@ -19,7 +19,7 @@ from rig.peer import Answer
 from rig.ports import address
 from rig.provider import PHONE_HOST, TRUNK_HOST, Endpoint
 from rig.rest import Failed
-from rig.tenant import CUSTOMER, SPREADS_S, step
+from rig.tenant import CUSTOMER, step
 from rig.waiting import wait_for
 
 DECOY_HOST = "127.0.63.1"
@@ -163,7 +163,7 @@ class Injection:
                     office.add("callflows", numbers=[str(5000 + len(numbers))], flow=flow)
                     numbers.append(str(5000 + len(numbers)))
         assert len(numbers) > 30
-        time.sleep(SPREADS_S)
+        office.wait_until_applied()
         for some in range(0, len(numbers), 12):
             for number in numbers[some : some + 12]:
                 office.call("101", number)

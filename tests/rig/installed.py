@@ -43,3 +43,10 @@ def is_d0ed2280(binary):
     """Whether it is the release without erasure, audio files, repair and full backups."""
     command = [binary, "erase", "--help"]
     return subprocess.run(command, capture_output=True, env=environment()).returncode != 0
+
+
+@functools.cache
+def can_wait(binary):
+    """Whether its node says when a change is in force."""
+    command = [binary, "account", "wait", "--help"]
+    return subprocess.run(command, capture_output=True, env=environment()).returncode == 0

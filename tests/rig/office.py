@@ -10,7 +10,7 @@ from rig.hearing import talk
 from rig.media import SOUNDS
 from rig.peer import Answer
 from rig.quirks import Quirks, draw
-from rig.tenant import SPREADS_S, Tenant, step
+from rig.tenant import Tenant, step
 from rig.waiting import wait_for
 
 # The switch plays the first four sounds itself.
@@ -117,7 +117,7 @@ class Office(Tenant):
             login = self.flow(step("acdc_queue", id=queue, action="login"), f"39{agent}")
             call = self.phones[agent].call(login, plays=TONES[0])
             wait_for("the agent logs in", lambda: call.has_ended)
-            time.sleep(SPREADS_S)
+            self.wait_until_applied()
         return f"3{agent}"
 
     def quickcall(self, name, number):

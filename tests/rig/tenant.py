@@ -4,7 +4,6 @@ import contextlib
 import itertools
 import math
 import secrets
-import time
 from decimal import Decimal
 from urllib.parse import quote
 
@@ -16,9 +15,6 @@ from rig.rest import Failed
 from rig.waiting import wait_for
 
 MOBILE, CUSTOMER = "+491711230001", "+491601237777"
-
-# How long a change takes to reach all nodes, in seconds.
-SPREADS_S = 1
 
 SERIALS = itertools.count(100)
 
@@ -58,7 +54,7 @@ class Tenant:
             self.rest("PATCH", "limits", {"prepaid": True})
         if cents:
             self.pay(cents)
-        time.sleep(SPREADS_S)
+        self.wait_until_applied()
         switches = self.cluster.switches
         self.phones = {name: self.register(name, switches[name in remote]) for name in self.PHONES}
 
@@ -70,9 +66,12 @@ class Tenant:
     def add(self, kind, **fields):
         return self.rest("PUT", kind, {"name": secrets.token_hex(3), **fields})["id"]
 
+    def wait_until_applied(self):
+        self.cluster.wait_until_applied(self.id)
+
     def change(self, path, **fields):
         self.rest("PATCH", path, fields)
-        time.sleep(SPREADS_S)
+        self.wait_until_applied()
 
     def pay(self, cents):
         self.cluster.run("credit", "pay", self.id, str(cents / 100), "--id", secrets.token_hex(4))
@@ -100,7 +99,7 @@ class Tenant:
     def flow(self, flow, number="200"):
         """Gives a callflow an extension and a DID, and returns the extension."""
         self.add_number(number, flow)
-        time.sleep(SPREADS_S)
+        self.wait_until_applied()
         return number
 
     def add_music(self):

@@ -1,10 +1,7 @@
 """Text stays text. `calls/test_injection.py` puts every marker into every field."""
 
-import time
-
 from rig.injection import MARKERS, injection
 from rig.provider import TRUNK_HOST
-from rig.tenant import SPREADS_S
 
 NODES = ["a"]
 
@@ -13,7 +10,7 @@ def test_no_marker_takes_effect(tenant):
     with injection(tenant(), MARKERS.values()) as (marked, queue):
         marked.mark_documents()
         assert marked.accepted > 50
-        time.sleep(2 * SPREADS_S)
+        marked.office.wait_until_applied()
         marked.take_the_long_way(marked.call_in(TRUNK_HOST), queue)
         marked.call_for_help()
         marked.ring_contacts()

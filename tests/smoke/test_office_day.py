@@ -9,7 +9,7 @@ from rig.dialog import Dialog
 from rig.hearing import hang_up, hears, talk
 from rig.office import RECORD_ALL, Office, transfer
 from rig.peer import Peer
-from rig.tenant import SPREADS_S, step
+from rig.tenant import step
 from rig.waiting import wait_for
 
 NODES = ["a"]
@@ -63,8 +63,6 @@ def test_the_caller_who_was_parked_first_is_retrieved_first(office):
 def test_an_agent_gets_no_call_during_wrap_up(office):
     number = office.queue_of("104")
     office.change(f"queues/{office.rest('GET', 'queues')[0]['id']}", agent_wrapup_time=6)
-    # An offer keeps the wrap-up time that the switch had when it began.
-    time.sleep(SPREADS_S)
     first, agent = office.connect("customer", number, "104")
     office.dial("103", number)
     hang_up(agent, first)

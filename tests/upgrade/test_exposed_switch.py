@@ -4,12 +4,13 @@ import time
 
 import pytest
 
+from rig.cluster import SPREADS_S
 from rig.hearing import hang_up, talk
 from rig.installed import FIPPLE
 from rig.office import transfer
 from rig.provider import Provider
 from rig.running import running_nodes, running_switches
-from rig.tenant import MOBILE, SPREADS_S, Tenant, step
+from rig.tenant import MOBILE, Tenant, step
 from rig.waiting import wait_for
 
 NAME = "Müller & Söhne"

@@ -20,7 +20,7 @@ from .office import Office
 # The longest that a gateway without any response may hold up an emergency call.
 FAILOVER_SECONDS = 6
 
-# Until a change has reached the switch.
+# Until the switch has done what it does by itself, such as a DNS lookup.
 SETTLE_SECONDS = 3
 
 
@@ -112,13 +112,13 @@ class Site:
         peer = Peer(name, user, self.host.ip, switch, realm=realm, password=password)
         peer.extension = added["extension"]
         self.peers.append(peer)
-        time.sleep(1)
+        self.pbx.wait_until_applied(account)
         return peer.register()
 
     def change(self, account, **fields):
         """Edits an account as the operator."""
         self.pbx.fipple(f"docs put account.{account} {account} --merge '{json.dumps(fields)}'")
-        time.sleep(SETTLE_SECONDS)
+        self.pbx.wait_until_applied(account)
 
     def reaches(self, caller, trunk, within=3):
         """The trunk gets the call in time, and both sides hear each other. Returns its INVITE."""

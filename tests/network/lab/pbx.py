@@ -59,6 +59,10 @@ class Pbx:
     def rest(self, method, path, data=None):
         return self.client.ask(method, f"/v2/{path}", data)
 
+    def wait_until_applied(self, account="Office"):
+        """Returns when all changes so far are in force on the account's nodes and switches."""
+        self.fipple(f"account wait {account} --timeout 60")
+
     def findings(self):
         """What `switch check` finds, by subject."""
         report = self.json(f"switch check {self.name}", check=False)

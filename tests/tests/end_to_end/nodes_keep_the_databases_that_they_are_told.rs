@@ -216,12 +216,9 @@ fn leaves_the_phones_of_an_unknown_account_alone(setting: &str) {
         status => Err(format!("the switch answers {status}")),
     };
     eventually("a phone registers", || registers(&desk));
-    eventually("the switch has a copy of the other phone", || {
-        // The node waits half a second for further changes before it copies.
-        std::thread::sleep(std::time::Duration::from_secs(2));
-        cluster.nodes[0].stop();
-        registers(&lobby).inspect_err(|_| cluster.restart_node(0))
-    });
+    NodeProcess::run(cluster.nodes[0].data_directory(), &["account", "wait", "east"]);
+    cluster.nodes[0].stop();
+    assert_eq!(registers(&lobby), Ok(()), "the switch has a copy of the other phone");
 
     cluster.restart_node(1);
     eventually("the other node attaches, and warns", || {
