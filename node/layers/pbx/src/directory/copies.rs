@@ -198,7 +198,7 @@ impl Directory {
         Ok(())
     }
 
-    /// Brings the copy of one account up to date, outside of a round. False if that is not possible.
+    /// Brings the copy of one account up to date, outside of a round. False if it cannot.
     pub(super) async fn copy_now(
         &self,
         switch: &str,

@@ -141,7 +141,8 @@ impl Directory {
                     }
                     // After the branches above, whose work belongs to the pass.
                     () = progress.raised() => {
-                        let pass = self.pass(switch, &api, &mut follower, &mut copies, &mut progress);
+                        let pass =
+                            self.pass(switch, &api, &mut follower, &mut copies, &mut progress);
                         let passed = Box::pin(pass).await;
                         progress.finish(passed.is_ok());
                         passed
