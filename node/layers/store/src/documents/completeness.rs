@@ -7,7 +7,7 @@ use std::io;
 use std::time::Duration;
 
 use fipple_base::Error;
-use fipple_cluster::net::Host;
+use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Registry, Role, read_registry};
 use fipple_protocol::NodeId;
 use minicbor::{Decode, Encode};
@@ -57,7 +57,7 @@ pub(super) struct Listing {
 }
 
 /// How far an incomplete replica has come.
-struct Progress {
+pub(super) struct Progress {
     cause: Cause,
     since: Instant,
     /// Whether [`INCOMPLETE_FILE`] was written. The disk may have been full.
@@ -71,7 +71,7 @@ struct Progress {
 }
 
 impl Progress {
-    fn new(cause: Cause, is_saved: bool) -> Self {
+    pub(super) fn new(cause: Cause, is_saved: bool) -> Self {
         Self {
             cause,
             since: Instant::now(),
@@ -83,7 +83,7 @@ impl Progress {
     }
 
     /// A database has to be equal only once, so writes to others do not delay the end.
-    fn note(&mut self, member: NodeId, listing: &Listing, equal: &[(String, u64)]) {
+    pub(super) fn note(&mut self, member: NodeId, listing: &Listing, equal: &[(String, u64)]) {
         if listing.cause.is_some() {
             // What it lists later may include databases before that one.
             self.reached.remove(&member);
@@ -113,7 +113,11 @@ impl Progress {
         }
     }
 
-    fn is_done(&self, own: NodeId, scope: &Scope) -> bool {
+    pub(super) fn start_over(&mut self, member: NodeId) {
+        self.reached.remove(&member);
+    }
+
+    pub(super) fn is_done(&self, own: NodeId, scope: &Scope) -> bool {
         let is_fetched = |database: &str| {
             !scope.keeps(own, database)
                 || self.sources.iter().any(|source| scope.keeps_all(*source, database))
@@ -129,7 +133,7 @@ impl Progress {
     }
 }
 
-fn other_full_members(registry: &Registry, own: NodeId) -> impl Iterator<Item = NodeId> {
+pub(super) fn other_full_members(registry: &Registry, own: NodeId) -> impl Iterator<Item = NodeId> {
     let full = registry.members().filter(|(_, member)| member.role == Role::Full);
     full.map(|(id, _)| id).filter(move |id| *id != own)
 }
@@ -229,7 +233,9 @@ impl Documents {
     pub(super) fn possible_sources(&self, cluster: &Cluster) -> BTreeSet<NodeId> {
         let mut members = others_alive(&cluster.members().borrow(), cluster.local());
         let progress = self.inner.completeness.0.borrow();
-        let is_open = |id| progress.as_ref().is_some_and(|now| !now.sources.contains(&id));
+        let assignments = self.inner.assignments.locked();
+        let progress = progress.as_ref().or(assignments.as_ref().map(|pending| &pending.progress));
+        let is_open = |id| progress.is_some_and(|now| !now.sources.contains(&id));
         members.retain(|member| cluster.is_full(*member) && is_open(*member));
         members
     }
@@ -243,8 +249,11 @@ impl Documents {
         equal: &[(String, u64)],
     ) {
         // An edge has too little, and can be stolen.
-        if self.is_complete() || !cluster.is_full(member) {
+        if !cluster.is_full(member) {
             return;
+        }
+        if self.is_complete() {
+            return self.confirm_assignments(cluster, member, listing, equal);
         }
         let scope = self.scope(cluster);
         let mut is_done = false;

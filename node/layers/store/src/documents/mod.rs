@@ -7,6 +7,7 @@
 //! and restored from the other members; `completeness` says what the node does meanwhile.
 
 mod acknowledgements;
+mod assignments;
 mod backup;
 mod bulk;
 mod compat;
@@ -120,6 +121,7 @@ struct Inner {
     lately: Mutex<lately::Lately>,
     running: Mutex<Option<Running>>,
     reservations: Mutex<reservations::Reservations>,
+    assignments: Mutex<Option<assignments::Assignments>>,
     reserving: Rpc<Vec<Claim>, Option<Claim>, Claim>,
     /// Which databases this node is to keep.
     kept: Mutex<Kept>,
@@ -213,6 +215,7 @@ impl Documents {
             lately: Mutex::default(),
             running: Mutex::default(),
             reservations: Mutex::default(),
+            assignments: Mutex::default(),
             reserving: Rpc::new(&reservations::PROTOCOL),
             kept: Mutex::default(),
             pulls: Mutex::default(),
@@ -575,8 +578,9 @@ impl Inner {
                 }
             }
             let after = self.cluster().map(|cluster| self.scope(&cluster));
-            if let (Some(database), Some(before), Some(after)) =
-                (scope::subject_of(document), before, after)
+            let Some((before, after)) = before.zip(after) else { continue };
+            self.note_assignment(document, &before, &after);
+            if let Some(database) = scope::subject_of(document)
                 && let Err(error) = self.keep_again(database, &before, &after)
             {
                 tracing::warn!(%error, database, "cannot replace an old copy of a database");

@@ -96,7 +96,10 @@ impl Documents {
                 self.on_store_thread(move |store| store.is_deleted(&place, &name)).await?
             }
         };
-        if is_known { Ok(()) } else { Err(self.elsewhere(&cluster, database)) }
+        if !is_known {
+            return Err(self.elsewhere(&cluster, database));
+        }
+        self.check_arrived(database).await
     }
 
     /// Whether a document exists or was deleted. A node that has been offline may not know it at

@@ -70,6 +70,7 @@ impl Documents {
             self.on_read_thread(move |store| store.list(&place, after.as_deref(), limit)).await?;
         if found.is_empty() && is_first {
             self.check_kept(database)?;
+            self.check_arrived(database).await?;
         }
         Ok(found)
     }

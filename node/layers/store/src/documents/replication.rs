@@ -127,7 +127,7 @@ pub(super) async fn run(
                 }
                 take(&documents, &cluster, &mut fetching, received.drain(..)).await
             }
-            () = sleep(recheck_pause), if !documents.is_complete() => {
+            () = sleep(recheck_pause), if documents.awaits_documents() => {
                 recheck_pause = REPLICATION_INTERVAL.min(2 * recheck_pause);
                 recheck();
                 Vec::new()
@@ -242,7 +242,7 @@ async fn converse(
         }
     }
     let listing = match &message {
-        SyncMessage::Compare { after, databases, complete, .. } if !documents.is_complete() => {
+        SyncMessage::Compare { after, databases, complete, .. } if documents.awaits_documents() => {
             let databases = databases.clone();
             Some(Listing { after: after.clone(), databases, is_last: *complete, cause })
         }
