@@ -1,4 +1,4 @@
-//! Databases that a complete replica has just been assigned, by a change of zones or a wider `keep`.
+//! Databases that a complete replica was just assigned, by a change of zones or a wider `keep`.
 //! While it has nothing of one, its documents are unknown, not absent.
 
 use std::collections::BTreeSet;
