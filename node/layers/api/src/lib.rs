@@ -95,7 +95,7 @@ impl Api {
         mut registry: Registry,
     ) -> Self {
         let Tasks { host, cluster, leaving, .. } = tasks;
-        let metrics = Arc::new(ApiMetrics::new());
+        let metrics = Arc::new(ApiMetrics::default());
         metrics.register(&mut registry);
         let routes = routes::all();
         let state = Arc::new(ApiState {

@@ -21,9 +21,8 @@ pub struct ApiMetrics {
     pub connections: Gauge,
 }
 
-impl ApiMetrics {
-    /// New counters, all zero.
-    pub fn new() -> Self {
+impl Default for ApiMetrics {
+    fn default() -> Self {
         Self {
             requests: Counter::default(),
             client_errors: Counter::default(),
@@ -32,7 +31,9 @@ impl ApiMetrics {
             connections: Gauge::default(),
         }
     }
+}
 
+impl ApiMetrics {
     /// Adds them to what `GET /metrics` returns.
     pub fn register(&self, registry: &mut Registry) {
         registry.register("fipple_api_requests", "REST requests", self.requests.clone());
