@@ -105,7 +105,7 @@ impl Pages {
     async fn next(&mut self) -> Result<Option<Success>, Failure> {
         let Some(mut pairs) = self.pairs.take() else { return Ok(None) };
         let page = match (self.fetch)(pairs.clone()).await?.extensions_mut().remove() {
-            Some(Outcome::Success(page)) => page,
+            Some(Outcome::Success(page)) => *page,
             Some(Outcome::Failure(failure)) => return Err(failure),
             None => return Err(no_list()),
         };

@@ -104,7 +104,7 @@ mod tests {
 
     fn entries(Message { value, codes }: Message) -> Value {
         let value = json!([{ "text": value, "name": "Boxing Day", "why": "?" }]);
-        of(&Outcome::Success(Success::coded(Coded { value, codes }).unwrap()))
+        of(&Outcome::Success(Box::new(Success::coded(Coded { value, codes }).unwrap())))
     }
 
     #[test]

@@ -187,13 +187,13 @@ impl Failure {
 /// Travels through axum as an extension of an empty response.
 #[derive(Clone)]
 pub enum Outcome {
-    Success(Success),
+    Success(Box<Success>),
     Failure(Failure),
 }
 
 impl IntoResponse for Success {
     fn into_response(self) -> Response {
-        carry(Outcome::Success(self))
+        carry(Outcome::Success(Box::new(self)))
     }
 }
 
