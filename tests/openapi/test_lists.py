@@ -1,4 +1,4 @@
-"""Every list in /openapi.json has pages and CSV, or refuses them. None ignores the request."""
+"""Every list in /openapi.json has pages and CSV, except for the feeds."""
 
 import csv
 import io
@@ -148,8 +148,6 @@ def test_every_list_has_pages(lists):
         parameters = lists.parameters(route)
         assert parameters & {"start_key", "after"}
         sizes = parameters & {"page_size", "limit"}
-        if "page_size" not in sizes:
-            assert lists.get(route, page_size=1)[0] == 400
         for name in sizes:
             count = lists.count(route)
             size = count // 3 + 1
@@ -179,11 +177,17 @@ def test_every_list_comes_as_csv(lists, way):
 
 
 @pytest.mark.parametrize("route", sorted(FEEDS))
-def test_a_feed_refuses_pages_and_csv(lists, route):
+def test_a_feed_refuses_csv(lists, route):
     assert not lists.parameters(route) & {"accept", "page_size"}
     assert lists.get(route)[0] == 200
-    for way in [{"headers": {"Accept": "text/csv"}}, {"accept": "csv"}, {"page_size": 1}]:
+    for way in [{"headers": {"Accept": "text/csv"}}, {"accept": "csv"}]:
         assert lists.get(route, **way)[0] == 400, way
+
+
+@pytest.mark.parametrize("route", [f"{ACCOUNT}/charges", f"{ACCOUNT}/_changes"])
+def test_a_list_that_chooses_its_page_size_still_accepts_one(lists, route):
+    """Clients of 0.3.0 send it with every list."""
+    assert lists.get(route, page_size=1)[0] == 200
 
 
 def test_a_whole_list_stays_whole_unless_the_client_asks_for_pages(lists):

@@ -33,7 +33,8 @@ pub enum Paging {
     Whole,
     /// The handler reads one page from storage, by Crossbar's `start_key` and `page_size`.
     StartKey,
-    /// The same, but the handler decides how long a page is.
+    /// The same, but the handler decides how long a page is. Clients of 0.3.0 send `page_size`
+    /// all the same, so it is not refused.
     StartKeyOnly,
     /// The handler reads one page from storage, by the operator's `after` and `limit`.
     After,
@@ -73,14 +74,6 @@ impl Paging {
             Self::Feed => &[],
         }
     }
-
-    /// A parameter of other lists that the client has sent to this one.
-    fn foreign(self, pairs: &Pairs) -> Option<&'static str> {
-        let limit = (self == Self::AfterOnly).then_some("limit");
-        let names = ["page_size", "start_key"].into_iter().chain(limit);
-        let mut foreign = names.filter(|name| ![self.cursor(), self.size()].contains(&Some(name)));
-        foreign.find(|name| value_of(pairs, name).is_some())
-    }
 }
 
 /// What a route declares about its list.
@@ -104,16 +97,12 @@ impl List {
         fetch: Fetch,
     ) -> Result<Response, Failure> {
         let wants_csv = csv::is_wanted(&pairs, headers);
-        let refused = match self.paging {
-            Paging::Feed if wants_csv => Some("accept"),
-            paging => paging.foreign(&pairs),
-        };
-        if let Some(parameter) = refused {
+        if wants_csv && self.paging == Paging::Feed {
             // A handler that knows all of its parameters names them in its error.
             let mut response = fetch(pairs).await?;
             return Err(match response.extensions_mut().remove() {
                 Some(Outcome::Failure(failure)) => failure,
-                _ => unsupported(parameter),
+                _ => unsupported("accept"),
             });
         }
         let accepts_part = paging::accepts_part(&pairs);
@@ -247,15 +236,5 @@ mod tests {
         assert_eq!(page("page_size=2&start_key=4"), Ok((json!([5]), None)));
         assert_eq!(page("start_key=9"), Ok((json!([]), None)));
         assert!(page("start_key=x").is_err() && page("page_size=-1").is_err());
-    }
-
-    #[test]
-    fn a_list_refuses_the_paging_parameters_that_it_would_ignore() {
-        let foreign = |paging: Paging, query| paging.foreign(&pairs(query));
-        assert_eq!(foreign(Paging::StartKey, "page_size=1&start_key=a"), None);
-        assert_eq!(foreign(Paging::StartKeyOnly, "page_size=1&start_key=a"), Some("page_size"));
-        assert_eq!(foreign(Paging::After, "limit=1&start_key=a"), Some("start_key"));
-        assert_eq!(foreign(Paging::AfterOnly, "after=a&limit=1"), Some("limit"));
-        assert_eq!(foreign(Paging::Feed, "after=a&limit=1"), None);
     }
 }
