@@ -74,7 +74,7 @@ pub async fn wrap(
         #[cfg(not(feature = "server"))]
         let messages = None;
         response = match &outcome {
-            Outcome::Success(success) => render_success(*success, &id, messages),
+            Outcome::Success(success) => render_success(success, &id, messages),
             Outcome::Failure(reason) => {
                 failure = Some(reason.code);
                 render_failure(reason, &id, messages, is_command)
