@@ -19,8 +19,8 @@ use fipple_store::documents::{Documents, database_of};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use crate::barriers::{Barriers, Progress, Stage};
 use crate::directory::Directory;
-use crate::propagation::{Barriers, Progress, Stage};
 use crate::routing::{Lamp, Router};
 
 /// Changes within this time share a pass, so that an import causes few.

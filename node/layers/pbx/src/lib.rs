@@ -8,6 +8,7 @@
 
 pub mod accounts;
 pub mod ancestors;
+mod barriers;
 pub mod captions;
 pub mod carriers;
 pub mod catalog;

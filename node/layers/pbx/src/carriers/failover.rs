@@ -21,8 +21,8 @@ use super::service::{Duties, Duty};
 use super::standby::Standby;
 use super::survey::Survey;
 use super::trunk::Trunk;
+use crate::barriers::Stage;
 use crate::catalog::Catalog;
-use crate::propagation::Stage;
 
 /// How often a standby asks the switches ahead of it.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);

@@ -48,7 +48,7 @@ pub use server::Server;
 use service::Duties;
 use tokio::sync::{Mutex, watch};
 
-use crate::propagation::Barriers;
+use crate::barriers::Barriers;
 
 /// The channel variable with a DID that a node has found in a header.
 pub(crate) const DID_VARIABLE: &str = "fipple_did";

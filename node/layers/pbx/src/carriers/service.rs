@@ -27,7 +27,7 @@ use super::emergency::HAS_SCRIPT;
 use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, networks};
 use super::lifeline::Resolved;
 use super::trunk::is_for;
-use crate::propagation::Stage;
+use crate::barriers::Stage;
 
 /// The SIP profile that has the gateways. `fipple switch install` prepares it.
 pub(super) const PROFILE: &str = "external";

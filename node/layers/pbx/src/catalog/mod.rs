@@ -26,7 +26,7 @@ pub use switches::{Listed, Origin, Sip, Switches};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use crate::propagation::{Barriers, Stage};
+use crate::barriers::{Barriers, Stage};
 
 /// The shortest time between two updates, so that an import of many documents makes few.
 const UPDATE_PAUSE: Duration = Duration::from_millis(100);

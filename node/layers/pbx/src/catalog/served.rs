@@ -10,7 +10,7 @@ use fipple_store::documents::{ACCOUNT_DATABASE, database_of, subject_of};
 use tokio::sync::watch;
 
 use super::{Catalog, Switches};
-use crate::propagation::{Progress, Stage};
+use crate::barriers::{Progress, Stage};
 
 /// How long changes are gathered, so that an import causes few updates.
 const PAUSE: Duration = Duration::from_secs(1);

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::changes::{FLUSH_ALL, Follower, Stale};
 use super::copies::Copies;
 use super::{Directory, device_of_registration};
-use crate::propagation::{Progress, Stage};
+use crate::barriers::{Progress, Stage};
 
 /// The pause after the documents or the switch could not be read.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);

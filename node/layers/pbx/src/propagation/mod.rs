@@ -1,6 +1,5 @@
 //! Finds out when an account's changes are in force on its nodes and switches. See README.md.
 
-mod barriers;
 #[cfg(feature = "server")]
 mod waiting;
 
@@ -12,8 +11,8 @@ use fipple_protocol::NodeId;
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, database_of};
 use minicbor::{Decode, Encode};
 
+use crate::barriers::Stage;
 use crate::catalog::Catalog;
-pub(crate) use barriers::{Barriers, Progress, Stage};
 
 /// Requests that are answered at a time, each with a few reads, and those that may wait. A sender
 /// repeats one that is dropped.

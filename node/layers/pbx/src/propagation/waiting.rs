@@ -12,7 +12,8 @@ use fipple_store::documents::{CLUSTER_DATABASE, database_of};
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::{Propagation, Request, Response, Stage};
+use super::{Propagation, Request, Response};
+use crate::barriers::Stage;
 
 /// The pause between two rounds grows with the time that has passed. Most waits take a quarter of a
 /// second, and each round of a long one may make a synchronizer try again.

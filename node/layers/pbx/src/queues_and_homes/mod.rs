@@ -19,8 +19,8 @@ use fipple_store::documents::{Documents, database_of};
 use tokio::sync::broadcast;
 use tokio::time::{Instant, sleep_until};
 
+use crate::barriers::Stage;
 use crate::directory::Routes;
-use crate::propagation::Stage;
 use crate::routing::Router;
 
 /// The pause after a failure, and between two looks at a switch that lacks the scripts.

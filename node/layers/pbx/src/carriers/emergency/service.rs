@@ -12,10 +12,10 @@ use fipple_store::documents::database_of;
 use tokio::time::{Instant, sleep};
 
 use super::{HAS_FILES, HAS_SCRIPT};
+use crate::barriers::Stage;
 use crate::carriers::Carriers;
 use crate::carriers::service::{PROFILE, SETTLE_PAUSE};
 use crate::catalog::Catalog;
-use crate::propagation::Stage;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
 const POLL_INTERVAL: Duration = Duration::from_secs(5);

@@ -31,7 +31,7 @@ pub(crate) enum Stage {
 
 impl Stage {
     /// Those that put something on a switch, with their names in REST and between nodes.
-    pub(super) const OF_SWITCH: [(Self, &str); 5] = [
+    pub(crate) const OF_SWITCH: [(Self, &str); 5] = [
         (Self::Phones, "phones"),
         (Self::Trunks, "trunks"),
         (Self::EmergencyRoutes, "emergency_routes"),
@@ -59,7 +59,7 @@ impl Stage {
 pub(crate) struct Barriers(watch::Sender<Board>);
 
 #[derive(Default)]
-pub(super) struct Board {
+pub(crate) struct Board {
     latest: u64,
     /// The latest barrier for which any stage has begun a pass.
     begun: u64,
@@ -92,17 +92,17 @@ impl Board {
     }
 
     /// The latest barrier that a stage has passed, even if it failed. 0 unless the stage runs.
-    pub(super) fn passed(&self, stage: Stage, switch: &str) -> u64 {
+    pub(crate) fn passed(&self, stage: Stage, switch: &str) -> u64 {
         self.row(stage, switch).map_or(0, |row| row.passed)
     }
 
     /// Whether the last pass of a stage has left an account behind.
-    pub(super) fn lags(&self, stage: Stage, switch: &str, account: &str) -> bool {
+    pub(crate) fn lags(&self, stage: Stage, switch: &str, account: &str) -> bool {
         self.row(stage, switch).is_none_or(|row| row.has_failed || row.lagging.contains(account))
     }
 
     /// The account of a barrier, unless that is forgotten.
-    pub(super) fn account_of(&self, barrier: u64) -> Option<&str> {
+    pub(crate) fn account_of(&self, barrier: u64) -> Option<&str> {
         let age = usize::try_from(self.latest.checked_sub(barrier)?).ok()?;
         self.accounts.iter().nth_back(age).map(String::as_str)
     }
@@ -116,7 +116,7 @@ impl Board {
 impl Barriers {
     /// Wakes the synchronizers on behalf of an account, and returns the barrier. Clients of one
     /// account share it until its first pass begins, so that they cannot crowd out the others.
-    pub(super) fn raise(&self, account: &str) -> u64 {
+    pub(crate) fn raise(&self, account: &str) -> u64 {
         let mut barrier = 0;
         self.0.send_if_modified(|board| {
             let mut unbegun = board.begun + 1..=board.latest;
@@ -135,7 +135,7 @@ impl Barriers {
         barrier
     }
 
-    pub(super) fn board(&self) -> watch::Ref<'_, Board> {
+    pub(crate) fn board(&self) -> watch::Ref<'_, Board> {
         self.0.borrow()
     }
 
