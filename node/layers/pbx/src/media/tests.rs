@@ -70,7 +70,9 @@ impl Handler for Lossy {
     fn event(&self, _from: NodeId, _event: CallEvent) {}
 
     fn document(&self, from: NodeId, message: &[u8]) {
-        let Some((Topic::Sounds, message)) = Topic::split(message) else { return };
+        let Some((Topic::Sounds, message)) = Topic::split(message) else {
+            return self.sounds.inner.documents.receive(from, message);
+        };
         match self.to_lose.load(Ordering::Relaxed) {
             0 => self.sounds.receive(from, message),
             count => self.to_lose.store(count - 1, Ordering::Relaxed),
@@ -87,6 +89,7 @@ async fn start(host: Host, identity: Identity, seeds: Vec<String>) -> (Arc<Lossy
     let name = format!("node-{}", seeds.len());
     let config = ClusterConfig { name, listen, seeds, ..ClusterConfig::default() };
     let cluster = Cluster::start(host, config, identity, node.clone()).await.unwrap();
+    node.sounds.inner.documents.run(cluster.clone());
     assert!(node.sounds.inner.cluster.set(cluster.clone()).is_ok());
     (node, cluster)
 }
@@ -103,6 +106,10 @@ async fn audio_is_not_absent_while_its_holder_does_not_answer() {
         start(second, newcomer, vec![holders_cluster.address().to_string()]).await;
     cluster.members().wait_for(|all| all.is_alive(holders_cluster.local())).await.unwrap();
     let reader = &reader.sounds;
+    // Until then, the newcomer cannot say that its own disk lacks a file.
+    while reader.inner.documents.check_complete().await.is_err() {
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
 
     reader.inner.rpc.set_timeout(Duration::from_millis(50));
     holder.to_lose.store(2, Ordering::Relaxed);
