@@ -149,7 +149,7 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
         entry.profiles_down = reports.remove(&entry.name).unwrap_or_default().profiles_down;
     }
     let list = Success::ok(&entries)?;
-    Ok(if is_partial { list.with("truncated", true) } else { list })
+    Ok(if is_partial { list.truncated(true) } else { list })
 }
 
 fn switch_entry(control: &Control<'_>) -> Switch {

@@ -55,7 +55,7 @@ fn required<'a>(request: &'a AccountRequest, name: &str) -> Result<&'a str, Fail
 async fn search(request: AccountRequest) -> Result<Response, Failure> {
     let (field, value) = (required(&request, "q")?, required(&request, "v")?);
     let (found, is_cut) = find(&request, field, value).await?;
-    Ok(Success::ok(&found)?.with("truncated", is_cut).into_response())
+    Ok(Success::ok(&found)?.truncated(is_cut).into_response())
 }
 
 /// `GET` on `search/multi`.
@@ -68,7 +68,7 @@ async fn search_all(request: AccountRequest) -> Result<Response, Failure> {
             is_any_cut |= is_cut;
         }
     }
-    Ok(Success::ok(&SearchResults(results))?.with("truncated", is_any_cut).into_response())
+    Ok(Success::ok(&SearchResults(results))?.truncated(is_any_cut).into_response())
 }
 
 /// The first results, and whether there are more.

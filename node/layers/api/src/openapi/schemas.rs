@@ -2,19 +2,25 @@
 
 use fipple_base::embedded::Packed;
 use fipple_base::packed;
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 /// The files of `node/schemas/generated`, as an array.
 const GENERATED: Packed = packed!("schemas.json");
 
-/// Marks fields that the node adds to a document, and names that document's schema.
-const ADDS_TO: &str = "x-adds-to";
+/// The fields that the node adds to a document.
+#[derive(Deserialize)]
+struct Computed {
+    /// The name of that document's schema.
+    #[serde(rename = "x-adds-to")]
+    adds_to: String,
+    properties: Value,
+}
 
 /// `components.schemas`, while it is built. Each name becomes a type in a client.
 pub(super) struct Schemas {
     named: Map<String, Value>,
-    /// The schemas with [`ADDS_TO`].
-    computed: Vec<Value>,
+    computed: Vec<Computed>,
 }
 
 impl Schemas {
@@ -24,8 +30,8 @@ impl Schemas {
         let files: Vec<Map<String, Value>> =
             serde_json::from_str(&GENERATED.text()).unwrap_or_default();
         for (name, schema) in files.into_iter().flatten() {
-            if schema[ADDS_TO].is_string() {
-                schemas.computed.push(schema);
+            if let Ok(computed) = Computed::deserialize(&schema) {
+                schemas.computed.push(computed);
             } else {
                 schemas.define(&name, schema);
             }
@@ -35,8 +41,8 @@ impl Schemas {
 
     /// Adds a schema, and returns a reference to it.
     pub(super) fn define(&mut self, name: &str, mut schema: Value) -> Value {
-        for computed in self.computed.iter().filter(|computed| computed[ADDS_TO] == name) {
-            add_properties(&mut schema, &computed["properties"]);
+        for computed in self.computed.iter().filter(|computed| computed.adds_to == name) {
+            add_properties(&mut schema, &computed.properties);
         }
         debug_assert!(self.named.get(name).is_none_or(|it| *it == schema), "two are named {name}");
         self.named.insert(name.to_owned(), schema);

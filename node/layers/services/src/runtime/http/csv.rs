@@ -123,10 +123,10 @@ impl Pages {
 
 /// A file has no place to say that it is incomplete.
 fn check_complete(page: &Success) -> Result<(), Failure> {
-    if page.lacks_a_node() {
+    if page.lacks_a_node {
         return Err(incomplete());
     }
-    if page.is_truncated() {
+    if page.is_truncated {
         let message = "The list is too long for one file. Accept a part with partial=true.";
         return Err(Failure::new(StatusCode::RANGE_NOT_SATISFIABLE, "too_many", message));
     }
@@ -255,7 +255,8 @@ mod tests {
     #[tokio::test]
     async fn an_incomplete_file_is_refused_or_broken_off_unless_a_part_is_accepted() {
         let full = || page(vec![json!(1); API_PAGE_ROWS_MAX].into());
-        let lacking = || page(json!([2])).with("unanswered", json!([{ "id": "1" }]));
+        let silent = || fipple_rest::UnansweredNode { id: "1".into(), name: None };
+        let lacking = || page(json!([2])).unanswered(vec![silent()]);
         let truncated = page(json!([2])).gaps(Gaps { unanswered: Vec::new(), truncated: true });
         assert_eq!(exported(vec![lacking()], false).await.unwrap_err().code, "incomplete");
         assert_eq!(exported(vec![truncated], false).await.unwrap_err().code, "too_many");

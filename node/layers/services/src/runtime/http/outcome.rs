@@ -5,10 +5,10 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use fipple_base::message::{Coded, Codes, Message};
 pub use fipple_rest::Gaps;
-use fipple_rest::SuccessFields;
+use fipple_rest::{SuccessFields, UnansweredNode};
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::csv::CsvPage;
 
@@ -30,6 +30,10 @@ pub struct Success {
     pub fields: SuccessFields,
     /// The fields next to `data` that only this route has.
     pub(crate) extra: Map<String, Value>,
+    /// Whether the entries of a node that does not answer are missing from a list.
+    pub(super) lacks_a_node: bool,
+    /// Whether a list has more entries than it can show.
+    pub(super) is_truncated: bool,
     pub codes: Codes,
     /// What a CSV file has in place of `data`.
     pub csv: Option<Box<CsvPage>>,
@@ -46,6 +50,8 @@ impl Success {
         Ok(Self {
             status,
             data,
+            lacks_a_node: false,
+            is_truncated: false,
             gaps: None,
             fields: SuccessFields::default(),
             extra,
@@ -98,7 +104,8 @@ impl Success {
 
     /// Says what is missing from a list.
     pub fn gaps(self, gaps: Gaps) -> Self {
-        Self { gaps: Some(gaps), ..self }
+        let lacks_a_node = !gaps.unanswered.is_empty();
+        Self { lacks_a_node, is_truncated: gaps.truncated, gaps: Some(gaps), ..self }
     }
 
     /// Where the next page of a list starts.
@@ -106,17 +113,14 @@ impl Success {
         self.fields.next.as_deref().or(self.fields.next_start_key.as_deref())
     }
 
-    /// Whether the entries of a node that does not answer are missing from a list.
-    pub(super) fn lacks_a_node(&self) -> bool {
-        let beside = self.extra.get("unanswered").and_then(Value::as_array);
-        beside.is_some_and(|nodes| !nodes.is_empty())
-            || self.gaps.as_ref().is_some_and(|gaps| !gaps.unanswered.is_empty())
+    /// Names the nodes whose entries are missing from a list in Crossbar's form.
+    pub(super) fn unanswered(self, nodes: Vec<UnansweredNode>) -> Self {
+        Self { lacks_a_node: !nodes.is_empty(), ..self }.with("unanswered", json!(nodes))
     }
 
-    /// Whether a list has more entries than it can show.
-    pub(super) fn is_truncated(&self) -> bool {
-        self.extra.get("truncated").is_some_and(|truncated| *truncated == true)
-            || self.gaps.as_ref().is_some_and(|gaps| gaps.truncated)
+    /// Says whether a list has more entries than it can show.
+    pub fn truncated(self, is_truncated: bool) -> Self {
+        Self { is_truncated, ..self }.with("truncated", is_truncated)
     }
 }
 

@@ -96,7 +96,7 @@ fn paged(
     let next = next.map(|next| next.to_string());
     with_keys(&mut success, size, request.parameter("start_key"), next);
     if !unanswered.is_empty() {
-        success = success.with("unanswered", json!(request.state.with_names(unanswered)));
+        success = success.unanswered(request.state.with_names(unanswered));
     }
     success.into_response()
 }
