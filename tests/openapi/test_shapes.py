@@ -36,11 +36,24 @@ EXAMPLES = {
     "webhooks": {"uri": "http://127.0.0.1:9/", "hook": "tax", "enabled": False},
 }
 
-CROSSBAR = """
-    agents agents/status apps_store apps_store/blacklist channels connectivity contact_list hotdesks
-    metaflows notifications parked_calls phone_numbers/classifiers presence queues/stats
-    registrations/count services
-""".split()
+CROSSBAR = [
+    "agents",
+    "agents/status",
+    "apps_store",
+    "apps_store/blacklist",
+    "channels",
+    "connectivity",
+    "contact_list",
+    "hotdesks",
+    "metaflows",
+    "notifications",
+    "parked_calls",
+    "phone_numbers/classifiers",
+    "presence",
+    "queues/stats",
+    "registrations/count",
+    "services",
+]
 
 
 @pytest.fixture(scope="module")
