@@ -42,7 +42,7 @@ pub struct Probe {
     #[cfg_attr(test, schemars(range(min = 1, max = EVERY_MINUTES_MAX)))]
     pub every_minutes: u64,
     /// `delay_ms`, `lost_percent`, `quieter_db` and `ring_ms`
-    #[cfg_attr(test, schemars(with = "Map<String, Value>"))]
+    #[cfg_attr(test, schemars(with = "fipple_model::Fields"))]
     pub limits: Limits,
 }
 
