@@ -24,7 +24,7 @@ pub use phone_numbers::{
     Availability, AvailableNumbers, ChangedPhoneNumbers, Classifier, Classifiers, PhoneNumberOwner,
     PhoneNumbers,
 };
-pub use phones::{DialogState, PresenceAction, PresenceVerb, Registration, Subscriptions};
+pub use phones::{DialogState, PresenceAction, PresenceSummary, PresenceVerb, Registration};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -46,7 +46,7 @@ fipple_schemas::generate!(
         AccountChannel<'_>, AgentStates, App<'_>, AvailableNumbers, Carriers, ChangedPhoneNumbers,
         Classifier<'_>, Classifiers, ClickToCallEntry<'_>, ClickedCall, Contact<'_>, Count, Hook,
         Hotdesk<'_>, Ids, ParkedCalls, PhoneNumberOwner<'_>, QueueStats<'_>, Registration<'_>,
-        SearchResults, Services, Setting, Subscriptions, TaskCatalogue, TaskFailure, WebhookAttempt,
+        SearchResults, Services, Setting, PresenceSummary, TaskCatalogue, TaskFailure, WebhookAttempt,
     ],
     reads: [
         AgentAction, AppBlacklist, ChannelAction, NewCarriers, Notification, PhoneNumbers,

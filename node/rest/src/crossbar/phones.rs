@@ -50,7 +50,7 @@ pub struct Registration<'a> {
 /// The BLF subscriptions of an account's phones.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct Subscriptions {
+pub struct PresenceSummary {
     /// `from` and `expires` of each, by what it watches, its event and its Call-ID.
     #[cfg_attr(test, schemars(with = "serde_json::Map<String, Value>"))]
     pub subscriptions: Value,

@@ -6,7 +6,7 @@ use fipple_callflow::{lamp, user_of};
 use fipple_control::switch::scripts::{Command, Reply, Script};
 use fipple_model::Account;
 use fipple_pbx::accounts::{Place, Problems, Rejection, Rights};
-use fipple_rest::crossbar::{DialogState, PresenceAction, PresenceVerb, Subscriptions};
+use fipple_rest::crossbar::{DialogState, PresenceAction, PresenceSummary, PresenceVerb};
 use fipple_services::runtime::accounts::documents::kind;
 use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::broadcast::ask_attached;
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
             list,
             "List the lamps of phones, by what they watch",
         )
-        .returns(Data("Subscriptions"))
+        .returns(Data("PresenceSummary"))
         .errors(&[503]),
         set("presence/{extension}", None, "Set the lamps that watch an extension"),
         set("devices/{id}/presence", Some(Owner::Device), "Set the lamps that watch a phone"),
@@ -71,13 +71,13 @@ async fn run(request: &AccountRequest, command: Command) -> Result<Vec<String>, 
 async fn list(request: AccountRequest) -> Result<Response, Failure> {
     let realm = realm(&request).await?;
     if realm.is_empty() {
-        return Ok(Success::ok(&Subscriptions { subscriptions: json!({}) })?.into_response());
+        return Ok(Success::ok(&PresenceSummary { subscriptions: json!({}) })?.into_response());
     }
     let answers = run(&request, Script::LAMPS.verb("watched").arg(&realm)).await?;
     let now_s = request.state.host.clock.unix_ms() / 1_000;
     let lines = answers.iter().flat_map(|answer| answer.lines().skip(1));
     let subscriptions = subscriptions(lines, &realm, now_s);
-    Ok(Success::ok(&Subscriptions { subscriptions })?.into_response())
+    Ok(Success::ok(&PresenceSummary { subscriptions })?.into_response())
 }
 
 /// Sorts lamps by what they watch, the event, and the subscription.
