@@ -45,8 +45,9 @@ fipple_schemas::generate!(
     writes: [
         AccountChannel<'_>, AgentStates, App<'_>, AvailableNumbers, Carriers, ChangedPhoneNumbers,
         Classifier<'_>, Classifiers, ClickToCallEntry<'_>, ClickedCall, Contact<'_>, Count, Hook,
-        Hotdesk<'_>, Ids, ParkedCalls, PhoneNumberOwner<'_>, QueueStats<'_>, Registration<'_>,
-        SearchResults, Services, Setting, PresenceSummary, TaskCatalogue, TaskFailure, WebhookAttempt,
+        Hotdesk<'_>, Ids, ParkedCalls, PhoneNumberOwner<'_>, PresenceSummary, QueueStats<'_>,
+        Registration<'_>, SearchResults, Services, Setting, TaskCatalogue, TaskFailure,
+        WebhookAttempt,
     ],
     reads: [
         AgentAction, AppBlacklist, ChannelAction, NewCarriers, Notification, PhoneNumbers,
