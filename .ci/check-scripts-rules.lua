@@ -50,14 +50,20 @@ end
 local rules = { constants = local_of }
 
 function rules.prices(per_minute, fee, minimum, increment, free, seconds)
-  local pot = dofile(path_of("pot")).new()
-  pot.holds[1] = {
-    leg = "a", answered = 1, seconds = tonumber(seconds), per_minute = tonumber(per_minute),
-    fee = tonumber(fee), minimum = tonumber(minimum), increment = tonumber(increment),
-    free_seconds = tonumber(free),
-  }
-  pot:settle("a", tonumber(seconds), "call", 1)
-  return pot.spent
+  ---@param answered integer
+  ---@return integer
+  local function spent(answered)
+    local pot = dofile(path_of("pot")).new()
+    pot.holds[1] = {
+      leg = "a", answered = answered, seconds = tonumber(seconds),
+      per_minute = tonumber(per_minute), fee = tonumber(fee), minimum = tonumber(minimum),
+      increment = tonumber(increment), free_seconds = tonumber(free),
+    }
+    pot:settle("a", tonumber(seconds), "call", 1)
+    return pot.spent
+  end
+  assert(spent(0) == spent(1), "a call costs the same if it ends before its answer is noted")
+  return spent(1)
 end
 
 function rules.privacy(direction, chosen, from, privacy, party)

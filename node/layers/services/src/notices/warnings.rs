@@ -554,6 +554,15 @@ mod tests {
     }
 
     #[test]
+    fn one_account_is_enough_for_a_warning() {
+        let mut unlimited = Named::default();
+        unlimited.add(|| "Office".to_owned());
+        let review = Review { unlimited, ..Review::default() };
+        let [limit] = &about_accounts(&review)[..] else { panic!("one warning") };
+        assert_eq!(limit.subject, "unlimited_calls");
+    }
+
+    #[test]
     fn a_long_list_is_cut_and_says_so() {
         assert_eq!(about_accounts(&Review::default()), []);
         let mut unlimited = Named::default();

@@ -174,6 +174,9 @@ mod tests {
             read(&[b"\0", from, b"\0\x01\x014930\0\0\0\0\0\0\0\0\x03\0", tail].concat(), false)
         };
         assert_eq!(deliver(b"\x05\0M\xfcller", b"\x02hi"), text("Müller", b"hi"));
+        // A national number or a short code is no E.164 number.
+        assert_eq!(deliver(b"\x02\x010171", b"\x02hi"), text("0171", b"hi"));
+        assert_eq!(deliver(b"\0\x0188044", b"\x02hi"), text("88044", b"hi"));
         assert_eq!(deliver(b"\x01\x01Bank", b"\x02hi\0"), text("Bank", b"hi"));
         assert_eq!(deliver(b"\x01\x0144", b"\0\x04\x24\0\x02hi\x14\x03\0\0"), text("+44", b"hi"));
         assert_eq!(deliver(b"\x01\x0144", b"\x09hi"), None);
