@@ -23,11 +23,16 @@ pub fn current() -> Option<String> {
 pub async fn done_for<W: Future>(id: Option<String>, work: W) -> W::Output {
     match id.filter(|id| is_fit(id)) {
         Some(id) => {
-            let span = tracing::info_span!("request", id);
+            let span = span_of(&id);
             CURRENT.scope(id, work).instrument(span).await
         }
         None => work.await,
     }
+}
+
+/// Apart from [`done_for`], which is compiled again for each kind of work.
+fn span_of(id: &str) -> tracing::Span {
+    tracing::info_span!("request", id)
 }
 
 /// Whether an id from an untrusted source is safe to log.

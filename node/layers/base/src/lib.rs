@@ -34,5 +34,9 @@ pub mod testing;
 pub mod topic;
 pub mod udp;
 
+/// Makes an `async fn` return a boxed future. Otherwise an optimized build repeats its machine code
+/// in every crate that awaits it, even indirectly. Use it on large functions that several layers
+/// reach. It cannot handle arguments whose types have a lifetime, such as `Place<'_>`.
+pub use async_recursion::async_recursion as boxed;
 pub use error::Error;
 pub use fipple_message::message;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use fipple_base::boxed;
 use fipple_cluster::SwitchLink;
 use fipple_protocol::call::{DecidedStep, Origin, Place};
 use fipple_protocol::esl::names;
@@ -190,6 +191,7 @@ impl SwitchStore<'_> {
     ///
     /// # Errors
     /// If the switch cannot be reached.
+    #[boxed]
     pub async fn variables(&self, prefix: &str) -> Result<BTreeMap<String, String>, Refusal> {
         Ok(variables_in(&self.dump().await?, prefix))
     }

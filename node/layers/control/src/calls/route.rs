@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::sync::MutexGuard;
 use std::time::Duration;
 
+use fipple_base::boxed;
 use fipple_cluster::net::Locked;
 use fipple_cluster::{Member, MemberState, Members, Role, SwitchLink, request_id};
 use fipple_protocol::peer::{
@@ -172,6 +173,7 @@ impl Calls {
     ///
     /// # Errors
     /// If it could not be run. An error in the switch's reply is not an error here.
+    #[boxed]
     pub async fn switch_api(&self, switch: &str, command: &str) -> Result<String, Refusal> {
         let running = self.running()?;
         let (switch, node) = running.attached_to(Some(switch)).await?;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use fipple_base::boxed;
 use fipple_cluster::net::Locked;
 use fipple_protocol::call::{Place, step_uuid};
 use fipple_protocol::esl::{Command, EventFormat, Execute};
@@ -478,6 +479,7 @@ impl Attachment {
     }
 
     /// Runs any API command; its whole result, whatever it says.
+    #[boxed]
     pub(crate) async fn api(&self, command: &Inert) -> Result<String, Refusal> {
         if let Some(answer) = self.features.answer_to(command) {
             return Ok(answer);

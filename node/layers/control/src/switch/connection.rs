@@ -10,6 +10,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use fipple_base::boxed;
 use fipple_cluster::SwitchTrouble;
 use fipple_cluster::counters::Counter;
 use fipple_cluster::keeper::KeeperLink;
@@ -320,6 +321,7 @@ impl Connection {
     ///
     /// # Errors
     /// As [`Connection::command`].
+    #[boxed]
     pub async fn background(&self, line: &Inert, deadline: Duration) -> Result<String, Refusal> {
         let job_uuid = random_uuid(&self.shared.host)?;
         let (sender, result) = oneshot::channel();

@@ -3,6 +3,7 @@
 //! Nobody can allow more than they may do themselves. So a call needs only the limits of its own
 //! account.
 
+use fipple_base::boxed;
 use fipple_base::{Error, message};
 use fipple_model::{Account, Fields, Limits};
 use fipple_store::documents::database_of;
@@ -34,6 +35,7 @@ impl Accounts {
     }
 
     /// Checks a change of an account's limits.
+    #[boxed]
     pub(super) async fn check_caller_ids(
         &self,
         caller: &Caller,

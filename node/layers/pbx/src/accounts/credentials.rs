@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::hex::to_hex;
 use fipple_callflow::schema::INHERIT;
 use fipple_cluster::net::Locked;
@@ -137,6 +138,7 @@ impl Accounts {
 
     /// Adds the private fields that follow from what the client wrote. `before` is the document as
     /// it was.
+    #[boxed]
     pub(super) async fn complete(
         &self,
         account: &str,

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_store::documents::{ACCOUNT_DATABASE, database_of};
 
 use super::Accounts;
@@ -82,6 +83,7 @@ impl Family {
 
 impl Accounts {
     /// All accounts below this one, sorted by ID.
+    #[boxed]
     pub async fn descendants(&self, account: &str) -> Result<BTreeSet<String>, Error> {
         let mut family = self.inner.family.lock().await;
         family.refresh(self).await?;

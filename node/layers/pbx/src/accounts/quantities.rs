@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fipple_base::boxed;
 use fipple_base::{Error, message};
 use fipple_cluster::net::Room;
 use fipple_model::Limits;
@@ -136,6 +137,7 @@ impl Accounts {
 
     /// Refuses another document if the account has all that it may have. Two nodes can still each
     /// create the last one at the same time.
+    #[boxed]
     pub async fn check_quantity(&self, account: &str, kind: &Type) -> Result<(), Error> {
         let Some(most) = self.most(account).await?.remove(kind.collection) else { return Ok(()) };
         let wanted = usize::try_from(most).unwrap_or(usize::MAX);

@@ -8,6 +8,7 @@ mod trunks;
 use std::sync::Arc;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_model::{Account, Callflow, Document, Fields, FraudAlarm, Limits, Step};
 use fipple_store::documents::{Documents, PerAccount, database_of};
 use serde::{Deserialize, Serialize};
@@ -77,6 +78,7 @@ impl Chains {
 
     /// An unknown ancestor imposes nothing. The account was imported without it, or no full member
     /// runs a release that writes copies; refusing would cut off sites that work.
+    #[boxed]
     async fn ancestor(&self, id: &str) -> Result<Arc<Level>, Error> {
         Ok(match self.documents.keeps_whole(&database_of(id)) {
             true => self.original(id).await?.unwrap_or_default(),
@@ -85,6 +87,7 @@ impl Chains {
     }
 
     /// None if this node has never heard of the account.
+    #[boxed]
     async fn original(&self, id: &str) -> Result<Option<Arc<Level>>, Error> {
         let read = async { Ok(self.read(id).await?.map(Arc::new)) };
         self.levels.get(&self.documents, id, read).await

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::gateway_name;
 use fipple_model::{Account, Device, Document, Gateway, Party, Trunk, is_enabled};
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
@@ -74,6 +75,7 @@ pub(super) struct Book {
 
 impl Book {
     /// Reads what has changed since the last time. The first time, it reads everything.
+    #[boxed]
     pub(super) async fn refresh(&mut self, documents: &Documents) -> Result<(), Error> {
         let (count, places) = documents.changed_since(self.count);
         match places {
@@ -158,6 +160,7 @@ impl Book {
         }
     }
 
+    #[boxed]
     async fn read_account(&mut self, documents: &Documents, account: &str) -> Result<(), Error> {
         let fields = read(documents, account, account).await?;
         let tenant = fields.map(|fields| Tenant::new(Account::new(account, &fields)));

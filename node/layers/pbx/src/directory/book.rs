@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_crdt::{Claimant, Entry};
 use fipple_model::{Account, Document};
 use fipple_store::documents::{ACCOUNT_DATABASE, Documents, TYPE_INDEX, database_of};
@@ -37,6 +38,7 @@ pub(super) struct Book {
 impl Book {
     /// Reads what has changed since the last time. The first time, it reads the realms of all
     /// accounts.
+    #[boxed]
     pub(super) async fn refresh(&mut self, documents: &Documents) -> Result<(), Error> {
         let (count, places) = documents.changed_since(self.count);
         match places {
@@ -111,6 +113,7 @@ impl Book {
 
     /// The devices of an account that have this username, in any spelling. There are several if
     /// their names differ only in spelling, or if sites that were cut off gave a name away twice.
+    #[boxed]
     pub(super) async fn devices(
         &mut self,
         documents: &Documents,

@@ -38,6 +38,7 @@ use answer::{User, document, domain};
 use book::Book;
 pub use changes::{log_out, read_configuration};
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_model::{Account, Device};
 pub use fipple_rest::console::BrowserLogin;
 use fipple_store::documents::{Documents, database_of};
@@ -215,6 +216,7 @@ impl Directory {
     }
 
     /// A device's directory entry for the switch; none if it may not register.
+    #[boxed]
     async fn entry(
         &self,
         found: &Found,
@@ -323,6 +325,7 @@ impl Directory {
     }
 
     /// Reads a device with everything that it inherits settings from; none if it does not exist.
+    #[boxed]
     async fn find(&self, account: &str, device: &str) -> Result<Option<Found>, Error> {
         let database = database_of(account);
         let read = async |document: &str| {

@@ -45,6 +45,7 @@ use std::sync::{Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::fair_share::Shares;
 use fipple_base::peer_requests::{PeerResult, Rpc};
 use fipple_base::repair::Scheduler;
@@ -227,6 +228,7 @@ impl Sounds {
         self.ask_within(to, question, None)
     }
 
+    #[boxed]
     async fn ask_within(
         &self,
         to: NodeId,

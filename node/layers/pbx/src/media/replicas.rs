@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::duty::{Duty, prefer};
 use fipple_base::hex::to_hex;
 use fipple_base::peer_requests::PeerResult;
@@ -108,6 +109,7 @@ impl Sounds {
         self.inner.cluster.get().is_some_and(|cluster| cluster.local() == node)
     }
 
+    #[boxed]
     pub(super) async fn put_on(
         &self,
         node: NodeId,
@@ -233,6 +235,7 @@ impl Sounds {
         self.read_within(sound, None).await
     }
 
+    #[boxed]
     async fn read_within(
         &self,
         sound: &SoundId,
@@ -253,6 +256,7 @@ impl Sounds {
     }
 
     /// `patience` replaces the timeout for each piece.
+    #[boxed]
     pub(super) async fn read_from(
         &self,
         node: NodeId,

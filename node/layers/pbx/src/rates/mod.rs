@@ -14,6 +14,7 @@ use std::sync::Mutex;
 
 use cache::Cache;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::fair_share::Shares;
 use fipple_cluster::Shared;
 use fipple_cluster::net::Host;
@@ -76,6 +77,7 @@ impl Rates {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
+    #[boxed]
     pub(crate) async fn price(&self, line: &[&str], number: &str) -> Result<Found, Error> {
         let Some(seller) = line.first() else { return Ok(Found::NoList) };
         let (mut exception, mut id) = (None, String::new());
@@ -186,6 +188,7 @@ impl Rates {
     ///
     /// # Errors
     /// If the documents cannot be read at the moment.
+    #[boxed]
     pub async fn listed(&self, owner: &str, id: &str, number: &str) -> Result<Found, Error> {
         let Some(stored) = self.stored(owner, id).await? else { return Ok(Found::NoList) };
         let Some(deck) = self.deck(owner, id, &stored).await? else {

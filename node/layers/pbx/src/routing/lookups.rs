@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_control::calls::AccountCall;
@@ -50,6 +51,7 @@ impl Router {
     }
 
     /// The path of a recording's copy on a switch, if there is one.
+    #[boxed]
     pub(super) async fn copy_of(
         &self,
         account: &Account,
@@ -147,6 +149,7 @@ impl Router {
     }
 
     /// Answers one question of the engine. Faxes, probes and dry runs have no `call`.
+    #[boxed]
     pub(super) async fn look(
         &self,
         account: &Account,

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::Account;
 use fipple_callflow::number::normalized;
@@ -40,6 +41,7 @@ impl Router {
     }
 
     /// The account that has a DID, which may be in the national format of one of these countries.
+    #[boxed]
     pub(super) async fn number_owner(
         &self,
         dialed: &str,
@@ -72,6 +74,7 @@ impl Router {
     }
 
     /// What a callflow has to know of an account.
+    #[boxed]
     pub(crate) async fn account(&self, id: &str) -> Result<Account, Error> {
         let entry = self.documents.get(&database_of(id), id).await?;
         let entry = entry.ok_or_else(|| Rejection::Unknown(format!("account {id:?}")))?;

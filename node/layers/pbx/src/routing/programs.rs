@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::hex::to_hex;
 use fipple_callflow::engine::{Account, Compiler, Fields, Program};
 use fipple_callflow::{Routing, Selected};
@@ -125,6 +126,7 @@ impl Router {
     }
 
     /// An account's callflows, with their numbers read as in this country.
+    #[boxed]
     pub(super) async fn routing_of(
         &self,
         account: &str,
@@ -162,6 +164,7 @@ impl Router {
     }
 
     /// The same for the fields of a callflow.
+    #[boxed]
     pub(super) async fn compile_fields(
         &self,
         account: &Account,

@@ -1,6 +1,7 @@
 //! Chooses the callflow that a dialed number starts.
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::engine::{Account, Fields, Program};
 use fipple_callflow::number::{is_routable, normalized, without_end_key};
 use serde_json::json;
@@ -30,6 +31,7 @@ pub(super) struct Selection {
 impl Router {
     /// Only `is_trusted` calls can dial BLF keys, and get a default route: see
     /// [`fipple_callflow::Routing::select`].
+    #[boxed]
     pub(super) async fn selection(
         &self,
         account: &Account,

@@ -13,6 +13,7 @@ use std::sync::Arc;
 pub(crate) use callbacks::StatusCallbacks;
 pub use callbacks::{CALLBACKS, request_in};
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::GREGORIAN_1970_S;
 use fipple_model::{HookEvent, Webhook};
 use fipple_rest::account::EmergencyCall;
@@ -110,6 +111,7 @@ impl Announcer {
     ///
     /// # Errors
     /// If the log takes nothing. Announcing the same again then does no harm.
+    #[boxed]
     pub async fn announce(&self, all: Vec<Announcement>) -> Result<(), Error> {
         let mut entries = Vec::new();
         let now_ms = self.log.now_ms();
@@ -136,6 +138,7 @@ impl Announcer {
     }
 
     /// Whether a webhook of the account may want such events. A disabled one may be enabled again.
+    #[boxed]
     pub async fn has_hook(&self, account: &str, hook: &str) -> Result<bool, Error> {
         let database = database_of(account);
         if !self.documents.keeps_whole(&database) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use fipple_base::boxed;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::scripts::{Reply, Script};
@@ -66,6 +67,7 @@ impl Fault {
 
 impl Notices {
     /// None if the switch does not reply. While all is well, this takes two cheap commands.
+    #[boxed]
     pub(super) async fn trunk_faults(&self, switch: &str) -> Option<Faults> {
         let mut faults = Faults::new();
         if self.health.run(switch, "hash_dump db fipple_outcomes".into()).await?.contains("D/") {

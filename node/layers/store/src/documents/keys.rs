@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::hex::{from_hex, to_hex};
 use fipple_cluster::net::Random;
 use fipple_cluster::{Cluster, Role, Standing};
@@ -65,6 +66,7 @@ impl Documents {
         Ok(())
     }
 
+    #[boxed]
     async fn keys_of(&self, database: &str) -> Result<BTreeMap<String, Key>, Error> {
         let (inner, database) = (self.inner.clone(), database.to_owned());
         self.on_read_thread(move |store| inner.keyring.keys_of(store, &database)).await
@@ -86,6 +88,7 @@ impl Documents {
 
     /// The keys of a database; the first is used for sealing. Creates one if the cluster has none
     /// yet.
+    #[boxed]
     pub(super) async fn sealing_keys(
         &self,
         database: &str,

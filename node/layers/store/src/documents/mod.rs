@@ -51,6 +51,7 @@ pub use backup::{BACKUP_FORMAT, Backup, BackupKeys, Restored, SavedDocument};
 pub use compat::FormatState;
 use completeness::{Cause, Completeness};
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::peer_requests::Rpc;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, EARLIEST_UNIX_MS, Identity, Shared};
@@ -290,6 +291,7 @@ impl Documents {
     /// # Errors
     /// If the document cannot be written, or the disk is overloaded. The document is then
     /// unchanged.
+    #[boxed]
     pub async fn write(&self, write: Write) -> Result<Written, Error> {
         self.write_with_entry(write, None).await
     }
@@ -298,6 +300,7 @@ impl Documents {
     ///
     /// # Errors
     /// As for [`Documents::write`]. If only the entry cannot be written, the node logs an error.
+    #[boxed]
     pub async fn write_with_entry(
         &self,
         write: Write,
@@ -337,6 +340,7 @@ impl Documents {
         self.commit(write, None).await
     }
 
+    #[boxed]
     async fn commit(&self, write: Write, entry: Option<Write>) -> Result<Written, Error> {
         let (database, document) = (write.database.clone(), write.document.clone());
         self.check_place(&database, &document).await?;
@@ -454,6 +458,7 @@ impl Documents {
     }
 
     /// Not generic, because a copy for each job would take room in the programs for routers.
+    #[boxed]
     async fn run_job(&self, lane: Lane, job: AnyJob) -> Result<Box<dyn Any + Send>, Error> {
         if lane != Lane::Replication {
             self.inner.completeness.check_soon().await?;

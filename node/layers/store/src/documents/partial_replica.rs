@@ -5,6 +5,7 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Role, Standing, read_registry};
 use fipple_crdt::{Part, Selection, Store, SyncMessage};
@@ -55,6 +56,7 @@ impl Documents {
 
     /// Whether this node may write a document: it keeps the database, has fetched it, and other
     /// members would accept the change.
+    #[boxed]
     pub(super) async fn check_place(&self, database: &str, document: &str) -> Result<(), Error> {
         self.inner.completeness.check_soon().await?;
         let Some(cluster) = self.cluster() else { return Ok(()) };
@@ -85,6 +87,7 @@ impl Documents {
     }
 
     /// Fails if the document may exist although this node does not have it.
+    #[boxed]
     pub(super) async fn check_known(&self, database: &str, document: &str) -> Result<(), Error> {
         let Some(cluster) = self.cluster() else { return Ok(()) };
         let is_known = match self.scope(&cluster).extent(cluster.local(), database) {

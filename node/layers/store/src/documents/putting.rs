@@ -1,6 +1,7 @@
 //! Writes documents of which only the latest state matters.
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_crdt::{Edit, Write};
 use serde_json::Value;
 
@@ -8,6 +9,7 @@ use super::{CLUSTER_DATABASE, Documents, document_of, writing};
 
 impl Documents {
     /// Patches one field of the document about this node. Several tasks may be the first to do so.
+    #[boxed]
     pub async fn set_own_field(&self, name: &str, value: Value) -> Result<(), Error> {
         self.check_place(CLUSTER_DATABASE, &document_of(self.inner.signer.id())).await?;
         self.write_own_field(name, value).await

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_crdt::limits::MAX_PAGE_ROWS;
 use fipple_crdt::{ChangeId, Claimant, Conflict, Contested, Entry, FeedEntry, PastChange, Store};
 use serde_json::{Map, Value};
@@ -23,6 +24,7 @@ impl Documents {
     /// # Errors
     /// If the disk cannot be read or is overloaded; if this node is still fetching its documents;
     /// or if it does not keep the database, and has no copy with the document.
+    #[boxed]
     pub async fn get(&self, database: &str, document: &str) -> Result<Option<Arc<Entry>>, Error> {
         if let Some(entry) = self.inner.store.cached(database, document)
             && self.is_complete()
@@ -81,6 +83,7 @@ impl Documents {
     ///
     /// # Errors
     /// If the disk cannot be read, or is overloaded.
+    #[boxed]
     pub async fn find_entries(
         &self,
         database: &str,
@@ -182,6 +185,7 @@ impl Documents {
     ///
     /// # Errors
     /// As for [`Documents::get`].
+    #[boxed]
     pub async fn databases(
         &self,
         after: Option<String>,
@@ -285,6 +289,7 @@ impl Documents {
     ///
     /// # Errors
     /// As for [`Documents::get`].
+    #[boxed]
     pub async fn claimants(
         &self,
         index: &str,

@@ -4,6 +4,7 @@
 //! Background jobs write through these only.
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_crdt::{Edit, Write};
 use serde_json::{Map, Value};
 
@@ -20,6 +21,7 @@ impl Documents {
     ///
     /// # Errors
     /// As for [`Documents::write`], or if the document keeps changing.
+    #[boxed]
     pub async fn update(
         &self,
         database: &str,

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_cluster::net::Locked;
 use fipple_cluster::planted::Planted;
 use fipple_crdt::{SignedChange, Store, Write, Written};
@@ -25,6 +26,7 @@ pub(super) struct Waiting {
 }
 
 /// Writes documents, and returns when they are on the disk.
+#[boxed]
 pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Outcomes, Error> {
     let (done, outcome) = oneshot::channel();
     let inner = &documents.inner;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_cluster::net::Locked;
 use fipple_cluster::planted::Planted;
 use fipple_protocol::NodeId;
@@ -187,6 +188,7 @@ impl Log {
         census.heard = heard;
     }
 
+    #[boxed]
     pub(super) async fn save_census(&self) {
         let enrolled: BTreeSet<_> = self.holders().iter().map(|holder| holder.node).collect();
         let bytes = {

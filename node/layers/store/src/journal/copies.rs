@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::planted::Planted;
 pub(super) use fipple_model::Fields;
@@ -143,6 +144,7 @@ impl Log {
     }
 
     /// Stores entries on this node.
+    #[boxed]
     pub(super) async fn store(
         &self,
         series: Series,
@@ -187,6 +189,7 @@ impl Log {
     }
 
     /// Copies lines to a node. Returns whether it has them.
+    #[boxed]
     pub(super) async fn copy_to(&self, node: NodeId, series: Series, lines: &[String]) -> bool {
         for part in parts(lines) {
             let question = match series {

@@ -54,6 +54,7 @@ use days::Days;
 pub use entry::{Entry, Kind};
 pub use feed::FeedPosition;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::fair_share::{Shares, Who};
 use fipple_base::peer_requests::{PeerResult, Rpc};
 use fipple_base::repair::Scheduler;
@@ -348,6 +349,7 @@ impl Log {
         Ok(known)
     }
 
+    #[boxed]
     async fn ask(&self, node: NodeId, question: Question) -> PeerResult<Answer> {
         let Some(others) = self.others() else { return PeerResult::Unknown };
         self.inner.rpc.ask(&*others, node, &question).await

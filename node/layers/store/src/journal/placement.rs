@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::peer_requests::PeerResult;
 use fipple_protocol::NodeId;
 
@@ -194,6 +195,7 @@ impl Log {
         is_kept.then(|| Held { flags: vec![true; lines.len()], generation: 0 })
     }
 
+    #[boxed]
     async fn ask_held(&self, node: NodeId, question: Question) -> Option<Held> {
         for _ in 0..ATTEMPTS {
             if let PeerResult::Found(Answer::Held(held)) = self.ask(node, question.clone()).await {

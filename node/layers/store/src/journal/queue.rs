@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::duty::Duty;
 use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
@@ -83,6 +84,7 @@ impl Log {
     }
 
     /// Asks another node to send entries. Returns whether it will.
+    #[boxed]
     async fn let_send(&self, node: NodeId, entries: &[Fields]) -> bool {
         if self.inner.rpc.is_silent(node) {
             return false;
@@ -143,6 +145,7 @@ impl Log {
 
     /// Copies entries of this node to those that would send them next. If this node cannot send
     /// them itself, others take them over. Returns whether they are safe.
+    #[boxed]
     pub(super) async fn copy_queued(&self, lines: &[String]) -> bool {
         let mut by_next: BTreeMap<(bool, NodeId), Vec<String>> = BTreeMap::new();
         for line in lines {

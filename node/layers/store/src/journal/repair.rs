@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_base::peer_requests::PeerResult;
 use fipple_base::repair::{Absences, Repairer, Round, Schedule};
 use fipple_cluster::REPAIR_DELAY;
@@ -184,6 +185,7 @@ impl Log {
     }
 
     /// Exchanges reports and inventories with the full members. Returns those that answered.
+    #[boxed]
     async fn survey(&self, repair: &mut Repair, files: &[DayFile]) -> BTreeSet<NodeId> {
         let up = self.other_full_members().into_iter().filter(|holder| holder.is_up);
         let (able, older): (Vec<_>, Vec<_>) = up.partition(|holder| holder.can_transfer);

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use fipple_base::boxed;
 use fipple_base::message::Message;
 use fipple_base::{Error, message};
 use fipple_callflow::Numbering;
@@ -114,6 +115,7 @@ impl Accounts {
         }
     }
 
+    #[boxed]
     async fn fault_of(
         &self,
         account: &str,

@@ -11,6 +11,7 @@ mod renumbering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::schema::{Field, Kind, Reference, Target, references};
 use fipple_callflow::{FORMER_EXTENSION, Numbering};
 use fipple_crdt::{Edit, Write};
@@ -111,6 +112,7 @@ impl Accounts {
         Ok(found)
     }
 
+    #[boxed]
     pub(super) async fn numbering(&self, account: &str) -> Result<Numbering, Error> {
         let own = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
         let mut documents = BTreeMap::new();
