@@ -102,7 +102,8 @@ pub enum Input {
     Heard(NodeId),
     /// The node itself said that it stops.
     Stopped(NodeId),
-    /// Dialling the member got no answer. It may have died without this node being notified.
+    /// Dialling the member got no answer. It may have died without this node being notified, or be
+    /// alive where only others reach it.
     Unreached(NodeId),
 }
 
@@ -345,12 +346,12 @@ impl Prober {
         effects.push(Effect::Changed { node, verdict });
     }
 
-    /// A member's watchers announce its death, but may not have reached this node.
+    /// Asks others about a member, because news of its death or return may have missed this node.
     fn unreached(&mut self, node: NodeId) {
         let Some(member) = self.members.get(&node) else { return };
         let old = |since_ms: u64| self.now_ms.saturating_sub(since_ms) >= PROBE_UNREACHED_MS;
         let since = [Some(member.verdict_since_ms), Some(member.checked_at_ms), member.heard_at_ms];
-        if member.verdict == Verdict::Alive && since.into_iter().flatten().all(old) {
+        if member.verdict != Verdict::Unheard && since.into_iter().flatten().all(old) {
             self.check(node);
         }
     }

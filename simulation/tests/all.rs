@@ -7,5 +7,6 @@ mod a_node_that_stood_still_leaves_ejected_calls_alone;
 mod command_line;
 mod documents;
 mod edges_behind_routers_control_their_own_switches;
+mod members_without_a_direct_path_are_relayed;
 mod two_nodes_and_a_switch_live_in_a_simulated_world;
 mod who_belongs_is_settled_in_time;

@@ -305,7 +305,9 @@ impl Peers {
             );
             Answer::Refused { why, for_good: false }
         };
-        let Some(address) = self.address_of(issuer) else {
+        // The way that works may be through a relay.
+        let in_use = self.connection(issuer).map(|connection| connection.quic.remote_address());
+        let Some(address) = in_use.or_else(|| self.address_of(issuer)) else {
             return refused("has no known address".into());
         };
         let ask = Ask::Redeem { newcomer, exporter, enrolment };

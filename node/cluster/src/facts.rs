@@ -20,6 +20,7 @@ use super::identity::{Identity, node_id};
 use super::{Load, SwitchFact, SwitchLink};
 use crate::Error;
 use crate::membership::MEMBERS;
+use crate::paths::Paths;
 use crate::planted::{Bugs, Planted};
 
 /// Full members through which a node is reached that cannot be dialled: with two, one may die.
@@ -88,7 +89,7 @@ pub(super) struct Facts {
     #[n(13)]
     #[cbor(default)]
     pub(super) relays: Vec<NodeId>,
-    /// Where it listens, for others of its site, where it cannot be dialled from elsewhere.
+    /// Where it listens, for the others at its site.
     #[n(14)]
     pub(super) site_address: Option<String>,
     /// The latest version of the channel variables that it understands; none in a release without
@@ -119,6 +120,9 @@ pub(super) struct Facts {
     /// The number of its [`Storage`](crate::Storage); none in a release that does not watch it.
     #[n(23)]
     pub(super) storage: Option<u8>,
+    /// How it reaches the other members; none in a release that relays only for edges.
+    #[n(24)]
+    pub(super) paths: Option<Paths>,
 }
 
 /// Facts as they travel.
@@ -155,6 +159,11 @@ impl Facts {
         {
             rest.insert(0, last);
             facts.more_switches = u32::try_from(rest.len()).ok();
+            bytes = encode(&facts);
+        }
+        if bytes.len() > FACTS_MAX_BYTES {
+            // The other end of each path reports it too.
+            facts.paths = None;
             bytes = encode(&facts);
         }
         let signed = SignedFacts {
@@ -389,6 +398,7 @@ mod tests {
             stream_address: None,
             more_switches: Some(0),
             storage: Some(0),
+            paths: Some(Paths::default()),
         }
     }
 

@@ -159,6 +159,7 @@ mod tests {
             is_steward: Some(true),
             stream_address: None,
             storage: None,
+            paths: None,
             more_switches: None,
         };
         let signed = own.sign(&identity).unwrap().0;

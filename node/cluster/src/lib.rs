@@ -37,6 +37,7 @@ pub mod net;
 mod newcomer;
 #[cfg(any(test, feature = "planted"))]
 pub mod next;
+mod paths;
 mod peers;
 #[doc(hidden)]
 pub mod planted;
@@ -107,6 +108,7 @@ pub use members::{
 pub use metrics::Metrics;
 pub use naming::IfTaken;
 pub use newcomer::{Joined, Newcomer};
+pub use paths::{Path, Paths};
 pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use scrape::Scrape;
 pub use shared::Shared;
@@ -264,10 +266,8 @@ impl Cluster {
             tunnel,
         )?;
         let address = endpoint.address()?;
-        let bound = Some(address).filter(|_| !config.listen.ip().is_unspecified());
-        let local = || Some(SocketAddr::new(host.network.default_address()?, address.port()));
-        let bound = if role == Role::Edge { bound.or_else(local) } else { bound };
-        let whereabouts = relay::whereabouts(identity.id(), role, advertised, bound);
+        let lan = host.network.default_address();
+        let whereabouts = relay::whereabouts(identity.id(), role, advertised, address, lan);
         let own =
             own_facts(&config, whereabouts, started_at_ms, endpoint.certificate_expires_at_ms());
 
@@ -628,5 +628,6 @@ fn own_facts(
         stream_address: config.stream_address.map(|address| address.to_string()),
         more_switches: Some(0),
         storage: Some(Storage::Healthy as u8),
+        paths: Some(Paths::default()),
     }
 }

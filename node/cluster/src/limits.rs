@@ -26,6 +26,7 @@ pub use crate::membership::{
 pub use crate::net::disk::{FILE_BUSY_PAUSE, FILE_BUSY_RETRIES};
 pub use crate::net::system::{STORE_QUEUE_JOBS, TCP_UNACKNOWLEDGED_MAX_MS};
 pub use crate::newcomer::{JOIN_STAGGER, SEED_ADDRESSES_MAX};
+pub use crate::paths::PATH_SETTLING;
 pub use crate::peers::{
     DIAL_BACKOFF_MAX, DUPLICATE_LINGER, QUIC_CLOSE_TICK, QUIC_HANDSHAKE_TIMEOUT, RENEWAL_PAUSE,
 };
@@ -33,11 +34,15 @@ pub use crate::registry::book::{
     REGISTRY_CONFIRMED_MAX, REGISTRY_EXCLUSIONS_MAX, REGISTRY_KEPT_MAX, REGISTRY_STATEMENTS_MAX,
 };
 pub use crate::registry::statement::STATEMENT_MAX_BYTES;
-pub use crate::relay::halves::{QUIC_PACKET_BYTES, RELAY_HALVES, RELAY_WHOLE_MAX_BYTES};
-pub use crate::relay::socket::RELAY_QUEUE_PACKETS;
-pub use crate::relay::{
-    RELAY_BURST_BYTES, RELAY_BYTES_PER_SECOND, RELAY_SILENCE, RELAY_UNANSWERED_PACKETS,
+pub use crate::relay::budget::{
+    RELAY_ASSURED_BYTES_PER_SECOND, RELAY_BURST_BYTES, RELAY_BYTES_PER_SECOND,
+    RELAY_SHARED_BYTES_PER_SECOND,
 };
+pub use crate::relay::fallback::DIRECT_RETRY;
+pub use crate::relay::halves::{QUIC_PACKET_BYTES, RELAY_HALVES, RELAY_WHOLE_MAX_BYTES};
+pub use crate::relay::silence::SILENT_CHECKS;
+pub use crate::relay::socket::RELAY_QUEUE_PACKETS;
+pub use crate::relay::{RELAY_SILENCE, RELAY_UNANSWERED_PACKETS};
 pub use crate::request_id::API_REQUEST_ID_MAX_BYTES;
 pub use crate::requests::PENDING_REQUESTS;
 pub use crate::seeds::{SEED_INTERVAL, SEED_RETRY};

@@ -11,6 +11,7 @@ use minicbor::decode::Error;
 use minicbor::{Decode, Decoder, Encode};
 
 use super::facts::{FACT_TEXT_MAX_BYTES, is_plain};
+use super::paths::Paths;
 use super::registry::Role;
 
 /// How long a member may be down before the others replace its copies. A restart or an upgrade
@@ -48,10 +49,14 @@ impl Members {
         self.all.values().any(|it| it.role == Role::Full && it.state != MemberState::Down)
     }
 
+    /// The members that answer, whether they are draining or not.
+    pub fn up(&self) -> impl Iterator<Item = &Member> {
+        self.all.values().filter(|member| member.state != MemberState::Down)
+    }
+
     /// The links of the members that are up. A dead member's facts still say `Attached`.
     pub fn links(&self) -> impl Iterator<Item = (&Member, &SwitchFact)> {
-        let up = self.all.values().filter(|member| member.state != MemberState::Down);
-        up.flat_map(|member| member.switches.iter().map(move |fact| (member, fact)))
+        self.up().flat_map(|member| member.switches.iter().map(move |fact| (member, fact)))
     }
 
     /// The [`Members::links`] that are attached.
@@ -89,6 +94,8 @@ pub struct Member {
     pub address: Option<String>,
     /// The full members through which it is reached, where it cannot be dialled.
     pub via: Vec<NodeId>,
+    /// How it reaches the others, if its release reports that: see [`Members::path`].
+    pub paths: Option<Paths>,
     /// Where its REST listens, `host:port`; none until it has been heard of.
     pub api_address: Option<String>,
     /// What it may do.
@@ -141,6 +148,7 @@ impl Member {
             state: MemberState::Alive,
             address: None,
             via: Vec::new(),
+            paths: None,
             api_address: None,
             role: Role::Full,
             zone: "west".to_owned(),

@@ -19,9 +19,11 @@ use super::gossip::{Gossip, Outgoing};
 use super::identity::Identity;
 use super::inbox::Signal;
 use super::metrics::Metrics;
+use super::paths::{Path, PathWatch};
 use super::peers::Peers;
 use super::registry::{Registry, Role, Standing};
 use super::relay::Reach;
+use super::relay::fallback::Fallback;
 use super::{Load, Members, Storage, SwitchFact, view};
 
 /// How often a node looks after its connections and its list of members.
@@ -73,6 +75,8 @@ pub(super) struct Membership {
     gossip: Gossip,
     book: FactBook,
     down_since: BTreeMap<NodeId, Instant>,
+    fallback: Fallback,
+    path_watch: PathWatch,
     own: Facts,
     /// Whether peers tell it where it is, rather than its operator.
     learns_address: bool,
@@ -121,6 +125,8 @@ impl Membership {
             gossip: parts.gossip,
             book,
             down_since: BTreeMap::new(),
+            fallback: Fallback::default(),
+            path_watch: PathWatch::default(),
             learns_address: parts.own.address.is_empty(),
             is_address_hearsay: false,
             default_address: None,
@@ -168,6 +174,7 @@ impl Membership {
                 }
                 _ = upkeep.tick() => {
                     self.keep_within_reach();
+                    self.keep_paths();
                     self.follow_machine();
                     self.forget_the_long_gone();
                     self.tell_of_new_certificate();
@@ -226,7 +233,7 @@ impl Membership {
 
     /// Detects another machine that started later under this node's identity. An edge may lie.
     fn find_copy(&self, peer: NodeId, ages: &[FactsAge]) {
-        if self.peers.trust().standing(peer) != Standing::Enrolled(Role::Full) {
+        if !self.is_full(peer) {
             return;
         }
         let own = self.own.age(self.identity.id());
@@ -243,7 +250,7 @@ impl Membership {
     /// Whether a peer is within the rate limit for edges. Each message can cost this node a copy of
     /// all members' facts.
     fn may_say(&mut self, peer: NodeId) -> bool {
-        if self.peers.trust().standing(peer) == Standing::Enrolled(Role::Full) {
+        if self.is_full(peer) {
             return true;
         }
         let now = Instant::now();
@@ -254,7 +261,7 @@ impl Membership {
     /// Learns from a peer where this node is, if it does not know.
     fn greeted(&mut self, peer: NodeId, hello: Hello) {
         tracing::debug!(%peer, version = hello.version, "received a hello from a peer");
-        let is_full = self.peers.trust().standing(peer) == Standing::Enrolled(Role::Full);
+        let is_full = self.is_full(peer);
         let observed = hello.observed.and_then(|observed| observed.parse::<SocketAddr>().ok());
         if let Some(observed) = observed.filter(|observed| self.is_now_at(*observed, is_full)) {
             tracing::info!(%observed, %peer, "learned this node's own address from a peer");
@@ -317,7 +324,9 @@ impl Membership {
             // without a word.
             Outgoing::Comparison(node) => match self.peers.connected(node) {
                 Ok(connection) => self.compare_with(&connection),
-                Err(_) if self.peers.is_out_of_reach(node) => self.probe(Input::Unreached(node)),
+                Err(_) if self.peers.is_out_of_reach(node) && self.may_be_alive(node) => {
+                    self.probe(Input::Unreached(node));
+                }
                 Err(_) => {}
             },
             Outgoing::Facts(peer, facts) => {
@@ -370,6 +379,19 @@ impl Membership {
         self.prober.verdict(node) == Some(Verdict::Alive)
     }
 
+    /// Whether a member is alive for this node, or a full member still has a path to it.
+    fn may_be_alive(&self, node: NodeId) -> bool {
+        let reaches = |(other, facts): (NodeId, &Facts)| {
+            facts.paths.as_ref().is_some_and(|paths| paths.to(node) != Path::Blocked)
+                && self.is_full(other)
+        };
+        self.is_alive(node) || self.living().any(reaches)
+    }
+
+    fn is_full(&self, node: NodeId) -> bool {
+        self.peers.trust().standing(node) == Standing::Enrolled(Role::Full)
+    }
+
     /// Handles a member's facts, received from the peer `by`.
     fn hear(&mut self, by: NodeId, message: &[u8]) {
         let (facts, annex) = split_annex(message);
@@ -401,7 +423,7 @@ impl Membership {
         }
         self.peers.learn_reach(node, Reach::of(facts, &self.own));
         let incarnation = facts.incarnation;
-        let is_full = self.peers.trust().standing(node) == Standing::Enrolled(Role::Full);
+        let is_full = self.is_full(node);
         self.members_changed = true;
         self.probe(Input::Joined { node, incarnation, is_full });
     }
@@ -413,7 +435,7 @@ impl Membership {
         self.own.load = publication.load;
         self.own.storage = Some(publication.storage as u8);
         if let Some(address) = publication.advertised {
-            (self.own.address, self.own.site_address) = (address.to_string(), None);
+            self.own.address = address.to_string();
             self.learns_address = false;
             self.peers.set_own_address(address);
         }
@@ -434,6 +456,26 @@ impl Membership {
         let relays = self.peers.keep_within_reach();
         if relays != self.own.relays {
             self.own.relays = relays;
+            self.tell_what_changed();
+        }
+    }
+
+    /// Looks after the path to each member, and publishes those that have changed.
+    fn keep_paths(&mut self) {
+        let is_full = self.is_full(self.identity.id());
+        let mut seen = Vec::new();
+        for (node, _) in self.book.iter() {
+            let is_alive = self.is_alive(node);
+            let path = self.fallback.check(&self.peers, node, is_alive);
+            // Nobody dials through an edge, so an outage need not make all edges speak up.
+            if is_full || is_alive {
+                seen.push((node, path));
+            }
+        }
+        self.fallback.return_to_direct(&self.peers);
+        let published = self.own.paths.get_or_insert_default();
+        if let Some(paths) = self.path_watch.update(Instant::now(), seen, published) {
+            *published = paths;
             self.tell_what_changed();
         }
     }
@@ -560,6 +602,7 @@ impl Membership {
     fn forget(&mut self, node: NodeId) {
         self.down_since.remove(&node);
         self.allowances.remove(&node);
+        self.fallback.forget(node);
         self.book.forget(node);
         self.gossip.forget(node);
         self.members_changed = true;

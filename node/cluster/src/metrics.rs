@@ -132,7 +132,7 @@ impl Metrics {
         );
         registry.register(
             "fipple_relayed_bytes",
-            "Bytes that this node forwarded for a node behind a router",
+            "Bytes that this node relayed for another member",
             self.relayed_bytes.clone(),
         );
         registry.register(

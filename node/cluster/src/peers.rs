@@ -68,7 +68,7 @@ pub(super) struct Peers {
 }
 
 /// The outcome of a request to dial.
-enum Dialling {
+pub(super) enum Dialling {
     /// A dial is under way, perhaps since earlier.
     InFlight,
     /// None is, and why.
@@ -188,29 +188,22 @@ impl Peers {
         node: NodeId,
     ) -> Result<Arc<Connection>, Refusal> {
         let mut changes = self.changes.subscribe();
-        let mut dialled = false;
-        loop {
+        let unreachable = |why: &str| Refusal::Unreachable { node, detail: why.into() };
+        // If a direct dial fails, the second one goes through a relay.
+        for is_first in [true, false] {
             if let Some(connection) = self.connection(node) {
                 return Ok(connection);
             }
-            let in_flight = self.lock().dial_in_flight(node);
-            if !in_flight {
-                let refused = |why: &str| Err(Refusal::Unreachable { node, detail: why.into() });
-                if dialled {
-                    return refused("it does not answer");
-                }
-                if let Dialling::Not(why) = self.dial_node(node) {
-                    return refused(why);
-                }
+            match self.dial_node(node) {
+                Dialling::InFlight => {}
+                Dialling::Not(why) if is_first => return Err(unreachable(why)),
+                Dialling::Not(_) => break,
             }
-            dialled = true;
-            if changes.changed().await.is_err() {
-                return Err(Refusal::Unreachable {
-                    node,
-                    detail: "this node is shutting down".into(),
-                });
+            while self.connection(node).is_none() && self.lock().dial_in_flight(node) {
+                changes.changed().await.map_err(|_| unreachable("this node is shutting down"))?;
             }
         }
+        self.connection(node).ok_or_else(|| unreachable("it does not answer"))
     }
 
     /// The connection to a node. If there is none, a dial is started for the next time.
@@ -349,12 +342,28 @@ impl Peers {
 
     // --- Dialling ---
 
-    /// Dials an address although it may be connected.
+    /// Dials an address, although the member that states it may be connected in another way.
     pub(super) fn dial_again(self: &Arc<Self>, address: SocketAddr) {
-        self.dial(address);
+        // Two sites may use the same private address. A dial would disturb whoever has it here.
+        if self.lock().connected_from(address).is_none() {
+            self.dial(address);
+        }
     }
 
-    fn dial_node(self: &Arc<Self>, node: NodeId) -> Dialling {
+    /// Dials a member at its address and, once that has failed, also through a relay.
+    pub(super) fn dial_node(self: &Arc<Self>, node: NodeId) -> Dialling {
+        let direct = self.dial_stated_address(node);
+        let has_failed = matches!(direct, Dialling::Not(_)) || self.is_out_of_reach(node);
+        if has_failed
+            && self.has_relay_to(node)
+            && let Dialling::InFlight = self.dial(relay::address_of(node))
+        {
+            return Dialling::InFlight;
+        }
+        direct
+    }
+
+    fn dial_stated_address(self: &Arc<Self>, node: NodeId) -> Dialling {
         let (address, other) = {
             let table = self.lock();
             let address = table.addresses.get(&node).copied();
@@ -370,7 +379,7 @@ impl Peers {
         }
     }
 
-    fn dial(self: &Arc<Self>, address: SocketAddr) -> Dialling {
+    pub(super) fn dial(self: &Arc<Self>, address: SocketAddr) -> Dialling {
         let now = Instant::now();
         let mut table = self.lock();
         if !table.make_room_for_dial(address, now) {

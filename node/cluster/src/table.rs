@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::clocks::Clocks;
 use super::connection::Connection;
-use super::relay::{Reach, node_at};
+use super::relay::{Reach, address_of, node_at};
 use super::strangers::is_one_source;
 use crate::net::Random;
 use crate::peers::DIAL_BACKOFF_MAX;
@@ -70,14 +70,20 @@ impl Table {
     }
 
     pub(super) fn dial_in_flight(&self, node: NodeId) -> bool {
-        let dial = self.addresses.get(&node).and_then(|address| self.dials.get(address));
-        dial.is_some_and(|dial| dial.in_flight)
+        let mut addresses =
+            self.addresses.get(&node).copied().into_iter().chain([address_of(node)]);
+        addresses.any(|address| self.dials.get(&address).is_some_and(|dial| dial.in_flight))
+    }
+
+    /// The dials to an address, if the latest one failed.
+    pub(super) fn failed_dial(&self, address: SocketAddr) -> Option<&Dial> {
+        self.dials.get(&address).filter(|dial| dial.failures > 0)
     }
 
     /// Whether a member is not connected, and the latest dial failed.
     pub(super) fn is_out_of_reach(&self, node: NodeId) -> bool {
-        let dial = self.addresses.get(&node).and_then(|address| self.dials.get(address));
-        self.connection(node).is_none() && dial.is_some_and(|dial| dial.failures > 0)
+        let failed = self.addresses.get(&node).and_then(|address| self.failed_dial(*address));
+        self.connection(node).is_none() && failed.is_some()
     }
 
     /// Connections to members and dials under way, but for those that go through other nodes.
@@ -121,8 +127,8 @@ impl Table {
         // Both ends see the same two connections and have to keep the same one: of two that dialled
         // each other, that of the lower id. Otherwise the peer has lost the old one, or it would
         // not have dialled.
-        let crossed =
-            old.dialled != new.dialled && new.established - old.established < SIMULTANEOUS_DIAL;
+        let are_rivals = old.dialled != new.dialled || old.is_relayed() != new.is_relayed();
+        let crossed = are_rivals && new.established - old.established < SIMULTANEOUS_DIAL;
         let new_has_lower_dialler = new.dialled == (local < new.peer);
         // A direct connection beats a relayed one, whichever side dialled.
         let old_is_better = match (old.is_relayed(), new.is_relayed()) {

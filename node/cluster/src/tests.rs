@@ -494,7 +494,7 @@ async fn two_that_dial_each_other_at_once_keep_one_connection() {
     // to go.
     for (one, other) in [(0, 1), (0, 2), (1, 2)] {
         for (from, to) in [(all[one], all[other]), (all[other], all[one])] {
-            from.cluster.inner.peers.dial_again(to.cluster.address());
+            from.cluster.inner.peers.dial(to.cluster.address());
         }
     }
     until(|| all.iter().all(|node| node.cluster.metrics().handshakes.get() >= 4)).await;

@@ -61,6 +61,7 @@ fn member(id: NodeId, facts: &Facts, registry: &Registry, alive: bool) -> Option
         state,
         address: dialled_at(facts),
         via: facts.relays.clone(),
+        paths: facts.paths.clone(),
         api_address: facts.api_address.clone(),
         role: enrolled.role,
         // Where it was let in for one zone only, it can claim no other.
@@ -110,6 +111,7 @@ mod tests {
             state: MemberState::Alive,
             address: None,
             via: Vec::new(),
+            paths: None,
             api_address: None,
             role,
             zone: zone.into(),

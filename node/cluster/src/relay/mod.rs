@@ -1,24 +1,29 @@
-//! Relaying for nodes that cannot be dialled.
+//! Relaying between members that have no direct path.
 //!
-//! An edge at its own site is usually behind a router that blocks incoming connections, so it can
-//! only dial out. It stays connected to two full members, its relays (`reach`). A node without a
-//! connection to it dials it through one of them: the two get their own QUIC connection, with its
-//! own TLS, whose packets travel as datagrams on their connections to the relay. Higher layers see
-//! no difference: the node has an `address` made of its id, and the `socket` of a second QUIC
-//! endpoint carries packets to and from such addresses. The relay can change at any moment, at the
-//! cost of a few lost packets.
+//! A node dials such a member through a full member that is connected to both. The two get their
+//! own QUIC connection, with its own TLS, whose packets travel as datagrams on their connections to
+//! the relay. Higher layers see no difference: each node has an `address` made of its id, and the
+//! `socket` of a second QUIC endpoint carries packets to and from such addresses. The relay can
+//! change at any moment, at the cost of a few lost packets.
+//!
+//! An edge behind NAT states that address as its own, and stays connected to two relays (`reach`).
+//! For any other member, it is the `fallback` when a dial fails, or a connection ends in `silence`.
 //!
 //! Datagrams are used because a stream would queue packets that QUIC has long since resent, seconds
 //! of them on a slow uplink, and block everything behind one lost packet. A full packet does not
 //! fit a datagram, and travels in `halves`.
 
 mod address;
+pub(crate) mod budget;
+pub(crate) mod fallback;
 pub(crate) mod halves;
 mod reach;
+pub(crate) mod silence;
 pub(crate) mod socket;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use fipple_protocol::NodeId;
@@ -26,9 +31,10 @@ use fipple_protocol::peer::Relayed;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
+use self::budget::{Budget, SHARED};
 use self::halves::{Halves, datagrams};
 use self::socket::{Ends, Packet};
-use super::allowance::{Allowance, Rate};
+use super::allowance::Allowance;
 use super::connection::Connection;
 use super::peers::Peers;
 use super::registry::{Role, Standing};
@@ -38,7 +44,6 @@ use crate::membership::MEMBERS;
 pub(super) use address::{address_of, node_at};
 pub(super) use reach::{Reach, whereabouts};
 pub(super) use socket::{TunnelSocket, tunnel};
-use std::time::Duration;
 
 /// Another relay is tried once a node has been silent for this long and several packets went
 /// unanswered; one is not enough, because the last packet often needs no answer. QUIC resends the
@@ -58,6 +63,8 @@ struct Relay {
     halves: Halves,
     ways: BTreeMap<NodeId, Way>,
     accounts: BTreeMap<NodeId, Account>,
+    /// What all senders together have left.
+    shared: Allowance,
     /// The number of the last packet that this node sent.
     number: u32,
 }
@@ -71,19 +78,9 @@ struct Way {
     since: Instant,
 }
 
-/// What one node may send through another in the long run, in bytes a second: 8 Mbit/s are the
-/// events of some hundred calls a second, where an edge has few.
-pub const RELAY_BYTES_PER_SECOND: u64 = 1_000_000;
-
-/// What it may send at once, in bytes: a page of documents, which fills the link for a quarter of a
-/// second.
-pub const RELAY_BURST_BYTES: u64 = 256 * 1024;
-
-const RATE: Rate = Rate { per_second: RELAY_BYTES_PER_SECOND, burst: RELAY_BURST_BYTES };
-
 /// What one node sends through this one.
 struct Account {
-    allowance: Allowance,
+    budget: Budget,
     bytes: Counter,
     dropped: Counter,
 }
@@ -92,13 +89,21 @@ struct Account {
 /// node stops.
 pub(super) async fn run(peers: Arc<Peers>, ends: Ends, mut arrived: mpsc::Receiver<Arrived>) {
     let Ends { inward, mut outward } = ends;
-    let (halves, ways, accounts) = (Halves::default(), BTreeMap::new(), BTreeMap::new());
-    let mut relay = Relay { peers, inward, halves, ways, accounts, number: 0 };
+    let mut relay = Relay {
+        peers,
+        inward,
+        halves: Halves::default(),
+        ways: BTreeMap::new(),
+        accounts: BTreeMap::new(),
+        shared: Allowance::new(SHARED, Instant::now()),
+        number: 0,
+    };
     loop {
         tokio::select! {
+            // Others decide how much arrives, so this node's own packets go first.
             biased;
-            Some((by, datagram)) = arrived.recv() => relay.take(by, datagram),
             Some((to, packet)) = outward.recv() => relay.send(to, &packet),
+            Some((by, datagram)) = arrived.recv() => relay.take(by, datagram),
             else => return,
         }
     }
@@ -108,8 +113,7 @@ impl Relay {
     fn take(&mut self, by: NodeId, datagram: Bytes) {
         let Ok(relayed) = minicbor::decode::<Relayed<'_>>(datagram.get(1..).unwrap_or_default())
         else {
-            self.account(by).dropped.inc();
-            return;
+            return self.count_dropped(by);
         };
         if relayed.to != self.peers.local() {
             let (from, to) = (relayed.from, relayed.to);
@@ -117,8 +121,7 @@ impl Relay {
         }
         // Full members are trusted to say for whom they speak, and the handshake proves it.
         if !self.is_full(by) {
-            self.account(by).dropped.inc();
-            return;
+            return self.count_dropped(by);
         }
         self.remember(relayed.from, Way { relay: by, unanswered: 0, since: Instant::now() });
         if let Some(packet) = self.halves.add(&relayed) {
@@ -128,16 +131,17 @@ impl Relay {
     }
 
     /// Forwards a packet to its destination. The sender may only send in its own name, and within
-    /// its allowance.
+    /// its budget.
     fn forward(&mut self, by: NodeId, from: NodeId, to: NodeId, datagram: Bytes) {
         let size_bytes = datagram.len() as u64;
-        let may_send = self.is_full(self.peers.local())
-            && from == by
-            && self.account(by).allowance.take(Instant::now(), size_bytes);
+        let is_allowed = self.is_full(self.peers.local()) && from == by;
         let connection = self.peers.connection(to).filter(|connection| !connection.is_relayed());
-        let is_sent =
-            may_send && connection.is_some_and(|connection| connection.send_relayed(datagram));
-        let account = self.account(by);
+        let account = Account::of(by, &mut self.accounts, &self.peers);
+        let is_sent = connection.is_some_and(|connection| {
+            is_allowed
+                && account.budget.take(Instant::now(), size_bytes, &mut self.shared)
+                && connection.send_relayed(datagram)
+        });
         if is_sent {
             account.bytes.inc_by(size_bytes);
         } else {
@@ -183,21 +187,25 @@ impl Relay {
         self.ways.insert(node, way);
     }
 
-    /// What a connected node has sent through this one.
-    fn account(&mut self, node: NodeId) -> &mut Account {
-        if self.accounts.len() >= MEMBERS && !self.accounts.contains_key(&node) {
-            let peers = &self.peers;
-            self.accounts.retain(|node, _| peers.connection(*node).is_some());
-        }
-        let metrics = self.peers.metrics();
-        self.accounts.entry(node).or_insert_with(|| {
-            let (bytes, dropped) = metrics.relayed_for(node);
-            Account { allowance: Allowance::new(RATE, Instant::now()), bytes, dropped }
-        })
+    fn count_dropped(&mut self, by: NodeId) {
+        Account::of(by, &mut self.accounts, &self.peers).dropped.inc();
     }
 
     fn is_full(&self, node: NodeId) -> bool {
         self.peers.trust().standing(node) == Standing::Enrolled(Role::Full)
+    }
+}
+
+impl Account {
+    /// The account of a connected node.
+    fn of<'a>(node: NodeId, all: &'a mut BTreeMap<NodeId, Self>, peers: &Peers) -> &'a mut Self {
+        if all.len() >= MEMBERS && !all.contains_key(&node) {
+            all.retain(|node, _| peers.connection(*node).is_some());
+        }
+        all.entry(node).or_insert_with(|| {
+            let (bytes, dropped) = peers.metrics().relayed_for(node);
+            Self { budget: Budget::new(Instant::now()), bytes, dropped }
+        })
     }
 }
 

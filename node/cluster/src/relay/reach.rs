@@ -1,6 +1,6 @@
 //! How nodes are reached that cannot be dialled, and how such a node stays within reach.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use fipple_protocol::NodeId;
@@ -10,23 +10,27 @@ use super::address::{address_of, node_at};
 use crate::connection::Connection;
 use crate::facts::Facts;
 use crate::facts::RELAYS;
+use crate::paths::{Path, Paths};
 use crate::peers::Peers;
 use crate::registry::Role;
 
-/// Where others reach a node, and where those of its site do, if its local address is `bound`.
+/// Where others reach a node, and where those of its site do. The latter needs no uplink.
 ///
-/// An edge without an advertised address is assumed to be behind a NAT. The other edges of its site
-/// reach it at its local address, even when the site is cut off.
+/// `listen` is where its socket is bound, and `lan` its address on the network of its default route.
+/// An edge without an advertised address is assumed to be behind a NAT. A full member that listens
+/// on all addresses learns its own from a peer.
 pub(crate) fn whereabouts(
     node: NodeId,
     role: Role,
     advertised: Option<SocketAddr>,
-    bound: Option<SocketAddr>,
+    listen: SocketAddr,
+    lan: Option<IpAddr>,
 ) -> (Option<SocketAddr>, Option<SocketAddr>) {
-    match (advertised, role) {
-        (Some(advertised), _) => (Some(advertised), None),
-        (None, Role::Full) => (bound, None),
-        (None, Role::Edge) => (Some(address_of(node)), bound),
+    let bound = Some(listen).filter(|_| !listen.ip().is_unspecified());
+    let at_site = bound.or(lan.map(|ip| SocketAddr::new(ip, listen.port())));
+    match role {
+        Role::Full => (advertised.or(bound), at_site),
+        Role::Edge => (advertised.or(Some(address_of(node))), at_site),
     }
 }
 
@@ -39,18 +43,28 @@ pub(crate) struct Reach {
     at_site: Option<SocketAddr>,
     /// Whether its release has annexes and keepers.
     is_recent: bool,
+    /// Its paths to other members, if its release reports them.
+    paths: Option<Paths>,
 }
 
 impl Reach {
     /// How the node that says `theirs` is reached from the one that says `own`.
     pub(crate) fn of(theirs: &Facts, own: &Facts) -> Self {
-        let is_near = |address: &String| {
-            theirs.zone == own.zone && own.site_address.as_ref().is_none_or(|own| own != address)
+        let is_at_site = match (theirs.address.parse(), own.address.parse()) {
+            (Ok(there), Ok(here)) if node_at(there).is_some() => {
+                node_at(here).is_some() && theirs.zone == own.zone
+            }
+            // Few routers let machines behind them reach each other at the public address.
+            (Ok::<SocketAddr, _>(there), Ok::<SocketAddr, _>(here)) => there.ip() == here.ip(),
+            _ => false,
         };
-        let is_edge = own.address.parse().ok().and_then(node_at).is_some();
-        let at_site = theirs.site_address.as_ref().filter(|address| is_edge && is_near(address));
+        let is_new = |address: &&String| {
+            **address != theirs.address && Some(*address) != own.site_address.as_ref()
+        };
+        let at_site = theirs.site_address.as_ref().filter(|address| is_at_site && is_new(address));
         Self {
             relays: theirs.relays.clone(),
+            paths: theirs.paths.clone(),
             is_recent: theirs.more_switches.is_some(),
             at_site: at_site.and_then(|address| address.parse().ok()),
         }
@@ -101,30 +115,42 @@ impl Peers {
             .all(|node| self.connection(*node).is_some_and(|connection| !connection.is_relayed()))
     }
 
-    /// The full members through which a node may be reached: those that it names, and those that it
-    /// would take after them.
+    /// The full members through which a node may be reached: those that it names, and the next ones
+    /// that this node is connected to.
     pub(super) fn relays_of(&self, node: NodeId) -> Vec<NodeId> {
         let mut relays =
             self.lock().reach.get(&node).map(|reach| reach.relays.clone()).unwrap_or_default();
-        let next =
-            self.full_members_for(node).into_iter().filter(|next| self.are_connected(&[*next]));
-        let next: Vec<_> = next.filter(|next| !relays.contains(next)).take(RELAYS).collect();
+        let next = self.full_members_for(node).into_iter();
+        let next = next.filter(|next| !relays.contains(next) && self.could_relay(*next, node));
+        let next: Vec<_> = next.take(RELAYS).collect();
         relays.extend(next);
         relays.retain(|relay| ![node, self.local()].contains(relay));
         relays
     }
 
-    /// Replaces connections that go through others by direct ones where those can be had. A node
-    /// that cannot be dialled keeps some to full members besides, and which these are is returned.
-    pub(crate) fn keep_within_reach(self: &Arc<Self>) -> Vec<NodeId> {
-        for (node, address) in self.connected_peers() {
-            if node_at(address).is_some() {
-                self.direct_connection(node);
-            }
+    /// Whether a dial through a relay is worth its packets. For a member that is dead it is not.
+    pub(crate) fn has_relay_to(&self, node: NodeId) -> bool {
+        self.address_of(node).is_some()
+            && self.relays_of(node).into_iter().any(|relay| self.are_connected(&[relay]))
+    }
+
+    /// Whether a member has a direct connection to this node and, as far as is known, to `to`.
+    fn could_relay(&self, relay: NodeId, to: NodeId) -> bool {
+        if !self.are_connected(&[relay]) {
+            return false;
         }
-        let all = self.lock().reach.clone();
-        let near = all.into_iter().filter_map(|(node, reach)| Some((node, reach.at_site?)));
-        for (_, address) in near.filter(|(node, _)| !self.are_connected(&[*node])) {
+        let table = self.lock();
+        let reported = |by, to| Some(table.reach.get(&by)?.paths.as_ref()?.to(to));
+        // The relay's report is the more recent one, because it is connected.
+        reported(relay, to).or_else(|| reported(to, relay)).is_none_or(|path| path == Path::Direct)
+    }
+
+    /// Dials the members at this node's site. A node that cannot be dialled also keeps connections
+    /// to some full members, which are returned.
+    pub(crate) fn keep_within_reach(self: &Arc<Self>) -> Vec<NodeId> {
+        let at_site = |(node, reach): (&NodeId, &Reach)| Some((*node, reach.at_site?));
+        let near: Vec<_> = self.lock().reach.iter().filter_map(at_site).collect();
+        for (_, address) in near.into_iter().filter(|(node, _)| !self.are_connected(&[*node])) {
             self.dial_again(address);
         }
         if !self.is_behind_relays() {

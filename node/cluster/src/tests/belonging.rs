@@ -149,7 +149,7 @@ async fn a_revoked_member_is_disconnected_everywhere_and_stays_out() {
         Standing::Excluded(Exclusion::Revoked)
     );
     let refused_before = second.cluster.metrics().distrusted.get();
-    third.cluster.inner.peers.dial_again(second.cluster.address());
+    third.cluster.inner.peers.dial(second.cluster.address());
     until(|| second.cluster.metrics().distrusted.get() > refused_before).await;
     assert!(second.cluster.inner.peers.connection(third.id()).is_none());
 }

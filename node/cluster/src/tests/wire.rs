@@ -111,6 +111,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         stream_address: None,
         more_switches: None,
         storage: None,
+        paths: None,
     };
     vec![
         ("admission", admission),
