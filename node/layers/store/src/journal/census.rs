@@ -230,7 +230,8 @@ impl Log {
         if !self.is_on_full_member() || self.inner.host.bugs().has(Planted::HidesMissing) {
             return silent;
         }
-        let down: Vec<_> = self.holders().into_iter().filter(|holder| !holder.is_up).collect();
+        let (up, down): (Vec<_>, Vec<_>) =
+            self.holders().into_iter().partition(|holder| holder.is_up);
         if down.is_empty() {
             return silent;
         }
@@ -238,7 +239,13 @@ impl Log {
         let needed = self.may_lack(&unread);
         let is_missed = |holder: &&Holder| {
             let is_needed = needed.contains(&holder.node);
-            if holder.is_full { is_needed } else { self.misses_edge(search, holder, is_needed) }
+            if !holder.is_full {
+                return self.misses_site(search, holder, is_needed);
+            }
+            // If others in its zone answer, it has failed, and its site is not cut off.
+            let is_zone_silent =
+                !holder.zone.is_empty() && up.iter().all(|other| other.zone != holder.zone);
+            is_needed || is_zone_silent && self.misses_site(search, holder, false)
         };
         silent.extend(down.iter().filter(is_missed).map(|holder| holder.node));
         silent.sort_unstable();
@@ -246,13 +253,13 @@ impl Log {
         silent
     }
 
-    /// A branch that is cut off keeps making calls, and only its edge has their CDRs.
-    fn misses_edge(&self, search: &Search, edge: &Holder, has_single: bool) -> bool {
-        let heard_ms = self.inner.census.locked().heard.get(&edge.node).map_or(0, |it| it.1);
+    /// A site that is cut off keeps making calls, and only its nodes have their CDRs.
+    fn misses_site(&self, search: &Search, member: &Holder, has_single: bool) -> bool {
+        let heard_ms = self.inner.census.locked().heard.get(&member.node).map_or(0, |it| it.1);
         let account = search.account.as_deref().unwrap_or_default();
         search.series() == Series::Calls
             && !search.spares_edges
-            && (has_single || edge.may_have_switch && search.before.at_ms > heard_ms)
-            && self.custody().is_none_or(|custody| custody.may_report(edge.node, account, ""))
+            && (has_single || member.may_have_switch && search.before.at_ms > heard_ms)
+            && self.custody().is_none_or(|custody| custody.may_report(member.node, account, ""))
     }
 }

@@ -83,6 +83,20 @@ async fn an_edges_records_reach_two_full_members_and_are_missed_while_it_is_down
 }
 
 #[tokio::test]
+async fn a_full_member_that_is_down_is_missed_if_its_whole_zone_is() {
+    let mut site = Site::default();
+    let logs = [1, 2, 3].map(|number| site.join(number));
+    for log in &logs {
+        log.look_after().await;
+    }
+    site.wires.move_to(1, "east");
+    site.wires.kill(1);
+    assert_eq!(logs[1].page(Search::all(None)).await.unwrap().unanswered, [id(1)]);
+    site.wires.move_to(3, "east");
+    assert_eq!(logs[1].page(Search::all(None)).await.unwrap().unanswered, []);
+}
+
+#[tokio::test]
 async fn lines_that_were_overwritten_are_restored() {
     let mut site = Site::default();
     let [first, second] = [1, 2].map(|number| site.join(number));
