@@ -204,6 +204,8 @@ interface Member {
   zone: string;
   local: boolean;
   address: string;
+  via?: string[];
+  paths?: { to: string; state: "relayed" | "blocked"; via: string[] }[] | null;
   version: string;
   started_at_ms: number;
   round_trip_ms: number | null;

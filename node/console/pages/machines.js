@@ -8,6 +8,7 @@ import { Refused, useAction } from "../parts/form.js";
 import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { Standby } from "../parts/pair.js";
+import { pathsOf } from "../parts/paths.js";
 import { accounts } from "../session.js";
 import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
@@ -29,7 +30,7 @@ export function Machines() {
       <ul class="zone">
         ${members
           .filter((one) => one.zone === name)
-          .map((one) => html`<${Node} key=${one.id} node=${one} />`)}
+          .map((one) => html`<${Node} key=${one.id} node=${one} members=${members} />`)}
         ${switches
           .filter((one) => one.zone === name)
           .map((one) => html`<${SwitchRow} key=${one.name} row=${one} members=${members} />`)}
@@ -51,8 +52,8 @@ export function Machines() {
     </div>`;
 }
 
-/** @param {{ node: Member }} properties */
-function Node({ node }) {
+/** @param {{ node: Member, members: Member[] }} properties */
+function Node({ node, members }) {
   const [{ run, refusal }, [isAsking, setAsking]] = [useAction(), useState(false)];
   const [tone, state] = {
     alive: ["good", t`online`],
@@ -71,6 +72,7 @@ function Node({ node }) {
       <span class="dot" />
       <span class="who">
         <strong>${node.name}</strong><small>${facts.filter(Boolean).join(" · ")}</small>
+        ${pathsOf(node, members).map((line) => html`<div class="hint">${line}</div>`)}
       </span>
       ${node.local && html`<button onClick=${() => run(() => act(node, action))}>${text}</button>`}
       ${

@@ -35,11 +35,13 @@ pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
     ]);
     let members: Vec<Member> = read(&members)?;
     let names = names_of(&members);
+    let paths = super::paths::render(&members, &names);
     for member in members {
-        let address = if member.via.is_empty() {
-            cell(&member.address.unwrap_or_default())
-        } else {
-            format!("via {}", node_list(&names, &member.via))
+        let via = format!("via {}", node_list(&names, &member.via));
+        let address = match (member.address, member.via.is_empty()) {
+            (address, true) => cell(&address.unwrap_or_default()),
+            (Some(address), false) => format!("{} {via}", cell(&address)),
+            (None, false) => via,
         };
         let attached = member.switches.iter().filter(|switch| switch.is_attached());
         let attached: Vec<_> = attached.map(|switch| switch.name.as_str()).collect();
@@ -63,7 +65,7 @@ pub(super) async fn members(client: &Client, json: bool) -> Result<(), Error> {
             member.id,
         ]);
     }
-    print(&table.render())
+    print(&(table.render() + &paths))
 }
 
 /// How far a clock is off. Less than a second is mostly the time that the message took.
@@ -170,7 +172,7 @@ pub(super) fn node_name(names: &BTreeMap<String, String>, id: &str) -> String {
     cell(names.get(id).map_or(id, String::as_str))
 }
 
-fn node_list(names: &BTreeMap<String, String>, ids: &[String]) -> String {
+pub(super) fn node_list(names: &BTreeMap<String, String>, ids: &[String]) -> String {
     ids.iter().map(|id| node_name(names, id)).collect::<Vec<_>>().join(",")
 }
 

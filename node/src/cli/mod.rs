@@ -49,6 +49,7 @@ mod manual;
 mod notices;
 #[cfg(all(unix, feature = "server"))]
 mod pair;
+mod paths;
 mod permissions;
 mod phones;
 mod provision;

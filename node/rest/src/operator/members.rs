@@ -38,8 +38,11 @@ pub struct Member {
     pub role: String,
     /// Where other nodes reach it.
     pub address: Option<String>,
-    /// The members that relay to it if other nodes cannot connect to it.
+    /// The members that relay to it if other nodes, or the responding one, cannot connect to it.
     pub via: Vec<String>,
+    /// Its paths that are not direct, except for relayed ones between two edges behind NAT. Null if
+    /// its release does not report them.
+    pub paths: Option<Vec<MemberPath>>,
     /// Where it serves REST.
     pub api_address: Option<String>,
     /// Its zone.
@@ -97,6 +100,11 @@ impl Member {
         self.state == "down"
     }
 
+    /// Whether it is up, but of a release that needs a direct path to others like it.
+    pub fn cannot_fall_back(&self) -> bool {
+        !self.is_down() && self.paths.is_none() && self.address.is_some()
+    }
+
     /// Whether it is a full member, not an edge.
     pub fn is_full(&self) -> bool {
         self.role == "full"
@@ -118,6 +126,26 @@ pub struct UnheardMember<'a> {
 #[cfg(test)]
 impl UnheardMember<'_> {
     const FIELDS: [&'static str; 6] = ["id", "name", "state", "local", "role", "enrolled_at_ms"];
+}
+
+/// How a member reaches another one that is up, if not directly.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct MemberPath {
+    /// The other member's ID.
+    pub to: String,
+    /// Whether a relay carries their traffic, or nothing does.
+    #[cfg_attr(test, schemars(extend("enum" = ["relayed", "blocked"])))]
+    pub state: String,
+    /// The full members that can relay between them. One is enough.
+    pub via: Vec<String>,
+}
+
+impl MemberPath {
+    /// Whether the two have no connection.
+    pub fn is_blocked(&self) -> bool {
+        self.state == "blocked"
+    }
 }
 
 /// A member's connection to a switch.

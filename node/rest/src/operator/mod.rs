@@ -24,8 +24,8 @@ pub use documents::{
 pub use failover::{FailoverAnswer, FailoverVerdict, Machine};
 pub use logins::{Invitation, Operator};
 pub use members::{
-    Authority, ChangedMember, Clock, ClockState, Health, JoinCommands, Member, MemberSwitch, Token,
-    UnheardMember, Zone, ZoneAccount, ZoneAccounts,
+    Authority, ChangedMember, Clock, ClockState, Health, JoinCommands, Member, MemberPath,
+    MemberSwitch, Token, UnheardMember, Zone, ZoneAccount, ZoneAccounts,
 };
 pub use notices::{Notice, Severity, Warning};
 pub use sip_traces::{SipDialog, SipDialogs, SipGap, SipGapReason, SipMessage, SipTrace};

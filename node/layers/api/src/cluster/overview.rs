@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::Method;
-use fipple_cluster::{Member, SwitchLink, SwitchTrouble};
+use fipple_cluster::{Member, Members, Path, SwitchLink, SwitchTrouble};
 use fipple_control::calls::Calls;
 use fipple_pbx::catalog::choices::drained_switches;
 use fipple_pbx::catalog::{Control, Origin};
 use fipple_protocol::NodeId;
 use fipple_rest::administration::SwitchApiCommand;
 use fipple_rest::operator::{
-    Member as MemberEntry, MemberSwitch, Switch, SwitchApiResult, SwitchPair, UnheardMember,
+    Member as MemberEntry, MemberPath, MemberSwitch, Switch, SwitchApiResult, SwitchPair,
+    UnheardMember,
 };
 #[cfg(feature = "server")]
 use fipple_services::failover::what_if::Failover;
@@ -74,7 +75,7 @@ async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
     let (links, own_skew_ms) = (state.cluster.links(), state.cluster.clock_skew_ms());
     let entries = registry.members().map(|(id, enrolled)| match members.all.get(&id) {
         Some(member) => {
-            let mut entry = member_entry(member, local, enrolled.enrolled_at_ms);
+            let mut entry = member_entry(member, &members, local, enrolled.enrolled_at_ms);
             let link = links.get(&id);
             // In steps of a microsecond.
             entry.round_trip_ms = link.map(|link| link.round_trip.as_micros() as f64 / 1e3);
@@ -98,7 +99,20 @@ async fn members(State(state): State<Arc<ApiState>>) -> Result<Success, Failure>
     Success::ok(&entries.collect::<Vec<_>>())
 }
 
-fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEntry {
+fn member_entry(
+    member: &Member,
+    members: &Members,
+    local: NodeId,
+    enrolled_at_ms: u64,
+) -> MemberEntry {
+    let ids = |nodes: &[NodeId]| nodes.iter().map(NodeId::to_string).collect();
+    let relays_to = |other| ids(&members.relays_between(member.id, other));
+    let path = |(to, path): (&Member, Path)| MemberPath {
+        to: to.id.to_string(),
+        state: path.word().into(),
+        via: if path == Path::Relayed { relays_to(to.id) } else { Vec::new() },
+    };
+    let is_relayed = member.id != local && members.path(local, member.id) == Some(Path::Relayed);
     let switches = member.switches.iter();
     MemberEntry {
         id: member.id.to_string(),
@@ -107,7 +121,8 @@ fn member_entry(member: &Member, local: NodeId, enrolled_at_ms: u64) -> MemberEn
         local: member.id == local,
         role: member.role.word().into(),
         address: member.address.clone(),
-        via: member.via.iter().map(NodeId::to_string).collect(),
+        via: if is_relayed && member.via.is_empty() { relays_to(local) } else { ids(&member.via) },
+        paths: member.paths.is_some().then(|| members.indirect_paths(member).map(path).collect()),
         api_address: member.api_address.clone(),
         zone: member.zone.clone(),
         weight: member.weight,

@@ -25,6 +25,7 @@ mod members;
 mod namesakes;
 mod outages;
 mod outbound;
+mod paths;
 mod phones;
 mod references;
 mod returning;
@@ -254,6 +255,7 @@ impl Notices {
                 findings.extend(check.in_cluster().await?);
             }
             findings.extend(self.about_namesakes());
+            findings.extend(paths::finding(&self.cluster.members().borrow()));
             findings.extend(self.about_sip().await);
             findings.extend(self.about_silence().await?);
             findings.extend(self.about_dropped_calls().await?);

@@ -1,6 +1,7 @@
-//! Data with one copy, and branches that lose their link to the cluster or their tie lines.
+//! Data with one copy, and sites that lose their path to the cluster or their tie lines.
 
 use super::copies::SingleCopies;
+use super::facts::RelayedPair;
 use super::outage::Topic::{Branches, Data};
 use super::outage::{ADD_MACHINE, Answers, Outage};
 
@@ -28,6 +29,7 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
         let text = "Branches are cut off from the cluster. Their local calls continue.";
         answers.add_for(&edge.name, Branches.fails(text, remedy));
     }
+    relayed_paths(outage, answers);
     for branch in outage.facts.switches.values().filter(|it| outage.leaves(&it.name)) {
         if branch.hubs.iter().any(|hub| outage.hits(hub))
             && branch.hubs.iter().all(|hub| outage.running(hub).is_none())
@@ -38,6 +40,28 @@ pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
             );
             answers.add_for(&branch.name, answer);
         }
+    }
+}
+
+fn relayed_paths(outage: &Outage<'_>, answers: &mut Answers) {
+    let name = |id| outage.facts.nodes.get(id).map_or("", |node| node.name.as_str());
+    // An edge that is cut off has its own answer.
+    let is_connected = |id| {
+        let node = outage.facts.nodes.get(id);
+        outage.spares(id) && node.is_some_and(|node| !outage.takes_last(&node.relays))
+    };
+    for RelayedPair { ends, relays } in &outage.facts.relayed {
+        if !ends.iter().all(is_connected) || !relays.iter().any(|relay| outage.has(relay)) {
+            continue;
+        }
+        let answer = match outage.takes_last(relays) {
+            true => Branches.fails(
+                "It is the only relay between these nodes. Their local calls continue.",
+                "Open the UDP port of one of them, or of a second full member.",
+            ),
+            false => Branches.ok("Another machine relays between these nodes."),
+        };
+        answers.add_for(&format!("{} – {}", name(&ends[0]), name(&ends[1])), answer);
     }
 }
 

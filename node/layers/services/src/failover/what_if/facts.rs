@@ -24,6 +24,13 @@ pub(super) struct Facts {
     /// Whether accounts are missing, because this node does not keep them or ran out of time.
     pub(super) lacks_accounts: bool,
     pub(super) lacks_credit: bool,
+    pub(super) relayed: Vec<RelayedPair>,
+}
+
+/// Two members without a direct path.
+pub(super) struct RelayedPair {
+    pub(super) ends: [NodeId; 2],
+    pub(super) relays: Vec<NodeId>,
 }
 
 pub(super) struct Node {

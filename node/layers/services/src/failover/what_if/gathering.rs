@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fipple_base::message::Coded;
 use fipple_base::{Error, own_addresses};
-use fipple_cluster::{MemberState, Role};
+use fipple_cluster::{MemberState, Path, Role};
 use fipple_control::switch::is_trunk;
 use fipple_model::{Account, Limits};
 use fipple_pbx::carriers::Carriers;
@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::copies::SingleCopies;
 use super::evidence::Evidence;
-use super::facts::{Facts, Node, Prepaid, Switch, Trunk};
+use super::facts::{Facts, Node, Prepaid, RelayedPair, Switch, Trunk};
 use super::fleet::Fleets;
 use super::places::Places;
 use super::survey::{self, Survey};
@@ -98,6 +98,10 @@ impl Failover {
                 single_copies: SingleCopies::of(documents, id).await?,
             };
             facts.nodes.insert(id, node);
+        }
+        for (one, other) in members.pairs_with(Path::Relayed) {
+            let relays = members.relays_between(one.id, other.id);
+            facts.relayed.push(RelayedPair { ends: [one.id, other.id], relays });
         }
         let controls = catalog.controls(&members, cluster.local());
         let attached = controls.iter().filter(|it| !it.is_foreign && it.attached().is_some());

@@ -2,7 +2,7 @@ use fipple_control::switch::GatewayState;
 use fipple_pbx::catalog::examples::id;
 
 use super::copies::SingleCopies;
-use super::facts::{Doubt, Gateways, Node, Phones, Prepaid, Switch, Trunk};
+use super::facts::{Doubt, Gateways, Node, Phones, Prepaid, RelayedPair, Switch, Trunk};
 use super::outage::Topic::{Branches, Calls, Credit, Data, Emergency, Trunks};
 use super::outage::Verdict::{Fails, Limited, Unknown};
 use super::places::Place;
@@ -241,4 +241,13 @@ fn a_branch_depends_on_the_full_members_that_it_reaches() {
     assert_eq!(facts.bad("m1"), []);
     facts.node(3).relays.pop();
     assert_eq!((facts.bad("m1"), facts.bad("m2")), (failing([Branches]).into(), vec![]));
+}
+
+#[test]
+fn members_without_a_direct_path_depend_on_their_relays() {
+    let mut facts = cluster(4);
+    facts.relayed.push(RelayedPair { ends: [id(1), id(2)], relays: vec![id(3), id(4)] });
+    assert_eq!(facts.bad("m3"), []);
+    facts.relayed[0].relays.pop();
+    assert_eq!((facts.bad("m3"), facts.bad("m4")), (failing([Branches]).into(), vec![]));
 }
