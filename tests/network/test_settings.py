@@ -1,7 +1,6 @@
 """A managed switch follows its settings, its addresses and the console's certificate."""
 
 import contextlib
-import re
 import socket
 import ssl
 
@@ -118,13 +117,6 @@ def test_a_small_rtp_range_lowers_the_limit_of_legs(office):
     assert "allows 7372 call legs" in pbx.fipple("switch set --max-sessions 9000 2>&1")
     assert pbx.findings()["max-sessions"]["detail"].startswith("7372 call legs")
     assert "warning" not in pbx.fipple("switch set --max-sessions default 2>&1")
-
-
-def test_a_carrier_that_is_added_twice_can_be_removed_as_printed(office):
-    add = "carrier add Office twice --server 192.168.10.99 2>&1"
-    assert "same name" not in office.pbx.fipple(add)
-    office.pbx.sh(re.search("To remove it: +(.*)", office.pbx.fipple(add))[1])
-    office.pbx.fipple("carrier remove Office twice")
 
 
 def test_a_new_public_address_is_followed_without_a_restart(office, router, desks, mobile):

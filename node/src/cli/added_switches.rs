@@ -3,12 +3,14 @@
 use std::net::SocketAddr;
 
 use clap::Args;
-use fipple_rest::operator::{AddedSwitch, RemovedSwitch};
+use fipple_rest::operator::{AddedSwitch, RemovedSwitch, Switch};
 use fipple_rest::read;
 use hyper::Method;
 use serde_json::json;
 
 use super::client::{Client, segment};
+use super::existing::{Existing, IfMissing};
+use super::listings::all_switches;
 use super::output::{print, print_json};
 use super::table::cell;
 use crate::Error;
@@ -44,10 +46,17 @@ pub(super) struct Add {
     /// Where phones register [default: where its profile `internal` listens]
     #[arg(long, value_name = "IP:PORT")]
     sip_internal: Option<SocketAddr>,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 pub(super) async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), Error> {
-    let Add { name, address, password, zone, sip, sip_internal } = wanted;
+    let Add { name, address, password, zone, sip, sip_internal, if_missing } = wanted;
+    let is_same = |switch: &Switch| switch.name == name && switch.origin == "added";
+    if if_missing.if_missing && all_switches(client).await?.iter().any(is_same) {
+        let what = format!("the switch {name}");
+        return if_missing.found(&Existing { what, id: &name, advice: String::new() }, json);
+    }
     let new = json!({
         "name": name, "address": address, "password": password, "zone": zone,
         "sip": sip, "sip_internal": sip_internal,

@@ -338,7 +338,7 @@ pub(super) struct Init {
     #[arg(long, default_value = "fipple")]
     pub(super) cluster_name: String,
     /// Succeed without a change if there is a node already: for scripts that run repeatedly
-    #[arg(long)]
+    #[arg(long, visible_alias = "if-missing")]
     pub(super) if_new: bool,
 }
 

@@ -16,6 +16,7 @@ use hyper::Method;
 use serde_json::{Value, json};
 
 use super::client::{Client, segment};
+use super::existing::{Existing, IfMissing};
 use super::files;
 use super::output::{print, print_json, print_on};
 use super::table::{Table, cell, moment, or_dash};
@@ -73,14 +74,16 @@ pub(super) enum Docs {
         #[arg(value_name = "JSON")]
         fields: String,
         /// Change only the given fields. null removes a field
-        #[arg(long)]
+        #[arg(long, conflicts_with = "if_missing")]
         merge: bool,
         /// Create the database without a warning if it does not exist
         #[arg(long)]
         create: bool,
         /// Write only if the document still has this revision
-        #[arg(long)]
+        #[arg(long, conflicts_with = "if_missing")]
         revision: Option<String>,
+        #[command(flatten)]
+        if_missing: IfMissing,
     },
     /// Change a document in your editor ($VISUAL or $EDITOR)
     Edit {
@@ -240,9 +243,17 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             let answer = client.get_envelope(&path).await?;
             print_json(if json { &answer } else { &answer["data"] })
         }
-        Docs::Put { database, document, fields, merge, create, revision } => {
+        Docs::Put { database, document, fields, merge, create, revision, if_missing } => {
             let fields = read_fields(&fields)?;
             let path = path_of(&database, &document);
+            if if_missing.if_missing {
+                let what = format!("the document {document}");
+                let existing = Existing { what, id: &document, advice: String::new() };
+                match client.get(&path).await {
+                    Err(Error::Answer { status: 404, .. }) => {}
+                    present => return present.and_then(|_| if_missing.found(&existing, json)),
+                }
+            }
             let method = if merge { Method::PATCH } else { Method::POST };
             let written = client.write(method, &path, &fields, revision.as_deref()).await;
             let written = match written {

@@ -1,8 +1,8 @@
 //! Finds the accounts and phones that commands name.
 
 use fipple_model::Summary;
+use fipple_pbx::accounts::is_same_name;
 use serde_json::Value;
-use unicode_normalization::UnicodeNormalization;
 
 use super::client::{Client, segment};
 use crate::Error;
@@ -45,8 +45,7 @@ pub(super) async fn list_accounts(client: &Client) -> Result<Value, Error> {
 /// The account with this name or ID.
 pub(super) async fn find_account(client: &Client, wanted: &str) -> Result<ListedAccount, Error> {
     let accounts = list_accounts(client).await?;
-    let plain = |name: &str| name.nfc().flat_map(char::to_lowercase).collect::<String>();
-    let is_it = |one: &Summary<'_>| one.id() == wanted || plain(one.name()) == plain(wanted);
+    let is_it = |one: &Summary<'_>| one.id() == wanted || is_same_name(one.name(), wanted);
     Summary::all(&accounts).find(is_it).map(ListedAccount::of).ok_or_else(|| {
         Error::Usage(format!(
             "there is no account {wanted:?}. To create it:  fipple account create {} --realm REALM",

@@ -28,6 +28,7 @@ pub(crate) mod documents;
 mod drain;
 mod edit;
 mod events;
+mod existing;
 mod failover;
 mod features;
 mod files;
@@ -163,7 +164,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Switch(Switch::Managed(command)) => managed::run(&data_dir, command, json).await,
         #[cfg(feature = "server")]
         Command::Server(command) => server::run(&data_dir, command, json).await,
-        Command::Init(init) => setup::init(&data_dir, init).await,
+        Command::Init(init) => setup::init(&data_dir, init, json).await,
         Command::Token(token) => belonging::token(&data_dir, token, json).await,
         Command::Node(node) => daemon::run(&data_dir, *node).await,
         Command::Members { command: None | Some(Members::List) } => {

@@ -6,6 +6,7 @@ use fipple_callflow::number::{country_of, normalized};
 use fipple_callflow::system_timezone;
 use fipple_cluster::net::Host;
 use fipple_model::{Callflow, Summary};
+use fipple_pbx::accounts::is_same_name;
 use fipple_pbx::emergency_numbers;
 use fipple_rest::account::{CallRoute, RouteRefusal};
 use fipple_rest::read;
@@ -13,7 +14,8 @@ use serde_json::{Value, json};
 
 use super::account_switches;
 use super::client::{Client, segment};
-use super::lookup::{find_account, find_phone, quoted};
+use super::existing::{Existing, IfMissing};
+use super::lookup::{ListedAccount, find_account, find_phone, list_accounts, quoted};
 use super::output::{print, print_json};
 use crate::Error;
 
@@ -40,6 +42,8 @@ pub(super) enum Account {
         /// Make it a sub-account of this account, by name or ID
         #[arg(long, value_name = "ACCOUNT")]
         parent: Option<String>,
+        #[command(flatten)]
+        if_missing: IfMissing,
     },
     /// Add the usual star codes: voicemail, forwarding, pickup, parking and others
     #[command(after_help = super::features::EXAMPLES)]
@@ -134,6 +138,8 @@ pub(super) struct Add {
     /// The zone whose switches it uses [default: an edge's own, or the account's main zone]
     #[arg(long)]
     zone: Option<String>,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 pub(super) async fn account(
@@ -142,8 +148,10 @@ pub(super) async fn account(
     command: Account,
     json: bool,
 ) -> Result<(), Error> {
-    let (name, realm, timezone, parent) = match command {
-        Account::Create { name, realm, timezone, parent } => (name, realm, timezone, parent),
+    let (name, realm, timezone, parent, if_missing) = match command {
+        Account::Create { name, realm, timezone, parent, if_missing } => {
+            (name, realm, timezone, parent, if_missing)
+        }
         Account::Limit { account, calls } => return limit(client, &account, calls, json).await,
         Account::Features { account } => return super::features::add(client, &account, json).await,
         #[cfg(feature = "server")]
@@ -156,6 +164,17 @@ pub(super) async fn account(
         Account::Dns(wanted) => return account_switches::dns(client, wanted, json).await,
         Account::Provision(site) => return super::provision::site(client, host, site, json).await,
     };
+    // With another realm it is somebody else's, and the node refuses the name.
+    let accounts = list_accounts(client).await?;
+    let is_same = |account: &Summary<'_>| {
+        is_same_name(account.name(), &name)
+            && account.realm().is_some_and(|own| own.eq_ignore_ascii_case(&realm))
+    };
+    if let Some(account) = Summary::all(&accounts).find(is_same) {
+        let advice = "Another one needs its own name and realm".to_owned();
+        let existing = Existing { what: format!("the account {name}"), id: account.id(), advice };
+        return if_missing.found(&existing, json);
+    }
     let timezone = timezone.unwrap_or_else(system_timezone);
     let fields = json!({ "name": name, "realm": realm, "timezone": timezone });
     let path = match parent {
@@ -203,13 +222,18 @@ pub(super) async fn phone(
     command: Phone,
     json: bool,
 ) -> Result<(), Error> {
-    let Add { account, extension, name, number, mac, zone } = match command {
+    let Add { account, extension, name, number, mac, zone, if_missing } = match command {
         Phone::Add(add) => add,
         Phone::Provision(again) => return super::provision::again(client, again, json).await,
         Phone::Config(config) => return super::provision::config(client, config, json).await,
         Phone::Remove { account, phone } => return remove(client, &account, &phone, json).await,
     };
     let account = find_account(client, &account).await?;
+    if let Some(id) = phone_at(client, &account, &extension).await? {
+        let advice = "Another one needs its own extension".to_owned();
+        let existing = Existing { what: format!("the phone {extension}"), id: &id, advice };
+        return if_missing.found(&existing, json);
+    }
     let path = account.path();
     let fields = client.get(&path).await?;
     let country = fields.as_object().map(emergency_numbers::country).unwrap_or_default();
@@ -272,6 +296,22 @@ pub(super) async fn phone(
          outbound proxy\n{backup}",
         account.realm.unwrap_or_default()
     ))
+}
+
+/// The ID of the phone that `phone add` has made for an extension. Without its callflow, it is only
+/// in the way, and the node refuses its username.
+async fn phone_at(
+    client: &Client,
+    account: &ListedAccount,
+    extension: &str,
+) -> Result<Option<String>, Error> {
+    let devices = client.get(&format!("{}/devices?paginate=false", account.path())).await?;
+    let Some(device) = Summary::all(&devices).find(|device| device.username() == extension) else {
+        return Ok(None);
+    };
+    let callflows = client.get(&format!("{}/callflows?paginate=false", account.path())).await?;
+    let rings = Summary::all(&callflows).any(|one| Callflow(one.0).has_number(extension));
+    Ok(rings.then(|| device.id().to_owned()))
 }
 
 /// Creates a phone's callflow. One that a deleted phone has left behind passes to its successor,

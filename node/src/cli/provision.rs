@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use clap::Args;
 use fipple_base::hex::to_hex;
 use fipple_cluster::net::Host;
-use fipple_model::{Device, Document, no_fields, view};
+use fipple_model::{Account, Device, Document, no_fields, view};
 use fipple_pbx::provisioning::mac_address;
 use serde_json::json;
 
 use super::client::Client;
+use super::existing::{Existing, IfMissing};
 use super::files;
 use super::lookup::{find_account, find_phone};
 use super::output::{print, print_json};
@@ -21,7 +22,8 @@ const KEY_BYTES: usize = 16;
 
 pub(super) const EXAMPLES: &str = "\
 Prints an address. Enter it as DHCP option 66, or as the provisioning server on each phone. Running
-the command again replaces the address. Phones that are set up already do not need it.
+the command again replaces the address, unless you add --if-missing. Phones that are set up already
+do not need it.
 
 Examples:
   fipple account provision Office --url https://fipple.example:8000
@@ -38,6 +40,8 @@ pub(super) struct Site {
     /// Where the phones register, such as a proxy [default: see `fipple account switches`]
     #[arg(long, value_name = "HOST[:PORT]")]
     registrar: Option<String>,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 /// The arguments of `fipple phone provision`.
@@ -77,7 +81,7 @@ pub(super) async fn site(
     wanted: Site,
     json: bool,
 ) -> Result<(), Error> {
-    let Site { account, url, registrar } = wanted;
+    let Site { account, url, registrar, if_missing } = wanted;
     if !url.starts_with("https://") {
         let advice =
             "--url must start with https://, because the configuration contains a password";
@@ -85,6 +89,13 @@ pub(super) async fn site(
     }
     let account = find_account(client, &account).await?;
     let id = &account.id;
+    if if_missing.if_missing {
+        let fields = client.get(&account.path()).await?;
+        if Account::new(id, Document::of(&fields).0).provisioning_secret().is_some() {
+            let what = format!("the provisioning address of {}", account.name);
+            return if_missing.found(&Existing { what, id, advice: String::new() }, json);
+        }
+    }
     let mut key = [0; KEY_BYTES];
     host.random.fill(&mut key).map_err(Error::io("generate a key"))?;
     let key = to_hex(&key);

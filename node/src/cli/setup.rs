@@ -12,13 +12,14 @@ use fipple_protocol::NodeId;
 use fipple_store::documents::Documents;
 
 use super::arguments::Init;
+use super::existing::print_existed;
 use super::output::print;
 use super::{config_file, files};
 use crate::Error;
 use crate::config::{CONFIG_FILE, Config, Settings};
 
 /// `fipple init`
-pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
+pub(super) async fn init(data_dir: &Path, init: Init, json: bool) -> Result<(), Error> {
     // The configuration checks the name, before anything is created.
     Settings { name: init.name.clone(), ..Settings::default() }.complete()?;
     let host = open(data_dir)?;
@@ -28,6 +29,7 @@ pub(super) async fn init(data_dir: &Path, init: Init) -> Result<(), Error> {
     if let Some(identity) = existing? {
         let node = identity.id().to_string();
         return match if_new {
+            true if json => print_existed(&node),
             true => print(&format!("{directory} already contains node {node}")),
             false => Err(Error::AlreadyInitialised { directory, node }),
         };

@@ -50,6 +50,9 @@ pub struct PeopleImport {
     pub task_id: Option<String>,
     /// How many people it has.
     pub people: usize,
+    /// How many more it has that `if_missing` leaves out, because they exist.
+    #[serde(default)]
+    pub existing: usize,
     /// The extension that each of them gets.
     #[serde(default)]
     pub extensions: Vec<ImportedExtension>,

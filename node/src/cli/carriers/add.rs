@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 
 use super::approval::{TRUSTED_NAMES, addresses, trusted_names};
 use super::flags::{TrunkFlags, overlay};
-use super::{document_path, ids_of, show_settled};
+use super::{document_path, existing, namesake, show_settled};
 use crate::Error;
 use crate::cli::client::Client;
+use crate::cli::existing::IfMissing;
 use crate::cli::lookup::find_account;
 use crate::cli::output::print;
 
@@ -36,6 +37,8 @@ pub(in crate::cli) struct Add {
     password: Option<String>,
     #[command(flatten)]
     settings: TrunkFlags,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 impl Add {
@@ -79,11 +82,14 @@ pub(super) async fn create(
     add: Add,
     json: bool,
 ) -> Result<(), Error> {
+    let account = find_account(client, &add.account).await?;
+    if let Some(id) = namesake(client, &account, &add.name, None).await? {
+        return add.if_missing.found(&existing(&account, &add.name, &id), json);
+    }
     if add.settings.username.is_some() && add.password.is_none() {
         let detail = "give the carrier's password in the variable FIPPLE_CARRIER_PASSWORD";
         return Err(Error::Usage(detail.to_owned()));
     }
-    let account = find_account(client, &add.account).await?;
     let (id, path) = (&account.id, account.path());
     let place = GatewayPosition { account: id, carrier: "new", index: 0 };
     let mut carrier = add.document()?;
@@ -96,21 +102,21 @@ pub(super) async fn create(
     let allowed = [(ADDRESSES, addresses), (TRUSTED_NAMES, trusted_names(&carrier))];
     let allowed = allowed.into_iter().filter(|(_, list)| !list.is_empty());
     let allowed: Fields = allowed.map(|(field, list)| (field.to_owned(), json!(list))).collect();
-    let namesakes = ids_of(client, &account, &add.name).await?;
     let created = client.put(&format!("{path}/resources"), carrier.into()).await?;
-    for older in namesakes {
-        eprintln!(
-            "warning: an older carrier has the same name, and still takes calls. To remove it:  \
-             fipple carrier remove {id} {older}"
-        );
-    }
     let carrier = Summary::of(&created).id();
-    if !allowed.is_empty() {
-        client
-            .write(Method::PATCH, &document_path(id, carrier), &Value::from(allowed), None)
-            .await?;
+    let rest = async {
+        if !allowed.is_empty() {
+            let document = document_path(id, carrier);
+            client.write(Method::PATCH, &document, &Value::from(allowed), None).await?;
+        }
+        open_outside_line(client, &path).await
+    };
+    let rest = rest.await;
+    if rest.is_err() {
+        // The next attempt would take half a trunk for a whole one.
+        client.send_for_data(Method::DELETE, &format!("{path}/resources/{carrier}")).await?;
     }
-    let has_outside_line = open_outside_line(client, &path).await?;
+    let has_outside_line = rest?;
     show_settled(client, &account, carrier, json).await?;
     if json {
         return Ok(());

@@ -183,6 +183,11 @@ pub(super) async fn apply(
     let given = change.settings.gateway(password)?;
     let account = find_account(client, &change.account).await?;
     let id = find(client, &account, &change.carrier).await?;
+    if let Some(name) = &change.name
+        && let Some(other) = super::namesake(client, &account, name, Some(&id)).await?
+    {
+        return Err(super::existing(&account, name, &other).refusal());
+    }
     let stored_at = document_path(&account.id, &id);
     let mut stored: Fields = fipple_rest::read(&client.get(&stored_at).await?)?;
 

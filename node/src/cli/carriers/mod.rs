@@ -5,11 +5,13 @@ mod approval;
 mod change;
 mod flags;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Subcommand;
 use fipple_cluster::net::Host;
 use fipple_model::Summary;
+use fipple_pbx::accounts::is_same_name;
 use fipple_pbx::carriers::presets;
 use fipple_pbx::carriers::state::{
     FAILURES, GATEWAYS, Switches, reason_commands, running, states_of_carrier,
@@ -23,6 +25,7 @@ use serde_json::{Value, json};
 use tokio::time::sleep;
 
 use super::client::{Client, segment};
+use super::existing::Existing;
 use super::listings::all_switches;
 use super::lookup::{ListedAccount, find_account, list_accounts, quoted};
 use super::output::{print, print_json};
@@ -183,6 +186,26 @@ async fn ids_of(
     Ok(Summary::all(&carriers).filter(is_it).map(|one| one.id().to_owned()).collect())
 }
 
+/// The ID of a carrier with this name, other than the `own` one.
+async fn namesake(
+    client: &Client,
+    account: &ListedAccount,
+    name: &str,
+    own: Option<&str>,
+) -> Result<Option<String>, Error> {
+    let carriers = client.get(&format!("{}/resources?paginate=false", account.path())).await?;
+    let mut others = Summary::all(&carriers).filter(|one| own != Some(&*segment(one.id())));
+    Ok(others.find(|one| is_same_name(one.name(), name)).map(|one| one.id().to_owned()))
+}
+
+fn existing<'a>(account: &ListedAccount, name: &str, id: &'a str) -> Existing<'a> {
+    let advice = format!(
+        "Choose another name, or change that one:  fipple carrier change {} {id}",
+        quoted(&account.name)
+    );
+    Existing { what: format!("the carrier {name}"), id, advice }
+}
+
 /// A carrier's ID, as part of a path.
 async fn find(client: &Client, account: &ListedAccount, wanted: &str) -> Result<String, Error> {
     let found = ids_of(client, account, wanted).await?;
@@ -201,23 +224,35 @@ async fn remove(client: &Client, account: &str, wanted: &str, json: bool) -> Res
     let id = find(client, &account, wanted).await?;
     let path = format!("{}/resources/{id}", account.path());
     let removed = client.send_for_data(Method::DELETE, &path).await?;
-    warn_of_emergency_routes(client, &format!("{}-{id}-", account.id)).await;
+    let routes = emergency_switches(client, &account.id, &BTreeSet::from([id])).await;
+    for (switch, _) in routes.unwrap_or_default() {
+        eprintln!(
+            "warning: switch {switch} sent emergency calls through this carrier. Choose another \
+             one:  fipple switch set {switch} --emergency-gateway CARRIER"
+        );
+    }
     if json { print_json(&removed) } else { print(&format!("removed carrier {wanted}")) }
 }
 
-/// Warns of managed switches whose emergency gateway has this prefix.
-async fn warn_of_emergency_routes(client: &Client, prefix: &str) {
-    // Routers and older nodes have no such route.
-    let switches = client.get("/v2/managed_switches").await.unwrap_or_default();
-    for switch in read::<Vec<ManagedSwitch>>(&switches).unwrap_or_default() {
-        if switch.emergency_gateways().any(|gateway| gateway.starts_with(prefix)) {
-            let name = &switch.name;
-            eprintln!(
-                "warning: switch {name} sent emergency calls through this carrier. Choose another \
-                 one:  fipple switch set {name} --emergency-gateway CARRIER"
-            );
-        }
-    }
+/// The managed switches that send emergency calls through one of these carriers, each with its ID.
+pub(super) async fn emergency_switches(
+    client: &Client,
+    account: &str,
+    carriers: &BTreeSet<String>,
+) -> Result<Vec<(String, String)>, Error> {
+    let switches = match client.get("/v2/managed_switches").await {
+        // Routers and older nodes have no such route.
+        Err(Error::Answer { status: 404, .. }) => return Ok(Vec::new()),
+        switches => read::<Vec<ManagedSwitch>>(&switches?)?,
+    };
+    let route = |switch: &ManagedSwitch| {
+        let is_used = |carrier: &&String| {
+            let prefix = format!("{account}-{carrier}-");
+            switch.emergency_gateways().any(|gateway| gateway.starts_with(&prefix))
+        };
+        Some((switch.name.clone(), carriers.iter().find(is_used)?.clone()))
+    };
+    Ok(switches.iter().filter_map(route).collect())
 }
 
 /// `fipple carriers`

@@ -40,8 +40,13 @@ pub(crate) async fn run(client: &Client, wanted: Allow, json: bool) -> Result<()
     if !addresses.is_empty() {
         let AllowedAddresses { addresses: mut all } = read(&allowed)?;
         let named = addresses.iter().map(SocketAddr::to_string);
-        all.retain(|one| !named.clone().any(|address| address == *one));
-        all.extend(named.filter(|_| !undo));
+        for address in named {
+            if undo {
+                all.retain(|one| *one != address);
+            } else if !all.contains(&address) {
+                all.push(address);
+            }
+        }
         allowed = client.post(&path, json!({ "addresses": all })).await?;
     }
     if json {

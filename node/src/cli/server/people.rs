@@ -3,7 +3,9 @@
 use clap::{Args, Subcommand};
 use fipple_base::passwords;
 use fipple_cluster::net::Host;
-use fipple_pbx::accounts::people::split_name;
+use fipple_model::full_name;
+use fipple_pbx::accounts::is_same_name;
+use fipple_pbx::accounts::people::{is_duplicate, split_name};
 use fipple_rest::account::{self as rest, Mention, PhoneSettings};
 use fipple_rest::read;
 use hyper::Method;
@@ -11,6 +13,7 @@ use serde_json::{Value, json};
 
 use crate::Error;
 use crate::cli::client::{Client, segment};
+use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::lookup::find_account;
 use crate::cli::output::{print, print_json};
 use crate::cli::table::{Table, cell, counted, or_dash};
@@ -38,6 +41,11 @@ pub(crate) enum Person {
         /// Add no phone
         #[arg(long)]
         no_phone: bool,
+        /// Add them although somebody has the same name
+        #[arg(long)]
+        namesake: bool,
+        #[command(flatten)]
+        if_missing: IfMissing,
         #[command(flatten)]
         settings: Settings,
     },
@@ -54,7 +62,16 @@ pub(crate) enum Person {
     /// Add the people in a spreadsheet, or in an export of FreePBX, FusionPBX, 3CX or Microsoft 365
     Import(super::people_import::Options),
     /// Give a person another phone, and print what to enter on it
-    Phone(Who),
+    Phone {
+        #[command(flatten)]
+        who: Who,
+        /// The phone's name, such as Laptop. A person has only one of each name [default: the
+        /// person's name]
+        #[arg(long)]
+        name: Option<String>,
+        #[command(flatten)]
+        if_missing: IfMissing,
+    },
     /// Remove a person with their phones, mailbox and messages, and take them out of groups
     Remove {
         #[command(flatten)]
@@ -143,6 +160,18 @@ async fn path_of(client: &Client, account: &str) -> Result<String, Error> {
     Ok(format!("{}/people", account.path()))
 }
 
+async fn everybody(client: &Client, path: &str) -> Result<Vec<rest::Person>, Error> {
+    Ok(read(&client.get(&format!("{path}?paginate=false")).await?)?)
+}
+
+fn existing(person: &rest::Person) -> Existing<'_> {
+    Existing {
+        what: format!("{} (extension {})", person.name(), cell(&person.extension)),
+        id: &person.id,
+        advice: "For somebody else of that name, add --namesake".to_owned(),
+    }
+}
+
 /// The ID of the person with this ID, extension or name.
 pub(super) async fn id_of(client: &Client, account: &str, person: String) -> Result<String, Error> {
     let path = Who { account: account.to_owned(), person }.path(client).await?;
@@ -152,10 +181,9 @@ pub(super) async fn id_of(client: &Client, account: &str, person: String) -> Res
 impl Who {
     async fn path(&self, client: &Client) -> Result<String, Error> {
         let (Self { account, person }, path) = (self, path_of(client, &self.account).await?);
-        let all: Vec<rest::Person> = read(&client.get(&format!("{path}?paginate=false")).await?)?;
+        let all: Vec<rest::Person> = everybody(client, &path).await?;
         let is_meant = |one: &&rest::Person| {
-            [&one.id, &one.extension].contains(&person)
-                || one.name().to_lowercase() == person.to_lowercase()
+            [&one.id, &one.extension].contains(&person) || is_same_name(&one.name(), person)
         };
         match all.iter().filter(is_meant).collect::<Vec<_>>()[..] {
             [one] => Ok(format!("{path}/{}", segment(&one.id))),
@@ -176,20 +204,36 @@ pub(super) async fn person(
     json: bool,
 ) -> Result<(), Error> {
     let (password, mut person) = match command {
-        Person::Add { account, name, no_phone, settings } => {
+        Person::Add { account, name, no_phone, namesake, if_missing, settings } => {
+            let path = path_of(client, &account).await?;
+            let extension = settings.extension.as_deref();
+            if namesake && if_missing.if_missing && extension.is_none() {
+                let why = "with --if-missing, only --extension can tell namesakes apart";
+                return Err(Error::Usage(why.to_owned()));
+            }
+            let all = everybody(client, &path).await?;
+            let (first, last) = split_name(&name);
+            let find = |extension| {
+                all.iter().find(|person| is_duplicate(person, &full_name(first, last), extension))
+            };
+            if let Some(same) = find(extension).filter(|_| extension.is_some() || !namesake) {
+                return if_missing.found(&existing(same), json);
+            }
+            // A script that is run again cannot know whether somebody has renumbered its person.
+            if let Some(other) = find(None).filter(|_| if_missing.if_missing && !namesake) {
+                return Err(existing(other).refusal());
+            }
             let (mut request, password) = settings.request(Some(&name), host)?;
             request["phone"] = (!no_phone).into();
-            (password, client.put(&path_of(client, &account).await?, request).await?)
+            (password, client.put(&path, request).await?)
         }
         Person::Change { who, name, settings } => {
             let (request, password) = settings.request(name.as_deref(), host)?;
             (password, client.patch(&who.path(client).await?, request).await?)
         }
         Person::Import(wanted) => return super::people_import::import(client, wanted, json).await,
-        Person::Phone(who) => {
-            let path = format!("{}/phones", who.path(client).await?);
-            let phone = client.post(&path, json!({})).await?;
-            return if json { print_json(&phone) } else { print(&phone_lines(read(&phone)?)) };
+        Person::Phone { who, name, if_missing } => {
+            return add_phone(client, &who, name, if_missing, json).await;
         }
         Person::Remove { who, successor } => {
             let mut path = who.path(client).await?;
@@ -217,6 +261,41 @@ pub(super) async fn person(
         person["password"] = password.into();
     }
     print_json(&person)
+}
+
+/// `fipple person phone`
+async fn add_phone(
+    client: &Client,
+    who: &Who,
+    name: Option<String>,
+    if_missing: IfMissing,
+    json: bool,
+) -> Result<(), Error> {
+    let path = who.path(client).await?;
+    let person: rest::Person = read(&client.get(&path).await?)?;
+    // Without a name or the flag, the command asks for one more phone, whatever they have.
+    let is_same = |phone: &&rest::PersonPhone| match &name {
+        Some(name) => is_same_name(&phone.name, name),
+        None => if_missing.if_missing,
+    };
+    if let Some(phone) = person.phones.iter().find(is_same) {
+        let advice = "Another one needs its own --name".to_owned();
+        let existing =
+            Existing { what: format!("the phone {}", phone.name), id: &phone.id, advice };
+        return if_missing.found(&existing, json);
+    }
+    let mut phone = client.post(&format!("{path}/phones"), json!({})).await?;
+    if let Some(name) = name {
+        let account = find_account(client, &who.account).await?.path();
+        let device = format!("{account}/devices/{}", read::<PhoneSettings>(&phone)?.id);
+        if let Err(error) = client.patch(&device, json!({ "name": name })).await {
+            // The next attempt would not recognize it.
+            client.send_for_data(Method::DELETE, &device).await?;
+            return Err(error);
+        }
+        phone["name"] = name.into();
+    }
+    if json { print_json(&phone) } else { print(&phone_lines(read(&phone)?)) }
 }
 
 fn person_lines(person: rest::Person, password: Option<String>) -> String {

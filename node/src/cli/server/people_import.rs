@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use clap::Args;
 use fipple_model::{Document, Task, TaskStatus};
-use fipple_rest::account::{ImportedExtension, PeopleImport};
+use fipple_pbx::accounts::people::is_duplicate;
+use fipple_rest::account::{ImportedExtension, PeopleImport, Person};
 use fipple_rest::read;
 use serde_json::json;
 use tokio::time::sleep;
@@ -12,6 +13,7 @@ use tokio::time::sleep;
 use super::spreadsheets::{Spreadsheet, check, described, show_progress};
 use crate::Error;
 use crate::cli::client::Client;
+use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::lookup::find_account;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{Table, cell};
@@ -31,19 +33,36 @@ pub(crate) struct Options {
     /// Do not ask before adding the people
     #[arg(long, conflicts_with = "dry_run")]
     yes: bool,
+    /// Skip the people that exist already
+    #[arg(long)]
+    if_missing: bool,
 }
 
 pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
-    let account = find_account(client, &wanted.account).await?.path();
-    let path = format!("{account}/people/raw?{}", wanted.spreadsheet.query()?);
+    let found = find_account(client, &wanted.account).await?;
+    let account = found.path();
+    let query = wanted.spreadsheet.query()?;
+    let path = format!("{account}/people/raw?{query}&if_missing={}", wanted.if_missing);
     let file = wanted.spreadsheet.read()?;
     let answer = client.upload(&format!("{path}&preview=true"), file.clone()).await?;
-    let PeopleImport { people, extensions, notes, layout, .. } = read(&answer)?;
+    let PeopleImport { people, existing, extensions, notes, layout, .. } = read(&answer)?;
     check(&layout, json)?;
+    if people == 0 && existing > 0 {
+        let what = "everybody in the list".to_owned();
+        let all = Existing { what, id: &found.id, advice: String::new() };
+        return IfMissing { if_missing: true }.found(&all, json);
+    }
+    // The node has skipped nobody, perhaps because it is too old for that.
+    if existing == 0 {
+        refuse_duplicates(client, &account, &extensions).await?;
+    }
     if !json {
         let notes: String = notes.iter().map(|note| cell(note) + "\n").collect();
         let (columns, extensions) = (described(&layout), listed(&extensions));
         print(&format!("{columns}\n\n{extensions}\n\n{notes}People in the list: {people}."))?;
+        if existing > 0 {
+            print(&format!("Skipped, because they exist already: {existing}."))?;
+        }
     } else if wanted.dry_run {
         print_json(&answer)?;
     }
@@ -66,6 +85,23 @@ pub(super) async fn import(client: &Client, wanted: Options, json: bool) -> Resu
         true => Err(Error::Incomplete("not everybody in the list was added".to_owned())),
         false => Ok(()),
     }
+}
+
+/// A row with an extension cannot make a duplicate: it fails if that is taken.
+async fn refuse_duplicates(
+    client: &Client,
+    account: &str,
+    rows: &[ImportedExtension],
+) -> Result<(), Error> {
+    let all: Vec<Person> = read(&client.get(&format!("{account}/people?paginate=false")).await?)?;
+    for row in rows.iter().filter(|row| row.is_assigned) {
+        if let Some(person) = all.iter().find(|person| is_duplicate(person, &row.name, None)) {
+            let advice = "Add --if-missing to skip those who do, or give a namesake an extension";
+            let existing = Existing { what: person.name(), id: &person.id, advice: advice.into() };
+            return Err(existing.refusal());
+        }
+    }
+    Ok(())
 }
 
 fn listed(extensions: &[ImportedExtension]) -> String {

@@ -1,7 +1,8 @@
 //! `fipple probes`
 
 use clap::{Args, Subcommand};
-use fipple_model::Summary;
+use fipple_callflow::number::{account_country, normalized};
+use fipple_model::{Document, Summary};
 use fipple_rest::account::{Probe, ProbeCost, ProbeListing, ProbeResult};
 use fipple_rest::{read, read_data};
 use hyper::Method;
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::Error;
 use crate::cli::client::{Client, segment};
+use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::lookup::find_account;
 use crate::cli::output::{print, print_json};
 use crate::cli::table::{Table, cell, moment, or_dash};
@@ -69,6 +71,8 @@ struct Add {
     /// How much of the sound may be lost [default: 5]
     #[arg(long, value_name = "PERCENT")]
     lost_percent: Option<u32>,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 pub(super) async fn run(client: &Client, wanted: Options, json: bool) -> Result<(), Error> {
@@ -155,8 +159,31 @@ fn results(client: &Client, calls: &Value, json: bool) -> Result<(), Error> {
     print(&table.render())
 }
 
+/// The ID of the probe that makes the same calls. `account` is its REST path.
+async fn probe_of(
+    client: &Client,
+    account: Option<&String>,
+    (from, to, through): (Option<&str>, &str, &str),
+) -> Result<Option<String>, Error> {
+    let Some(account) = account else {
+        let all: Vec<Probe> = read(&client.get("/v2/probes?paginate=false").await?)?;
+        let from = from.unwrap_or("*");
+        let is_same = |probe: &Probe| {
+            let ends = (probe.from.as_str(), probe.to.as_str());
+            probe.account_id.is_empty() && [(from, to), (to, from)].contains(&ends)
+        };
+        return Ok(all.into_iter().find(is_same).map(|probe| probe.id));
+    };
+    let to = normalized(to, &account_country(Document::of(&client.get(account).await?).0));
+    let all: Vec<Probe> = read(&client.get(&format!("{account}/probes?paginate=false")).await?)?;
+    let is_same = |probe: &Probe| {
+        probe.to == to && probe.from == from.unwrap_or_default() && probe.through == through
+    };
+    Ok(all.into_iter().find(is_same).map(|probe| probe.id))
+}
+
 async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), Error> {
-    let Add { to, account, from, mut through, every, delay_ms, lost_percent } = wanted;
+    let Add { to, account, from, mut through, every, delay_ms, lost_percent, if_missing } = wanted;
     let place = match &account {
         Some(name) => find_account(client, name).await?.path(),
         None => "/v2".to_owned(),
@@ -165,6 +192,12 @@ async fn add(client: &Client, wanted: Add, json: bool) -> Result<(), Error> {
         let carriers = client.get(&format!("{place}/resources?paginate=false")).await?;
         let named = Summary::all(&carriers).find(|it| it.name().eq_ignore_ascii_case(name));
         *name = named.map_or_else(|| name.clone(), |carrier| carrier.id().to_owned());
+    }
+    let path = (from.as_deref(), to.as_str(), through.as_deref().unwrap_or_default());
+    if let Some(id) = probe_of(client, account.is_some().then_some(&place), path).await? {
+        let advice = format!("To replace it, first run:  fipple probes remove {id}");
+        let existing = Existing { what: format!("the probe {id}"), id: &id, advice };
+        return if_missing.found(&existing, json);
     }
     let limits = [("delay_ms", delay_ms), ("lost_percent", lost_percent)].into_iter();
     let limits: Value = limits.filter_map(|(name, most)| Some((name, most?))).collect();

@@ -108,6 +108,7 @@ pub use rights::{Caller, Rights, Rights as Reach};
 pub use sessions::{Login, Session, UserLogin};
 pub use token::operator_in;
 pub use tree::Below;
+use unicode_normalization::UnicodeNormalization;
 
 /// The prefix of fields that clients can neither see nor write.
 const PRIVATE: &str = "pvt_";
@@ -217,6 +218,12 @@ impl Accounts {
             found => found,
         }
     }
+}
+
+/// Whether two names differ at most in case, or in how an accent is encoded.
+pub fn is_same_name(one: &str, other: &str) -> bool {
+    let plain = |name: &str| name.trim().nfc().flat_map(char::to_lowercase).collect::<String>();
+    plain(one) == plain(other)
 }
 
 /// Whether this can be the ID of an account or a document. IDs appear in paths, logs and the names

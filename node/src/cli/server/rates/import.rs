@@ -1,6 +1,8 @@
 //! `fipple rates import`
 
 use clap::Args;
+use fipple_model::Summary;
+use fipple_pbx::accounts::is_same_name;
 use fipple_rest::account::{RateChange, RatedeckImport, RatedeckSample};
 use fipple_rest::read;
 use fipple_store::journal::time_text;
@@ -8,6 +10,7 @@ use fipple_store::journal::time_text;
 use super::{Seller, Users, rate_text};
 use crate::Error;
 use crate::cli::client::segment;
+use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::server::spreadsheets::{self, Spreadsheet};
 use crate::cli::table::{Table, cell, or_dash};
@@ -48,6 +51,8 @@ pub(super) struct Options {
     /// Go on although a remark in the file seems to be about prices
     #[arg(long)]
     ignore_remarks: bool,
+    #[command(flatten)]
+    if_missing: IfMissing,
 }
 
 impl Options {
@@ -78,6 +83,15 @@ impl Options {
 
 impl Seller<'_> {
     pub(super) async fn import(&self, wanted: Options) -> Result<(), Error> {
+        if wanted.if_missing.if_missing {
+            let decks = self.decks().await?;
+            let is_same = |deck: &Summary<'_>| is_same_name(deck.name(), &wanted.deck);
+            if let Some(deck) = Summary::all(&decks).find(is_same) {
+                let what = format!("the rate deck {}", wanted.deck);
+                let existing = Existing { what, id: deck.id(), advice: String::new() };
+                return wanted.if_missing.found(&existing, self.json);
+            }
+        }
         let users = self.documents_of(&wanted.users).await?;
         let (query, file) = (wanted.query()?, wanted.spreadsheet.read()?);
         let upload = async |is_dry_run: bool| {

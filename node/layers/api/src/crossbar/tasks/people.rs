@@ -7,9 +7,9 @@ use axum::response::{IntoResponse, Response};
 use fipple_base::message;
 use fipple_base::message::{Coded, Message};
 use fipple_model::{Document, full_name};
-use fipple_pbx::accounts::people::Roster;
 use fipple_pbx::accounts::people::list::{Entry, List, extension_in, wanted};
 use fipple_pbx::accounts::people::systems::MEANINGS;
+use fipple_pbx::accounts::people::{Roster, is_duplicate};
 use fipple_rest::account::{ImportedExtension, PeopleImport};
 use fipple_services::runtime::accounts::request::AccountRequest;
 use fipple_services::runtime::accounts::spreadsheets::{self, choices};
@@ -27,7 +27,7 @@ use crate::phones::servers::default_zone;
 pub(super) fn route() -> Route {
     account_route(Method::POST, &below("people/raw"), AccountAdmin, import, "Import people")
         .describe("The body is the file, as CSV or XLSX. A task adds the people.")
-        .parameters(&["ImportSheets", "ImportColumns", "ImportPreview"])
+        .parameters(&["ImportSheets", "ImportColumns", "ImportIfMissing", "ImportPreview"])
         .returns(Data("PeopleImport"))
         .errors(&[409])
 }
@@ -39,7 +39,8 @@ pub(super) fn columns() -> Vec<String> {
 
 async fn import(request: AccountRequest) -> Result<Response, Failure> {
     let (mut shown, entries) = read(&request, request.upload(FILE_MAX_BYTES).await?).await?;
-    if !request.is_on("preview")? {
+    let is_all_there = shown.people == 0 && shown.existing > 0;
+    if !request.is_on("preview")? && !is_all_there {
         // Otherwise a row that fails would shift the extensions of those below it.
         let mut entries = entries?;
         for (entry, own) in entries.iter_mut().zip(&shown.extensions).filter(|it| it.1.is_assigned)
@@ -69,18 +70,49 @@ pub(super) async fn read(
         spreadsheets::shown(layout, &MEANINGS, read.as_ref().err().cloned());
     let shown = PeopleImport { layout, ..PeopleImport::default() };
     Ok(match read {
-        Ok(List { entries, mut notes }) => {
+        Ok(List { mut entries, mut notes }) => {
+            let listed = entries.len();
+            if request.is_on("if_missing")? {
+                keep_missing(request, &mut entries).await?;
+            }
             let extensions = extensions(request, &entries).await?;
             let count = extensions.iter().filter(|it| it.is_assigned).count();
             notes.extend((count > 0).then(|| {
                 message!("People who get a new extension, because the file has none: {0}.", count)
             }));
             let notes = notes.into_iter().map(|note| note.into_part(&mut codes)).collect();
-            let value = PeopleImport { people: entries.len(), extensions, notes, ..shown };
+            let people = entries.len();
+            let value =
+                PeopleImport { people, existing: listed - people, extensions, notes, ..shown };
             (Coded { value, codes }, Ok(entries))
         }
         Err(why) => (Coded { value: shown, codes }, Err(invalid("csv", why))),
     })
+}
+
+fn name_in(entry: &Entry) -> String {
+    let part = |meaning| entry.get(meaning).map_or("", String::as_str);
+    full_name(part("first name"), part("last name"))
+}
+
+/// Drops the entries of people that the account has.
+async fn keep_missing(request: &AccountRequest, entries: &mut Vec<Entry>) -> Result<(), Failure> {
+    let mut people =
+        request.state.accounts.roster(request.account(), BTreeSet::new()).await?.people();
+    // Each person stands for one entry, so the second of two namesakes is still added. Entries with
+    // an extension choose first.
+    for is_exact in [true, false] {
+        entries.retain(|entry| {
+            let extension = extension_in(entry).map(String::as_str);
+            if extension.is_some() != is_exact {
+                return true;
+            }
+            let name = name_in(entry);
+            let found = people.iter().position(|person| is_duplicate(person, &name, extension));
+            found.map(|position| people.swap_remove(position)).is_none()
+        });
+    }
+    Ok(())
 }
 
 /// What nobody gets without asking for it.
@@ -98,11 +130,9 @@ async fn extensions(
     let country = accounts.country(account).await?;
     let mut free = roster.free_extensions(&country);
     let person = |entry: &Entry| {
-        let [first, last] =
-            ["first name", "last name"].map(|it| entry.get(it).map_or("", String::as_str));
         let own = extension_in(entry);
         ImportedExtension {
-            name: full_name(first, last),
+            name: name_in(entry),
             extension: own.cloned().or_else(|| free.next()).unwrap_or_default(),
             is_assigned: own.is_none(),
         }

@@ -28,10 +28,16 @@ pub use saving::{PersonChange, Roster, Saved};
 use serde_json::json;
 
 use super::types::{Type, type_of_collection};
-use super::{Accounts, Page, Query, Rejection, Rights};
+use super::{Accounts, Page, Query, Rejection, Rights, is_same_name};
 
 fn kind(collection: &str) -> Result<&'static Type, Rejection> {
     type_of_collection(collection).ok_or_else(|| Rejection::Unknown(collection.to_owned()))
+}
+
+/// Whether adding somebody would duplicate this person. An extension tells namesakes apart.
+pub fn is_duplicate(person: &Person, name: &str, extension: Option<&str>) -> bool {
+    extension.is_none_or(|extension| extension.trim() == person.extension)
+        && is_same_name(&person.name(), name)
 }
 
 /// What follows a comma without being a first name, in lower case and without periods.

@@ -94,6 +94,11 @@ pub struct Roster {
 }
 
 impl Roster {
+    /// Everybody in it.
+    pub fn people(&self) -> Vec<fipple_rest::account::Person> {
+        self.office.people(|_| true).iter().map(Person::shown).collect()
+    }
+
     /// What new people get who ask for no extension, in turn.
     pub fn free_extensions(&self, country: &str) -> impl Iterator<Item = String> {
         let taken = self.office.numbers_and_logins();
