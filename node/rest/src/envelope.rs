@@ -29,6 +29,8 @@ pub struct Envelope {
     pub unanswered: Vec<UnansweredNode>,
     /// Whether a list has more entries than one response can hold.
     pub truncated: bool,
+    /// Whether nothing was written, as the request asked.
+    pub dry_run: bool,
     /// Why the request failed.
     pub message: Option<String>,
 }

@@ -4,14 +4,16 @@
 //! documents wait in a temporary file, which has no name and ends with the command. Its audio is
 //! read a second time, unless it comes through a pipe.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use fipple_pbx::accounts::export_format::{
-    AudioChunk, AudioReference, EXPORT_FORMAT, Header, MissingAudio, Trailer,
+    AudioChunk, AudioReference, EXPORT_FORMAT, End, Header, MissingAudio, Trailer,
 };
+use fipple_pbx::accounts::is_id;
 use fipple_rest::read;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
@@ -32,11 +34,16 @@ pub(super) struct AccountFile {
     pub(super) id: String,
     /// How many documents there are.
     pub(super) count: u64,
+    /// Their size, without audio.
+    pub(super) size_bytes: usize,
+    /// Whether it has nothing but configuration, which people may have edited.
+    pub(super) config_only: bool,
     pub(super) audio_files: u64,
     /// Also counts Kazoo's documents with attachments.
     pub(super) missing_audio: MissingAudio,
     /// What the export says that it does not carry.
     pub(super) left_out: Vec<String>,
+    is_export: bool,
     path: PathBuf,
     /// The lines with audio, if the file cannot be read again.
     piped_audio: Option<File>,
@@ -50,6 +57,7 @@ pub(super) struct AccountFile {
 #[derive(Default, Deserialize)]
 struct Outline {
     id: Value,
+    fields: Value,
     #[serde(rename = "_id")]
     couchdb_id: Value,
     pvt_type: Value,
@@ -57,6 +65,24 @@ struct Outline {
     attachments: Value,
     /// A number in the trailer.
     documents: Value,
+}
+
+/// Finds the mistakes of an editor or a merge, which would make an import ignore a line.
+#[derive(Default)]
+struct Edits {
+    ids: BTreeSet<String>,
+    has_ended: bool,
+}
+
+impl Edits {
+    fn check(&mut self, line: &Outline) -> Result<(), String> {
+        match line.id.as_str().filter(|_| line.fields.is_object()) {
+            Some(id) if !is_id(id) => Err("an ID has up to 64 letters, digits and +-_.".to_owned()),
+            Some(id) if self.ids.insert(id.to_owned()) => Ok(()),
+            Some(id) => Err(format!("an earlier line has the ID {id} too")),
+            None => Err("a document needs \"id\" and \"fields\"".to_owned()),
+        }
+    }
 }
 
 /// One of CouchDB's rows.
@@ -80,6 +106,9 @@ impl AccountFile {
         let mut account = Self {
             id: String::new(),
             count: 0,
+            size_bytes: 0,
+            config_only: false,
+            is_export: false,
             audio_files: 0,
             missing_audio: MissingAudio::default(),
             left_out: Vec::new(),
@@ -91,6 +120,8 @@ impl AccountFile {
         let header: Header = read(&head).unwrap_or_default();
         let problem = if header.fipple_export == EXPORT_FORMAT {
             account.id = header.account_id;
+            account.config_only = header.config_only;
+            account.is_export = true;
             account.read_export(file.lines().map(|line| line.map_err(unreadable())))?
         } else {
             account.read_couchdb(BufReader::new(first.chain(file)))
@@ -101,6 +132,11 @@ impl AccountFile {
         }
     }
 
+    /// Whether it can stand for an account, so that what it lacks is unwanted.
+    pub(super) fn is_whole_account(&self) -> bool {
+        self.is_export && self.own.is_some()
+    }
+
     /// The documents. The account itself comes first: its country says what its numbers mean.
     pub(super) fn documents(
         &mut self,
@@ -108,7 +144,7 @@ impl AccountFile {
         self.others.rewind().map_err(no_room)?;
         let others = BufReader::new(self.others.get_ref().try_clone().map_err(no_room)?);
         let others = others.lines().map(|line| line.map_err(no_room));
-        Ok(self.own.take().map(Ok).into_iter().chain(others))
+        Ok(self.own.clone().map(Ok).into_iter().chain(others))
     }
 
     /// The audio files and faxes.
@@ -136,6 +172,7 @@ impl AccountFile {
 
     fn add(&mut self, line: String, is_own: bool) -> io::Result<()> {
         self.count += 1;
+        self.size_bytes += line.len();
         if is_own && self.own.is_none() {
             self.own = Some(line);
             return Ok(());
@@ -149,14 +186,27 @@ impl AccountFile {
         lines: impl Iterator<Item = Result<String, Error>>,
     ) -> Result<Option<String>, Error> {
         let (mut assembler, mut follows_audio) = (Assembler::default(), false);
+        let mut edits = Edits::default();
         for (line, number) in lines.zip(2_u64..) {
             let line = line?;
+            if line.trim().is_empty() {
+                continue;
+            }
             let document: Value = match serde_json::from_str(&line) {
                 Ok(document) => document,
                 Err(error) => return Ok(Some(format!("line {number}: {error}"))),
             };
             let outline: Outline = read(&document).unwrap_or_default();
-            if outline.documents.is_u64() {
+            if self.config_only {
+                if edits.has_ended {
+                    return Ok(Some(format!("line {number}: move it above the line with \"end\"")));
+                }
+                if let Ok(End { end: true, left_out }) = End::deserialize(&document) {
+                    self.left_out = left_out;
+                    edits.has_ended = true;
+                    continue;
+                }
+            } else if outline.documents.is_u64() {
                 let trailer = Trailer::deserialize(document).unwrap_or_default();
                 self.left_out = trailer.left_out;
                 let is_whole =
@@ -175,13 +225,18 @@ impl AccountFile {
                 self.audio_files += u64::from(chunk.is_last);
                 continue;
             }
+            if self.config_only
+                && let Err(problem) = edits.check(&outline)
+            {
+                return Ok(Some(format!("line {number}: {problem}")));
+            }
             if !std::mem::take(&mut follows_audio) && AudioReference::of(&document).is_some() {
                 self.missing_audio.add(&outline.id);
             }
             let is_own = outline.id == self.id || outline.couchdb_id == self.id;
             self.add(line, is_own).map_err(no_room)?;
         }
-        Ok(Some("it is incomplete: the end is missing".to_owned()))
+        Ok((!edits.has_ended).then(|| "it is incomplete: the end is missing".to_owned()))
     }
 
     /// The same for CouchDB's answer, in which a document is about the account itself.

@@ -260,8 +260,8 @@ pub(super) enum Command {
     #[command(after_help = super::accounts::EXPORT_HELP)]
     Export(super::accounts::Export),
     /// Load an account from a file that fipple or Kazoo has written
-    #[command(after_help = super::accounts::IMPORT_HELP)]
-    Import(super::accounts::Import),
+    #[command(after_help = super::import::HELP)]
+    Import(super::import::Import),
     /// Check the node and its cluster, and show what each machine's failure would do
     Status {
         /// Show all answers for the machine of this node or switch

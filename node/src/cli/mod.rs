@@ -37,6 +37,7 @@ mod formats;
 mod groups;
 #[cfg(all(unix, feature = "server"))]
 mod home;
+mod import;
 mod install;
 pub(crate) mod listings;
 #[doc(hidden)]
@@ -235,7 +236,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             wanted => records::show(&client()?, wanted, json).await,
         },
         Command::Export(wanted) => accounts::export(&client()?, wanted, json).await,
-        Command::Import(wanted) => accounts::import(&client()?, wanted, json).await,
+        Command::Import(wanted) => import::run(&client()?, wanted, json).await,
         Command::Status { machine: Some(it), .. } => failover::show(&client()?, &it, json).await,
         Command::Status { check: true, .. } => status::check(&client()?, json).await,
         Command::Status { .. } => status::status(&client()?, json).await,

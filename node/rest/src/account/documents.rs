@@ -101,7 +101,7 @@ pub struct HistoryEntry {
 }
 
 /// Documents to write into an account.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Import {
     /// Lines of an export, or documents from Kazoo's CouchDB
@@ -111,6 +111,14 @@ pub struct Import {
     /// renumbered callflows
     #[serde(default)]
     pub is_part: bool,
+    /// Whether they come from an export with `config_only`. What that leaves out of a document then
+    /// stays as it is
+    #[serde(default)]
+    pub config_only: bool,
+    /// The IDs of configuration to delete. Messages, recordings and the mailboxes that hold any are
+    /// kept
+    #[serde(default)]
+    pub delete: Vec<String>,
 }
 
 /// A page of an account's phone numbers.

@@ -32,7 +32,7 @@ pub use documents::{
     NumberSummary, ReadOnly,
 };
 pub use emergency::{EmergencyCall, EmergencyStatus, EmergencySwitch, PhoneLocation};
-pub use import::{ImportedAudio, ImportedDocument};
+pub use import::{FieldChange, ImportedAudio, ImportedDocument};
 pub use lists::{
     ContactSample, ContactsImport, ImportColumn, ImportLayout, ImportSheet, ImportedExtension,
     PeopleImport,

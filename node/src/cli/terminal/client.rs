@@ -212,6 +212,12 @@ impl Client {
         Ok(warnings(&parsed(&self.request(Method::PUT, path, body).await?)?))
     }
 
+    /// Sends a POST of `data`, and returns the whole answer without printing its warnings.
+    pub(crate) async fn post_quietly(&self, path: &str, data: Value) -> Result<Value, Error> {
+        let body = Bytes::from(serde_json::json!({ "data": data }).to_string());
+        parsed(&self.request(Method::POST, path, body).await?)
+    }
+
     /// Sends a POST of a file, and returns `data` of the answer.
     ///
     /// # Errors
@@ -415,11 +421,15 @@ fn data_of(reply: &Reply) -> Result<Value, Error> {
 /// As [`parsed`], and prints the answer's warnings.
 fn envelope(reply: &Reply) -> Result<Value, Error> {
     let envelope = parsed(reply)?;
-    for Warning { path, message, .. } in warnings(&envelope) {
+    print_warnings(&envelope);
+    Ok(envelope)
+}
+
+pub(crate) fn print_warnings(envelope: &Value) {
+    for Warning { path, message, .. } in warnings(envelope) {
         // Both can quote what a tenant has stored.
         eprintln!("{}", format!("warning: {path}: {message}").replace(char::is_control, " "));
     }
-    Ok(envelope)
 }
 
 /// The JSON of an answer, or the error that it reports.

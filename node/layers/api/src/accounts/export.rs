@@ -12,9 +12,9 @@ use fipple_base::Error;
 use fipple_base::peer_requests::PeerResult;
 use fipple_model::Document;
 use fipple_pbx::accounts::export_format::{
-    AudioChunk, AudioReference, EXPORT_FORMAT, Header, Trailer,
+    AudioChunk, AudioReference, EXPORT_FORMAT, End, Header, Trailer,
 };
-use fipple_pbx::accounts::{Accounts, Caller, Imported, Place, Rights};
+use fipple_pbx::accounts::{Accounts, Caller, Imported, Place, Rights, configuration_in};
 use fipple_pbx::media::{SOUND_MAX_BYTES, SoundId, Sounds};
 use fipple_rest::account::{Import, ImportedAudio, ImportedDocument};
 #[cfg(feature = "server")]
@@ -38,7 +38,7 @@ pub(crate) fn routes() -> Vec<Route> {
             "Export an account",
         )
         .describe("Sends lines of JSON. The last one names what is left out. Needs the admin key.")
-        .parameters(&["Secrets", "Audio"])
+        .parameters(&["Secrets", "Audio", "ConfigOnly"])
         .returns(Lines),
         account_route(
             Method::POST,
@@ -49,6 +49,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .describe("Needs the admin key.")
         .takes("Import")
+        .with_dry_run()
         .returns(List("ImportedDocument")),
         account_route(
             Method::POST,
@@ -76,6 +77,10 @@ const LEFT_OUT: [&str; 6] = [
     "sub-accounts",
 ];
 
+/// What an export of the configuration lacks besides.
+const NO_CONFIGURATION: [&str; 6] =
+    ["voicemail", "call recordings", "faxes", "rate decks", "credit", "second factors"];
+
 /// Sends the lines of `accounts::export_format`. Without the last one, the export is incomplete.
 async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let (accounts, account) = (request.state.accounts.clone(), request.account());
@@ -83,24 +88,27 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
     let own = accounts.read(&Rights::All, Place::of_account(account)).await?.data;
     let name = Some(Document::of(&own).name().to_owned()).filter(|name| !name.is_empty()).into();
 
-    let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id: account.into(), name });
+    let config_only = request.is_on("config_only")?;
+    let account_id = account.to_owned();
+    let first = json!(Header { fipple_export: EXPORT_FORMAT, account_id, name, config_only });
     let first = stream::once(async move { Ok::<_, Error>(Bytes::from(format!("{first}\n"))) });
     #[cfg(feature = "server")]
-    let balance = request
-        .state
-        .service::<Credit>()?
-        .balance(account)
-        .await?
-        .exported(request.state.log.now_ms());
+    let balance = if config_only {
+        None
+    } else {
+        let balance = request.state.service::<Credit>()?.balance(account).await?;
+        balance.exported(request.state.log.now_ms())
+    };
     #[cfg(not(feature = "server"))]
     let balance = None;
     let [with_secrets, with_audio] =
         ["secrets", "audio"].map(|name| request.parameter(name) == Some("true"));
     let left_out = LEFT_OUT
         .into_iter()
+        .chain(NO_CONFIGURATION.into_iter().filter(|_| config_only))
         .chain((!with_secrets).then_some("passwords, PINs and keys"))
         .chain((!with_audio).then_some("audio and faxes"))
-        .chain((!cfg!(feature = "server")).then_some("the prepaid balance"));
+        .chain((!cfg!(feature = "server") && !config_only).then_some("the prepaid balance"));
     let rest = Rest {
         balance,
         accounts,
@@ -111,6 +119,7 @@ async fn export(request: AccountRequest) -> Result<Response, Failure> {
         audio: None,
         trailer: Trailer { left_out: left_out.map(str::to_owned).collect(), ..Trailer::default() },
         with_secrets,
+        config_only,
         is_complete: false,
     };
     let lines = futures_util::StreamExt::chain(first, stream::try_unfold(rest, Rest::next));
@@ -131,6 +140,7 @@ struct Rest {
     /// The payment that stands for the account's prepaid credit.
     balance: Option<Value>,
     with_secrets: bool,
+    config_only: bool,
     is_complete: bool,
 }
 
@@ -163,6 +173,9 @@ impl Rest {
             }
             let Some(document) = self.document().await? else {
                 self.is_complete = true;
+                if self.config_only {
+                    return Ok(json!(End { end: true, left_out: self.trailer.left_out.clone() }));
+                }
                 return Ok(json!(self.trailer));
             };
             self.trailer.documents += 1;
@@ -184,7 +197,11 @@ impl Rest {
             if last.is_none() {
                 return Ok(None);
             }
-            self.page.extend(documents.into_iter().chain(self.balance.take()));
+            if self.config_only {
+                self.page.extend(documents.into_iter().filter_map(configuration_in));
+            } else {
+                self.page.extend(documents.into_iter().chain(self.balance.take()));
+            }
             self.after = last;
         }
         Ok(self.page.pop_front())
@@ -214,10 +231,16 @@ async fn import(request: AccountRequest) -> Result<Response, Failure> {
             message.to_owned(),
         ));
     }
-    let Import { documents, is_part } = request.data()?;
+    let import: Import = request.data()?;
     let (accounts, requester) = (&request.state.accounts, request.requester()?);
-    let outcomes = accounts.import_batch(&requester, request.account(), documents, is_part).await?;
-    let shown =
-        |Imported { id, outcome, note }| ImportedDocument { id, outcome: outcome.into(), note };
+    let outcomes = accounts.run_import(&requester, request.account(), import).await?;
+    let shown = |Imported { id, kind, name, outcome, note, changes }| ImportedDocument {
+        id,
+        kind,
+        name,
+        outcome: outcome.into(),
+        note,
+        changes,
+    };
     Ok(Success::ok(&outcomes.into_iter().map(shown).collect::<Vec<_>>())?.into_response())
 }

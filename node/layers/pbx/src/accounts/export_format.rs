@@ -2,6 +2,9 @@
 //!
 //! A [`Header`] comes first, and a [`Trailer`] last. Between them is a line for each document,
 //! preceded by the [`AudioChunk`]s of its audio or fax.
+//!
+//! People edit and merge an export of the configuration alone, so it has an [`End`] that counts
+//! nothing. Releases up to 0.3.1 refuse such a file as incomplete.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -19,6 +22,18 @@ pub struct Header {
     pub account_id: String,
     /// Only for people who read the file, so a malformed one must not stop an import.
     pub name: Value,
+    /// Whether it has nothing but configuration.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub config_only: bool,
+}
+
+/// The last line of an export of the configuration.
+#[derive(Serialize, Deserialize)]
+pub struct End {
+    pub end: bool,
+    /// The kinds of data that the export does not carry.
+    #[serde(default)]
+    pub left_out: Vec<String>,
 }
 
 /// A part of an audio file or a fax.

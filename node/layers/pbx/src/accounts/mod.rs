@@ -15,6 +15,7 @@ pub mod changes;
 pub mod checker;
 pub mod collections;
 mod compat;
+mod configuration;
 #[cfg(feature = "server")]
 pub mod contacts;
 pub mod credentials;
@@ -32,6 +33,7 @@ pub mod export_format;
 mod family;
 pub mod filters;
 mod front_desk;
+mod import;
 #[cfg(feature = "server")]
 pub mod invitations;
 #[cfg(feature = "server")]
@@ -90,7 +92,7 @@ use std::sync::{Arc, Mutex};
 pub use changes::{Changes, Feed};
 pub use checker::Scrutiny;
 pub use collections::{Edit, Page, Place, Shown};
-pub use export::Imported;
+pub use configuration::configuration_in;
 pub use filters::Query;
 use fipple_base::Error;
 use fipple_base::fair_share::Shares;
@@ -102,6 +104,7 @@ use fipple_cluster::net::Host;
 use fipple_crdt::Entry;
 use fipple_protocol::NodeId;
 use fipple_store::documents::{Documents, database_of};
+pub use import::Imported;
 pub use parts::{Attachment, checked};
 pub use recovery::RecoveryRequest;
 pub use rights::{Caller, Rights, Rights as Reach};

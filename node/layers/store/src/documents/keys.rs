@@ -133,8 +133,11 @@ impl Documents {
         }
     }
 
-    /// Seals the secrets in a write.
-    pub(super) async fn seal(&self, mut write: Write) -> Result<Write, Error> {
+    /// Seals the secrets in a write. One that is unchanged keeps its stored form.
+    ///
+    /// # Errors
+    /// If this node has no key, or a placeholder stands for no stored secret.
+    pub async fn seal(&self, mut write: Write) -> Result<Write, Error> {
         let (Edit::Create(fields) | Edit::Replace(fields) | Edit::Patch(fields)) = &mut write.edit
         else {
             return Ok(write);
