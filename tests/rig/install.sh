@@ -62,6 +62,7 @@ install_for() {
             # shellcheck disable=SC2046 # One package on each line.
             pip_install "$1" $(cat "$repository/docs/examples/twilio/requirements.txt")
             ;;
+        network) pip_install "$1" 'ansible-core==2.19.*' ;;
         rabbitmq) pip_install "$1" 'pika==1.*' ;;
         numbering)
             pip_install "$1" 'mypy==1.*' \
@@ -82,7 +83,7 @@ install_all() {
     apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
         curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
         kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark
-    for name in base numbering rabbitmq sandbox openapi bots storage speech; do
+    for name in base network numbering rabbitmq sandbox openapi bots storage speech; do
         install_for $name
     done
     bash "$repository/tests/console/run" install
