@@ -15,8 +15,8 @@ import time
 from pathlib import Path
 
 from rig.node import Machines
+from rig.seeding import store_recordings, store_records
 from storage.bakery import audio_hash, wav
-from storage.seeding import store_recordings, store_records
 
 MEMORY_MAX_MB = 200
 SECONDS_PER_MB = 62.5

@@ -9,10 +9,10 @@ from xml.etree import ElementTree
 
 import pytest
 
+from rig.seeding import store_recordings
 from rig.waiting import eventually
 from storage.bakery import add_greeting, audio_hash, wav
 from storage.s3 import S3
-from storage.seeding import store_recordings
 from storage.test_backup_schedule import key, office, schedule
 
 pytestmark = pytest.mark.needs("minio", "curl")

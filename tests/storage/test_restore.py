@@ -8,12 +8,12 @@ import pytest
 from rig.installed import FAKETIME, is_d0ed2280
 from rig.node import start_all
 from rig.ports import free_address
+from rig.seeding import store_recordings, store_records
 from rig.waiting import eventually
 from rig.webhooks import Receiver
 from storage import benchmark_backup
 from storage.bakery import Bakery, add_greeting, audio_hash, wav
 from storage.s3 import S3
-from storage.seeding import store_recordings, store_records
 
 
 @pytest.fixture

@@ -7,6 +7,7 @@ from pathlib import Path
 from rig.waiting import wait_for
 
 from .hosts import Host
+from .links import Shape, Uplink
 
 PUBLIC, PUBLIC6 = "203.0.113", "2001:db8"
 
@@ -69,17 +70,20 @@ class Internet(Gateway):
         super().__init__(lab, "internet", PUBLIC, f"{PUBLIC6}:0")
         self.sh("ip route add blackhole default; ip -6 route add blackhole default")
         self.dns = None
+        self.uplinks = {}
         self.publish("")
         self.start("stun", f"{sys.executable} {Path(__file__).with_name('stun.py')} {PUBLIC}.1")
 
+    def uplink(self, host):
+        """The link of a public host or a router, which can then be given a `Shape`."""
+        port = f"port{host.ip.rpartition('.')[2]}"
+        if port not in self.uplinks:
+            self.uplinks[port] = Uplink(self, port)
+        return self.uplinks[port]
+
     def impair(self, host, delay_ms, loss):
         """Gives a host's uplink a delay in each direction, and loses that share of its packets."""
-        port = f"port{host.ip.rpartition('.')[2]}"
-        self.sh(f"""ip link add far{port} type veth peer name near{port}
-                    ip link set {port} nomaster; ip link set far{port} up
-                    ip link set near{port} master lan up""")
-        relay = f"{Path(__file__).with_name('uplink.py')} {port} far{port} {delay_ms} {loss}"
-        self.start(f"uplink-{port}", f"{sys.executable} {relay}")
+        self.uplink(host).shape(Shape(delay_ms=delay_ms, loss=loss))
 
     def publish(self, zone_file, ttl=30):
         """Serves its SRV and A records, besides `NAMES`."""
