@@ -224,6 +224,14 @@ impl Connection {
         self.outgoing.try_send(by_size(&message), 0, message)
     }
 
+    /// Queues such a message behind everything else.
+    pub(super) fn send_transfer(&self, message: Vec<u8>) -> Result<(), Refusal> {
+        // Despite its name, this is how any such message travels outside the documents' stream.
+        let message = ControlMessage::Urgent(message.into());
+        planted::sent(self.peer, &message);
+        self.outgoing.try_send_transfer(frame(&message)?)
+    }
+
     /// Sends a probe, which may be lost.
     pub(super) fn send_probe(&self, message: &ProbeMessage) {
         let mut datagram = vec![ProbeMessage::TAG];
@@ -324,13 +332,14 @@ impl Connection {
         inbox: &Arc<Inbox>,
     ) -> Result<(), ReadFailure> {
         let metrics = &self.metrics;
+        let transfers = &self.outgoing.transfers;
         match kind {
             StreamKind::Control | StreamKind::Bulk => {
                 let take = |message| match message {
                     Received::Known(message) => self.take_control(message, inbox),
                     Received::Unknown(message) => self.take_unknown(&message),
                 };
-                read(stream, kind, metrics, take).await
+                read(stream, kind, metrics, transfers, take).await
             }
             StreamKind::CallEvents => {
                 let take = |event| match event {
@@ -340,7 +349,7 @@ impl Connection {
                     }
                     Received::Unknown(_) => self.pass_over(),
                 };
-                read(stream, kind, metrics, take).await
+                read(stream, kind, metrics, transfers, take).await
             }
             StreamKind::Documents => {
                 let take = |message: Received<ByteVec>| match message {
@@ -350,7 +359,7 @@ impl Connection {
                     }
                     Received::Unknown(_) => self.pass_over(),
                 };
-                read(stream, kind, metrics, take).await
+                read(stream, kind, metrics, transfers, take).await
             }
         }
     }

@@ -41,6 +41,13 @@ pub const QUIC_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// second.
 pub const QUIC_INITIAL_RTT: Duration = Duration::from_millis(100);
 
+/// A packet counts as lost if a later one has arrived, and it is this many round trips old. With
+/// QUIC's 9/8, jitter looks like loss, and the congestion window stays at its minimum.
+const LOSS_ROUND_TRIPS: f32 = 1.5;
+
+/// It also does if this many later ones have arrived. QUIC's 3 would be every reordered burst.
+const LOSS_REORDERED_PACKETS: u32 = 64;
+
 /// Bytes a peer may have under way to us on one stream: 100 Mbit/s at 80 ms.
 pub const QUIC_STREAM_WINDOW_BYTES: u32 = 1024 * 1024;
 
@@ -302,6 +309,9 @@ pub(super) fn transport_config() -> TransportConfig {
         .datagram_receive_buffer_size(Some(QUIC_DATAGRAM_BUFFER_BYTES))
         .datagram_send_buffer_size(QUIC_DATAGRAM_BUFFER_BYTES)
         .initial_rtt(QUIC_INITIAL_RTT)
+        .time_threshold(LOSS_ROUND_TRIPS)
+        .packet_threshold(LOSS_REORDERED_PACKETS)
+        .congestion_controller_factory(Arc::new(crate::transfers::Factory))
         .initial_mtu(QUIC_PACKET_BYTES)
         .mtu_discovery_config(None);
     config

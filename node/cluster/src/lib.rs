@@ -59,6 +59,7 @@ mod tests;
 mod time;
 mod tls;
 mod token;
+mod transfers;
 mod trust;
 mod upkeep;
 mod versions;

@@ -40,6 +40,10 @@ pub struct Metrics {
     pub members_lost: Counter,
     /// Connections that were closed because the peer broke the protocol.
     pub malformed: Counter,
+    /// Bytes of large messages that have been sent so far, finished or not.
+    pub transfer_bytes_sent: Counter,
+    /// The same for those that have been received.
+    pub transfer_bytes_received: Counter,
     members: Family<Labels<1>, Gauge>,
     frames: Family<Labels<2>, Counter>,
     bytes: Family<Labels<2>, Counter>,

@@ -9,9 +9,11 @@ use fipple_protocol::peer::{FrameDecoder, FrameError, Received, Refusal, StreamK
 use minicbor::Decode;
 use quinn::{ReadError, RecvStream, WriteError};
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use super::metrics::Metrics;
 use crate::net::Locked;
+use crate::transfers::{SMALL_MESSAGE_MAX_BYTES, Transfers};
 
 /// Streams over which call events to one peer are spread, so that one lost packet holds up a
 /// quarter of the calls.
@@ -30,10 +32,9 @@ pub const EVENT_QUEUE_FRAMES: usize = 4_096;
 /// acknowledged.
 pub const DOCUMENT_QUEUE_FRAMES: usize = 4_096;
 
-/// How many frames can wait for the documents' stream when one joins them that is larger than this.
-/// Members can ask for answers of up to 1 MB.
-const LARGE_DOCUMENT_FRAMES: usize = 64;
-const LARGE_DOCUMENT_BYTES: usize = 8 * 1024;
+/// How many frames can wait for the documents' stream when a large one joins them, and how many
+/// transfers for the bulk stream. Members can ask for answers of up to 1 MB.
+const LARGE_FRAMES: usize = 64;
 
 /// Answers that wait for the bulk stream, each of at most a frame (16 MiB).
 pub const BULK_QUEUE_FRAMES: usize = 4;
@@ -51,12 +52,25 @@ type Slot = (StreamKind, u8);
 pub(super) struct Outgoing {
     quic: quinn::Connection,
     queues: Mutex<BTreeMap<Slot, mpsc::Sender<Bytes>>>,
+    /// A second queue of the bulk stream, so that transfers never crowd out requests and answers.
+    transfer_queue: mpsc::Sender<Bytes>,
+    /// Its other end, until the bulk stream is opened.
+    transfer_backlog: Mutex<Option<mpsc::Receiver<Bytes>>>,
+    pub(super) transfers: Arc<Transfers>,
     metrics: Arc<Metrics>,
 }
 
 impl Outgoing {
     pub(super) fn new(quic: quinn::Connection, metrics: Arc<Metrics>) -> Self {
-        Self { quic, queues: Mutex::default(), metrics }
+        let (transfer_queue, backlog) = mpsc::channel(LARGE_FRAMES);
+        Self {
+            quic,
+            queues: Mutex::default(),
+            transfer_queue,
+            transfer_backlog: Mutex::new(Some(backlog)),
+            transfers: Arc::new(Transfers::new(metrics.clone())),
+            metrics,
+        }
     }
 
     /// Queues a frame without waiting.
@@ -67,16 +81,11 @@ impl Outgoing {
         frame: Bytes,
     ) -> Result<(), Refusal> {
         let refused = |detail| Err(Refusal::Overloaded { detail });
-        if frame.len() - 4 > kind.frame_max_bytes() {
-            return refused(format!(
-                "a message of {} bytes is too large for the {kind:?} stream",
-                frame.len()
-            ));
-        }
+        check_size(kind, &frame)?;
         let queue = self.queue((kind, shard));
         let waiting = queue.max_capacity() - queue.capacity();
-        let is_large = kind == StreamKind::Documents && frame.len() > LARGE_DOCUMENT_BYTES;
-        let has_room = !is_large || waiting < LARGE_DOCUMENT_FRAMES;
+        let is_large = kind == StreamKind::Documents && is_transfer(kind, frame.len());
+        let has_room = !is_large || waiting < LARGE_FRAMES;
         match has_room && queue.try_send(frame).is_ok() {
             true => Ok(()),
             false => refused(format!(
@@ -84,6 +93,15 @@ impl Outgoing {
                 queue_frames(kind)
             )),
         }
+    }
+
+    /// Queues a message of the documents for the bulk stream, without waiting.
+    pub(super) fn try_send_transfer(&self, frame: Bytes) -> Result<(), Refusal> {
+        check_size(StreamKind::Documents, &frame)?;
+        let _opens_the_stream = self.queue((StreamKind::Bulk, 0));
+        self.transfer_queue.try_send(frame).map_err(|_| Refusal::Overloaded {
+            detail: format!("the queue of transfers is full ({LARGE_FRAMES} messages)"),
+        })
     }
 
     /// Queues a frame once there is room. A connection that ends meanwhile swallows it.
@@ -95,11 +113,19 @@ impl Outgoing {
     fn queue(&self, slot: Slot) -> mpsc::Sender<Bytes> {
         let mut queues = self.queues.locked();
         let start = || {
-            let (sender, queue) = mpsc::channel(queue_frames(slot.0));
-            let (quic, metrics) = (self.quic.clone(), self.metrics.clone());
+            let (kind, _shard) = slot;
+            let (sender, queue) = mpsc::channel(queue_frames(kind));
+            let writer = Writer {
+                quic: self.quic.clone(),
+                kind,
+                queue,
+                backlog: self.transfer_backlog.locked().take_if(|_| kind == StreamKind::Bulk),
+                transfers: self.transfers.clone(),
+                metrics: self.metrics.clone(),
+            };
             crate::spawn(async move {
                 // The connection has ended, which its reader notices too.
-                let _connection_ended = write(&quic, slot.0, queue, &metrics).await;
+                let _connection_ended = writer.run().await;
             });
             sender
         };
@@ -124,26 +150,71 @@ fn queue_frames(kind: StreamKind) -> usize {
     }
 }
 
-/// Writes whatever has gathered whenever the stream is free: no timer delays a lone frame, and
-/// frames that come fast share packets.
-async fn write(
-    quic: &quinn::Connection,
-    kind: StreamKind,
-    mut queue: mpsc::Receiver<Bytes>,
-    metrics: &Metrics,
-) -> Result<(), WriteError> {
-    let mut stream = quic.open_uni().await?;
-    // Lower kinds are more urgent, and QUIC sends higher priorities first. Only a closed stream
-    // refuses.
-    let _open = stream.set_priority(-i32::from(kind as u8));
-    stream.write_all(&[kind as u8]).await?;
-    let mut frames = Vec::with_capacity(WRITE_BATCH_FRAMES);
-    while queue.recv_many(&mut frames, WRITE_BATCH_FRAMES).await > 0 {
-        metrics.sent(kind, frames.len(), frames.iter().map(Bytes::len).sum());
-        stream.write_all_chunks(&mut frames).await?;
-        frames.clear();
+fn check_size(kind: StreamKind, frame: &Bytes) -> Result<(), Refusal> {
+    if frame.len() - 4 > kind.frame_max_bytes() {
+        let bytes = frame.len();
+        let detail = format!("a message of {bytes} bytes is too large for the {kind:?} stream");
+        return Err(Refusal::Overloaded { detail });
     }
     Ok(())
+}
+
+/// Whether a frame of this size yields to calls.
+fn is_transfer(kind: StreamKind, bytes: usize) -> bool {
+    match kind {
+        StreamKind::Control | StreamKind::CallEvents => false,
+        StreamKind::Documents => bytes > SMALL_MESSAGE_MAX_BYTES,
+        StreamKind::Bulk => true,
+    }
+}
+
+/// The task that writes one stream.
+struct Writer {
+    quic: quinn::Connection,
+    kind: StreamKind,
+    queue: mpsc::Receiver<Bytes>,
+    /// Frames that are written one at a time, while `queue` is empty.
+    backlog: Option<mpsc::Receiver<Bytes>>,
+    transfers: Arc<Transfers>,
+    metrics: Arc<Metrics>,
+}
+
+impl Writer {
+    /// Writes whatever has gathered whenever the stream is free: no timer delays a lone frame, and
+    /// frames that come fast share packets.
+    async fn run(mut self) -> Result<(), WriteError> {
+        let kind = self.kind;
+        let mut stream = self.quic.open_uni().await?;
+        // Lower kinds are more urgent, and QUIC sends higher priorities first. Only a closed stream
+        // refuses.
+        let _open = stream.set_priority(-i32::from(kind as u8));
+        stream.write_all(&[kind as u8]).await?;
+        let mut frames = Vec::with_capacity(WRITE_BATCH_FRAMES);
+        while self.gather(&mut frames).await {
+            self.metrics.sent(kind, frames.len(), frames.iter().map(Bytes::len).sum());
+            let mut rest = frames.as_mut_slice();
+            while let Some(index) = rest.iter().position(|frame| is_transfer(kind, frame.len())) {
+                stream.write_all_chunks(&mut rest[..index]).await?;
+                let large = std::mem::take(&mut rest[index]);
+                self.transfers.write(&self.quic, &mut stream, large).await?;
+                rest = &mut rest[index + 1..];
+            }
+            stream.write_all_chunks(rest).await?;
+            frames.clear();
+        }
+        Ok(())
+    }
+
+    /// Waits for the next frames. Returns false once the connection is gone.
+    async fn gather(&mut self, frames: &mut Vec<Bytes>) -> bool {
+        let backlog = &mut self.backlog;
+        tokio::select! {
+            biased;
+            _count = self.queue.recv_many(frames, WRITE_BATCH_FRAMES) => {}
+            Some(frame) = async { backlog.as_mut()?.recv().await } => frames.push(frame),
+        }
+        !frames.is_empty()
+    }
 }
 
 /// Why a stream is no longer read.
@@ -171,9 +242,13 @@ pub(super) async fn read<M: for<'b> Decode<'b, ()>>(
     stream: &mut RecvStream,
     kind: StreamKind,
     metrics: &Metrics,
+    transfers: &Transfers,
     mut take: impl FnMut(Received<M>),
 ) -> Result<(), ReadFailure> {
     let mut decoder = FrameDecoder::new(kind);
+    let may_have_transfers = is_transfer(kind, usize::MAX);
+    // How much has arrived of an unfinished frame, and when it last grew.
+    let mut unfinished: Option<(usize, Instant)> = None;
     while let Some(chunk) = stream.read_chunk(READ_CHUNK_BYTES, true).await? {
         decoder.feed(&chunk.bytes);
         let mut frames = 0;
@@ -182,6 +257,18 @@ pub(super) async fn read<M: for<'b> Decode<'b, ()>>(
             frames += 1;
         }
         metrics.received(kind, frames, chunk.bytes.len());
+        if !may_have_transfers {
+            continue;
+        }
+        let mut arrived_bytes = 0;
+        if let Some((bytes, since)) = unfinished {
+            transfers.note_progress(since);
+            arrived_bytes = bytes;
+        }
+        if is_transfer(kind, arrived_bytes) {
+            metrics.transfer_bytes_received.inc_by(chunk.bytes.len() as u64);
+        }
+        unfinished = (frames == 0).then(|| (arrived_bytes + chunk.bytes.len(), Instant::now()));
     }
     Ok(())
 }
