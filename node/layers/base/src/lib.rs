@@ -24,6 +24,7 @@ pub mod pem;
 pub mod percent;
 pub mod pinned;
 pub mod problems;
+pub mod progress;
 pub mod rejection;
 pub mod repair;
 #[cfg(feature = "server")]

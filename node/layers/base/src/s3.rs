@@ -4,6 +4,7 @@
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;
+use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine;
@@ -16,12 +17,12 @@ use jiff::Timestamp;
 use rusty_s3::actions::ListObjectsV2;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
 use serde::{Deserialize, Serialize};
-use tokio::time::timeout;
 
 use crate::error::{Error, Worded};
 use crate::external::{connect, encrypt};
 use crate::http_client::{Body, send_once};
 use crate::message;
+use crate::progress::{Meter, unless_stalled};
 
 /// How long a signed request is valid. The clocks of the node and the server may differ.
 const SIGNED_FOR: Duration = Duration::from_secs(15 * 60);
@@ -58,6 +59,7 @@ pub struct Client {
     tls_name: Option<String>,
     bucket: Bucket,
     credentials: Credentials,
+    /// How long a request may go without progress.
     request_timeout: Duration,
 }
 
@@ -201,12 +203,19 @@ impl Client {
             request = request.header(RANGE, format!("bytes={start}-{}", end - 1));
         }
         let request = request.body(body.into()).map_err(io::Error::other)?;
-        let exchanged = timeout(self.request_timeout, self.exchange(request)).await;
-        exchanged.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()))
+        let meter = Arc::new(Meter::default());
+        let exchange = self.exchange(request, &meter);
+        let exchanged = unless_stalled(self.request_timeout, &|| meter.progress(), exchange).await;
+        exchanged.unwrap_or_else(|| Err(ErrorKind::TimedOut.into()))
     }
 
-    async fn exchange(&self, request: Request<Body>) -> io::Result<Response<Bytes>> {
-        let (mut stream, _) = connect(&*self.host.network, &self.address).await?;
+    async fn exchange(
+        &self,
+        request: Request<Body>,
+        meter: &Arc<Meter>,
+    ) -> io::Result<Response<Bytes>> {
+        let (stream, _) = connect(&*self.host.network, &self.address).await?;
+        let mut stream = meter.watch(stream);
         if let Some(name) = &self.tls_name {
             stream = encrypt(stream, name).await?;
         }

@@ -18,6 +18,16 @@ use crate::topic::Topic;
 pub trait Transport: Send + Sync {
     /// Sends without waiting. Returns whether the message is on its way.
     fn transmit(&self, to: NodeId, message: Vec<u8>, is_urgent: bool) -> bool;
+
+    /// The same for a protocol with [`Options::is_transfer`].
+    fn transfer(&self, to: NodeId, message: Vec<u8>) -> bool {
+        self.transmit(to, message, false)
+    }
+
+    /// See [`Cluster::transfer_time`].
+    fn transfer_time(&self, _peer: NodeId) -> Duration {
+        Duration::ZERO
+    }
 }
 
 impl Transport for Cluster {
@@ -26,6 +36,14 @@ impl Transport for Cluster {
             true => self.send_urgent(to, message).is_ok(),
             false => self.send_document(to, &message).is_ok(),
         }
+    }
+
+    fn transfer(&self, to: NodeId, message: Vec<u8>) -> bool {
+        self.send_transfer(to, message).is_ok()
+    }
+
+    fn transfer_time(&self, peer: NodeId) -> Duration {
+        Cluster::transfer_time(self, peer)
     }
 }
 
@@ -37,6 +55,9 @@ pub struct Options {
     pub mark: &'static str,
     /// Whether messages overtake what is queued: see [`Cluster::send_urgent`].
     pub is_urgent: bool,
+    /// Whether messages can be large. Those yield to all others, and may arrive out of order. The
+    /// timeout does not run while they make progress: see [`Cluster::transfer_time`].
+    pub is_transfer: bool,
     pub timeout: Duration,
     /// The timeout for a peer that has answered too late before, if that is any longer.
     pub slow_timeout: Duration,
@@ -59,6 +80,7 @@ impl Options {
             topic: None,
             mark: "",
             is_urgent: false,
+            is_transfer: false,
             timeout: ANSWER_TIMEOUT,
             slow_timeout: Duration::ZERO,
             // The transport has a limit of its own.
@@ -128,9 +150,20 @@ impl Exchange {
     ) -> BoxFuture<'a, Option<Vec<u8>>> {
         let send = move |number| {
             let message = self.options.message(self.request, number, &body(number));
-            transport.transmit(to, message, self.options.is_urgent)
+            self.send(transport, to, message)
         };
-        Box::pin(ask_within(&self.questions, to, patience, send))
+        let progress = move || match self.options.is_transfer {
+            true => transport.transfer_time(to),
+            false => Duration::ZERO,
+        };
+        Box::pin(async move { ask_within(&self.questions, to, patience, &progress, send).await })
+    }
+
+    fn send(&self, transport: &dyn Transport, to: NodeId, message: Vec<u8>) -> bool {
+        match self.options.is_transfer {
+            true => transport.transfer(to, message),
+            false => transport.transmit(to, message, self.options.is_urgent),
+        }
     }
 
     pub(super) fn covers(&self, message: &[u8]) -> bool {
@@ -184,7 +217,7 @@ impl Exchange {
     pub(super) fn respond(&self, transport: &dyn Transport, ticket: Ticket, body: &[u8]) {
         let message = self.options.message(self.response, ticket.number, body);
         // A peer that gets no response times out.
-        transport.transmit(ticket.from, message, self.options.is_urgent);
+        self.send(transport, ticket.from, message);
     }
 
     pub(super) fn warn_of_damage(&self, from: NodeId) {

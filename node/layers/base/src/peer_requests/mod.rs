@@ -18,7 +18,7 @@ use exchange::Exchange;
 pub use exchange::{Options, Ticket, Transport};
 use fipple_protocol::NodeId;
 use futures_util::future::BoxFuture;
-pub use questions::ANSWER_TIMEOUT;
+pub use questions::{ANSWER_TIMEOUT, TRANSFER_WAIT_MAX};
 // Public paths of 0.3.0. Use `Rpc` instead.
 #[doc(hidden)]
 pub use questions::{Questions, ask};

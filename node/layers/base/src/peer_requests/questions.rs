@@ -9,9 +9,15 @@ use fipple_protocol::NodeId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
+use crate::progress::{Progress, unless_stalled};
+
 /// How long another node may take for an answer. Most take less than a second unless its disk is
 /// busy.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// How much longer than its timeout a response can take behind transfers: 11 MB at 300 kbit/s. The
+/// progress may be that of other requests, while the peer has dropped this one.
+pub const TRANSFER_WAIT_MAX: Duration = Duration::from_secs(300);
 
 /// How many answers this node waits for at a time. Each list of records asks every other node.
 const QUESTIONS_MAX: usize = 1_024;
@@ -41,7 +47,7 @@ impl<Answer> Default for Questions<Answer> {
 }
 
 impl<Answer> Questions<Answer> {
-    /// For messages so large that a slow link would never deliver one in time.
+    /// For requests that some peers are always slow to answer.
     pub fn for_slow_links(slow_timeout: Duration) -> Self {
         let (slow, waiting, silent) = Default::default();
         Self { timeout: ANSWER_TIMEOUT, slow_timeout, slow, last: 0, waiting, silent }
@@ -87,14 +93,15 @@ pub async fn ask<Answer>(
     to: NodeId,
     send: impl FnOnce(u64) -> bool,
 ) -> Option<Answer> {
-    ask_within(questions, to, None, send).await
+    ask_within(questions, to, None, &|| Duration::ZERO, send).await
 }
 
-/// [`ask`], with a timeout for this question alone.
+/// [`ask`], with a timeout for this question alone, which does not run during `progress`.
 pub(super) async fn ask_within<Answer>(
     questions: &Mutex<Questions<Answer>>,
     to: NodeId,
     patience: Option<Duration>,
+    progress: Progress<'_>,
     send: impl FnOnce(u64) -> bool,
 ) -> Option<Answer> {
     let (sender, answer) = oneshot::channel();
@@ -115,14 +122,15 @@ pub(super) async fn ask_within<Answer>(
         return None;
     }
     let has_failed = questions.locked().silent.contains_key(&to);
-    let answer = timeout(patience, answer).await;
-    if answer.is_err() {
+    let answer = unless_stalled(patience, progress, answer);
+    let answer = timeout(patience + TRANSFER_WAIT_MAX, answer).await.ok().flatten();
+    if answer.is_none() {
         questions.locked().slow.remove(&to);
         questions.locked().silent.insert(to, (Instant::now(), has_failed));
     } else {
         questions.locked().silent.remove(&to);
     }
-    answer.ok()?.ok()
+    answer?.ok()
 }
 
 #[cfg(test)]

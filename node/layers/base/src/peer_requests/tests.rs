@@ -1,7 +1,7 @@
 //! Two ends of a protocol in one process.
 
 use futures_util::future::{Either, join_all, select};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::PeerResult::{Absent, Found, Unknown};
 use super::*;
@@ -66,6 +66,37 @@ async fn a_late_response_is_unknown_unless_the_caller_waits_for_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_timeout_of_a_transfer_runs_only_without_progress() {
+    static TRANSFERS: Protocol<u8, Option<u8>, u8> = Protocol {
+        options: Options { is_transfer: true, ..Options::new(Topic::Managed, 1) },
+        request: Envelope::cbor(0),
+        response: Envelope::cbor(1),
+        meaning: PeerResult::from_answer,
+    };
+    /// Is busy with transfers for a while, but never delivers the response.
+    struct Busy(Instant, Duration);
+    impl Transport for Busy {
+        fn transmit(&self, _to: NodeId, _message: Vec<u8>, _is_urgent: bool) -> bool {
+            true
+        }
+        fn transfer_time(&self, _peer: NodeId) -> Duration {
+            self.0.elapsed().min(self.1)
+        }
+    }
+    let minute = Duration::from_secs(60);
+    for (protocol, busy, extension) in [
+        (&TRANSFERS, Duration::ZERO, Duration::ZERO),
+        (&TRANSFERS, minute, minute),
+        (&TRANSFERS, Duration::MAX, TRANSFER_WAIT_MAX),
+        (&HALVES, minute, Duration::ZERO),
+    ] {
+        let link = Busy(Instant::now(), busy);
+        assert_eq!(Rpc::new(protocol).ask(&link, PEER, &8).await, Unknown);
+        assert_eq!(link.0.elapsed(), ANSWER_TIMEOUT + extension);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_busy_peer_drops_what_it_has_no_room_for() {
     let results = ask_all(&[2, 4, 6, 8], Duration::from_secs(1), None).await;
     assert_eq!(results, [Found(1), Found(2), Found(3), Unknown]);
@@ -81,7 +112,7 @@ async fn a_response_that_cannot_be_read_is_unknown() {
         }
     }
     let client = Rpc::new(&HALVES);
-    let began = tokio::time::Instant::now();
+    let began = Instant::now();
     assert_eq!(client.ask(&Garbling(client.clone()), PEER, &8).await, Unknown);
     assert_eq!(began.elapsed(), Duration::ZERO);
 }

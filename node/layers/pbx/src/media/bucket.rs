@@ -21,7 +21,7 @@ use super::{SoundId, Sounds};
 /// The document in the database `cluster` that names the store.
 const SETTINGS: &str = "recordings";
 
-/// How long the store may take for one request. The longest recording has 32 MB.
+/// How long a request to the store may go without progress.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The folder where each cluster that uses the bucket leaves its name, every few minutes.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::outages::Outages;
-use fipple_base::peer_requests::PeerResult;
+use fipple_base::peer_requests::{PeerResult, TRANSFER_WAIT_MAX};
 use fipple_cluster::net::Locked;
 use fipple_rest::operator::AudioMigration;
 use tokio::time::sleep;
@@ -13,8 +13,12 @@ use tokio::time::sleep;
 use super::Sounds;
 use super::disk::SoundDisk;
 
-/// How often files are tidied. A sender gives up on a piece much sooner.
+/// How often files are tidied.
 const TIDY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// A transfer is abandoned after this many intervals without a piece. Its sender gives up sooner.
+const ABANDONED_ROUNDS: usize =
+    (TRANSFER_WAIT_MAX.as_secs() / TIDY_INTERVAL.as_secs()) as usize + 1;
 
 /// How many damaged files are looked for on other nodes each time.
 const REPLACED_MAX: usize = 100;
@@ -49,7 +53,10 @@ impl Sounds {
 
     async fn tidy(&self) {
         for round in 0.. {
-            let removed = self.on_disk(SoundDisk::remove_abandoned).await;
+            let removed = match round % ABANDONED_ROUNDS {
+                0 => self.on_disk(SoundDisk::remove_abandoned).await,
+                _ => Ok(()),
+            };
             sleep(TIDY_INTERVAL).await;
             if let Err(error) = self.replace_damaged(round).await.and(removed) {
                 tracing::warn!(%error, "cannot tidy the audio files, retrying");

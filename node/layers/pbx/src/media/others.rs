@@ -7,7 +7,7 @@ use fipple_base::topic::Topic;
 use minicbor::bytes::ByteVec;
 use minicbor::{Decode, Encode};
 
-/// Enough for one piece of a recording at 70 kbit/s.
+/// For a holder whose disk or S3 store is slow. A slow link needs no longer timeout.
 pub(super) const SLOW_PIECE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Questions of other nodes that are answered at a time. Each holds a piece of a recording.
@@ -15,6 +15,7 @@ const ANSWERING_MAX: usize = 16;
 
 pub(super) static PROTOCOL: Protocol<Question, Answer> = Protocol {
     options: Options {
+        is_transfer: true,
         slow_timeout: SLOW_PIECE_TIMEOUT,
         ..Options::new(Topic::Sounds, ANSWERING_MAX)
     },

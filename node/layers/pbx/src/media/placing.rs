@@ -12,7 +12,7 @@ use fipple_control::switch::service::SwitchApi;
 use fipple_protocol::peer::Refusal;
 use fipple_protocol::{Inert, NodeId};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::others::{Answer, Question};
 use super::{SoundId, Sounds, script, wav};
@@ -21,7 +21,7 @@ use super::{SoundId, Sounds, script, wav};
 const TRANSFERS_MAX: usize = 64;
 
 /// How long a caller waits for a copy: a transfer can outlast one question, and the attached node
-/// can die meanwhile.
+/// can die meanwhile. A slower transfer continues, for the next caller.
 const WAIT_MAX: Duration = ANSWER_TIMEOUT.saturating_mul(3);
 
 /// The pause between two questions. A takeover takes about a second.
@@ -67,8 +67,11 @@ impl Sounds {
     /// Puts a copy of a recording on a switch, unless it is there. Returns its path; none if that
     /// is not possible at the moment.
     pub async fn place(&self, switch: &str, sound: &SoundId) -> Option<String> {
-        let began = Instant::now();
-        while began.elapsed() < WAIT_MAX {
+        timeout(WAIT_MAX, self.keep_placing(switch, sound)).await.ok()?
+    }
+
+    async fn keep_placing(&self, switch: &str, sound: &SoundId) -> Option<String> {
+        loop {
             if self.inner.attached.locked().contains_key(switch) {
                 return self.place_here(switch, sound, Pace::Urgent).await;
             }
@@ -83,11 +86,10 @@ impl Sounds {
                     return path;
                 }
             } else if !members.reach(switch) {
-                break;
+                return None;
             }
             sleep(RETRY_PAUSE).await;
         }
-        None
     }
 
     /// [`Sounds::place`] for another node. An edge is limited to its own accounts and zone.

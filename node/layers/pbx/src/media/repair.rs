@@ -153,8 +153,9 @@ impl Sounds {
                 return Ok(());
             }
             pass.may_trim &= self.full_members() == members;
-            done += page.len() as u64;
-            self.spread(pass, page).await?;
+            let count = page.len() as u64;
+            self.spread(pass, page, &|files| progress(done + files)).await?;
+            done += count;
             progress(done);
         }
     }
@@ -169,7 +170,7 @@ impl Sounds {
         let fresh = Vec::from_iter(std::mem::take(&mut self.inner.repair.locked().fresh));
         pass.found = known.clone();
         for page in fresh.chunks(PAGE_SOUNDS) {
-            self.spread(&mut pass, page.to_vec()).await?;
+            self.spread(&mut pass, page.to_vec(), &|_| ()).await?;
         }
         *known = std::mem::take(&mut pass.found);
         pass.has_copied = false;
@@ -178,7 +179,7 @@ impl Sounds {
             cursors.sampled.clear();
         }
         if !page.is_empty() {
-            self.spread(&mut pass, page).await?;
+            self.spread(&mut pass, page, &|_| ()).await?;
         }
         self.scrub(cursors).await?;
         let has_single = known.single + pass.found.single > 0 && pass.members.len() > 1;

@@ -8,7 +8,7 @@ use fipple_base::duty::{Duty, prefer};
 use fipple_base::hex::to_hex;
 use fipple_base::peer_requests::PeerResult;
 use fipple_cluster::net::Locked;
-use fipple_cluster::{Cluster, Role};
+use fipple_cluster::{Cluster, MemberState, Role};
 use fipple_protocol::NodeId;
 use futures_util::future::join_all;
 use ring::digest::{SHA256, digest};
@@ -204,8 +204,29 @@ impl Sounds {
         Ok(holders)
     }
 
-    /// Reads a recording, wherever it is, also over a slow link. It is absent if no switch has it,
-    /// and all running full members say that they have none.
+    /// Reads a recording for a client, who must not be told that it is gone while a member that is
+    /// down may have it. None if no member has it.
+    ///
+    /// # Errors
+    /// As for [`Sounds::read`], and [`Error::NoAnswer`] if a full member is down or silent.
+    pub async fn download(&self, sound: &SoundId) -> Result<Option<Vec<u8>>, Error> {
+        let were_all_up = self.are_all_holders_up();
+        match self.read(sound).await?.known()? {
+            None if !were_all_up || !self.are_all_holders_up() => Err(Error::NoAnswer),
+            bytes => Ok(bytes),
+        }
+    }
+
+    fn are_all_holders_up(&self) -> bool {
+        let Some(cluster) = self.inner.cluster.get() else { return false };
+        let members = cluster.members().borrow().clone();
+        let registry = cluster.registry().borrow().clone();
+        let is_up = |node| members.all.get(&node).is_some_and(|one| one.state != MemberState::Down);
+        registry.members().all(|(node, enrolled)| enrolled.role != Role::Full || is_up(node))
+    }
+
+    /// Reads a recording, wherever it is. It is absent if no switch has it, and all running full
+    /// members say that they have none.
     ///
     /// # Errors
     /// If this node's disk cannot be read, or is too busy.
@@ -217,7 +238,7 @@ impl Sounds {
         }
     }
 
-    /// [`Sounds::read`] without waiting for a slow link, because a caller may be waiting.
+    /// [`Sounds::read`] without waiting for a busy member, because a caller may be waiting.
     pub(super) async fn read_promptly(
         &self,
         sound: &SoundId,
@@ -230,7 +251,7 @@ impl Sounds {
         on_switch.map_or(on_nodes, |bytes| Ok(PeerResult::Found(bytes)))
     }
 
-    /// Reads a recording without asking switches, or waiting for a slow link.
+    /// Reads a recording without asking switches, or waiting for a busy member.
     pub async fn read_on_nodes(&self, sound: &SoundId) -> Result<PeerResult<Vec<u8>>, Error> {
         self.read_within(sound, None).await
     }

@@ -47,11 +47,13 @@ impl Pass {
 }
 
 impl Sounds {
-    /// Checks a page of this node's files, each with the time at which it arrived.
+    /// Checks a page of this node's files, each with the time at which it arrived. `progress` is
+    /// told how many of them are done.
     pub(super) async fn spread(
         &self,
         pass: &mut Pass,
         page: Vec<(SoundId, u64)>,
+        progress: &(dyn Fn(u64) + Sync),
     ) -> Result<(), Error> {
         // These files are on their way to the store, and other members claim to have them all.
         #[cfg(feature = "server")]
@@ -71,10 +73,11 @@ impl Sounds {
                 pass.note_failure();
             }
         }
-        for ((sound, came_at_ms), key) in page.into_iter().zip(&keys) {
+        for (((sound, came_at_ms), key), done) in page.into_iter().zip(&keys).zip(1..) {
             let holders = lacking.iter().filter(|(_, lacks)| !lacks.contains(key));
             let holders = holders.map(|(node, _)| *node).collect();
             self.spread_one(pass, sound, came_at_ms, holders).await?;
+            progress(done);
         }
         Ok(())
     }

@@ -27,7 +27,7 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const QUEUE: usize = 8;
 
 static PROTOCOL: Protocol<(), Report> = Protocol {
-    options: Options { waiting_max: QUEUE, ..Options::new(Topic::Backup, 1) },
+    options: Options { is_transfer: true, waiting_max: QUEUE, ..Options::new(Topic::Backup, 1) },
     request: Envelope::json_without_body("Ask"),
     response: Envelope::json("Answer"),
     meaning: PeerResult::Found,

@@ -146,7 +146,7 @@ async fn fetch(source: &mut dyn Source, audio: Audio) -> Result<(Item, Option<Ve
     let item = match &content {
         Some(content) => Item::Audio(Audio { bytes: content.len() as u64, ..audio }),
         None => Item::Omission(format!(
-            "no running node has the audio of {} {}",
+            "no node that answered has the audio of {} {}",
             audio.database, audio.document
         )),
     };

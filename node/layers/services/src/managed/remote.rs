@@ -28,7 +28,7 @@ static STATUS: Protocol<StatusRequest, StatusResponse> = Protocol {
 };
 
 static DIAGNOSIS: Protocol<DiagnosisRequest, DiagnosisResponse> = Protocol {
-    options: OPTIONS,
+    options: Options { is_transfer: true, ..OPTIONS },
     request: Envelope::json_fields("Query"),
     response: Envelope::json_fields("Found"),
     meaning: PeerResult::Found,

@@ -77,7 +77,7 @@ pub async fn respond_with(
 ) -> Result<Response, Failure> {
     let database = database_of(account);
     let sound = match audio.hash().and_then(|hash| SoundId::new(&database, hash)) {
-        Some(sound) => state.sounds.read(&sound).await?.known()?,
+        Some(sound) => state.sounds.download(&sound).await?,
         None => None,
     };
     let sound = sound.ok_or_else(|| {

@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use fipple_base::progress::Deadline;
 use fipple_protocol::NodeId;
 use tokio::time::Instant;
 
-/// How long to wait for a page of documents before asking any member again: 1 MB takes 8 s at 1
-/// Mbit/s. A page that is lost with its connection costs the same delay.
+/// How long to wait for a page of documents before asking any member again, besides its time on a
+/// slow link. A page that is lost with its connection costs the same delay.
 pub const FETCH_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// How long one member may keep others waiting while it sends page after page: 10,000 documents
@@ -18,10 +19,9 @@ pub const FETCH_TURN: Duration = Duration::from_secs(60);
 /// The member that is sending documents, and those that wait for their turn.
 #[derive(Default)]
 pub(super) struct Fetching {
-    /// The member that was asked for documents, and until when others wait for it. The wait is
-    /// limited, however much it sends.
-    from: Option<(NodeId, Instant)>,
-    /// When its turn is over.
+    /// The member that was asked for documents, and when its next page is due.
+    from: Option<(NodeId, Deadline)>,
+    /// When others stop waiting for it, however much it sends.
     turn_ends: Option<Instant>,
     /// Members whose documents differ from this node's, to be compared again.
     postponed: BTreeSet<NodeId>,
@@ -32,12 +32,13 @@ impl Fetching {
     /// includes the member that is already sending, because both sides start a comparison when they
     /// connect.
     pub(super) fn begin(&mut self, member: NodeId, now: Instant) -> bool {
-        if self.is_awaited(now) {
+        // Even after its turn: asked twice, a member would send every page twice.
+        if self.is_awaited(now) || self.sender(now) == Some(member) {
             self.postponed.insert(member);
             return false;
         }
         self.postponed.remove(&member);
-        self.from = Some((member, now + FETCH_TIMEOUT));
+        self.from = Some((member, Deadline::new(now, FETCH_TIMEOUT)));
         self.turn_ends = Some(now + FETCH_TURN);
         true
     }
@@ -47,10 +48,16 @@ impl Fetching {
     pub(super) fn go_on(&mut self, member: NodeId, now: Instant) -> bool {
         let is_its_turn = self.from.is_some_and(|(from, _)| from == member);
         if is_its_turn {
-            let until = now + FETCH_TIMEOUT;
-            self.from = Some((member, self.turn_ends.map_or(until, |ends| until.min(ends))));
+            self.from = Some((member, Deadline::new(now, FETCH_TIMEOUT)));
         }
         is_its_turn
+    }
+
+    /// Keeps waiting for a page that is still arriving. Call it every few seconds.
+    pub(super) fn note_progress(&mut self, now: Instant, of: impl Fn(NodeId) -> Duration) {
+        if let Some((member, deadline)) = &mut self.from {
+            deadline.note_progress(now, of(*member));
+        }
     }
 
     /// Notes that a member has sent everything. Returns the next member to compare with.
@@ -66,7 +73,12 @@ impl Fetching {
     }
 
     fn is_awaited(&self, now: Instant) -> bool {
-        self.from.is_some_and(|(_, until)| now < until)
+        self.sender(now).is_some() && self.turn_ends.is_some_and(|ends| now < ends)
+    }
+
+    /// The member whose next page is not overdue.
+    fn sender(&self, now: Instant) -> Option<NodeId> {
+        self.from.filter(|(_, deadline)| !deadline.has_passed(now)).map(|(member, _)| member)
     }
 }
 
@@ -92,5 +104,18 @@ mod tests {
         let later = late + FETCH_TURN;
         assert!(fetching.go_on(three, later), "it goes on while nobody else wants to begin");
         assert!(fetching.begin(one, later), "it has had its turn, though it sends and sends");
+    }
+
+    #[test]
+    fn a_page_that_is_still_arriving_is_not_asked_for_again() {
+        let member = NodeId::from_bytes([1; 16]);
+        let begun = Instant::now();
+        let mut fetching = Fetching::default();
+        assert!(fetching.begin(member, begun));
+        for elapsed in (5..=120).step_by(5).map(Duration::from_secs) {
+            fetching.note_progress(begun + elapsed, |_| elapsed);
+            assert!(!fetching.begin(member, begun + elapsed), "{elapsed:?}");
+        }
+        assert!(fetching.begin(member, begun + 2 * FETCH_TURN + FETCH_TIMEOUT), "it has stalled");
     }
 }

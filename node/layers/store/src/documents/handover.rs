@@ -4,18 +4,20 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_base::peer_requests::TRANSFER_WAIT_MAX;
+use fipple_base::progress::Deadline;
 use fipple_cluster::Cluster;
 use fipple_protocol::NodeId;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::acknowledgements::ask;
 use super::replication::others_alive;
 use super::scope::Extent;
 use super::{Documents, Scope};
 
-/// The node takes no calls or writes while it waits, so it gives up after ten seconds. Replication
-/// continues, and the next attempt has less to do.
-const ASKS_MAX: u32 = 20;
+/// The node takes no calls or writes while it waits, so it soon gives up unless documents are on
+/// their way. Replication continues, and the next attempt has less to do.
+const TIMEOUT: Duration = Duration::from_secs(10);
 const ASK_PAUSE: Duration = Duration::from_millis(500);
 
 impl Documents {
@@ -31,8 +33,12 @@ impl Documents {
     /// If the store cannot be read.
     pub async fn hand_over_all(&self, cluster: &Cluster) -> Result<Option<String>, Error> {
         let mut pending = self.latest_changes().await?;
-        for _ in 0..ASKS_MAX {
+        let began = Instant::now();
+        let mut deadline = Deadline::new(began, TIMEOUT);
+        while !deadline.has_passed(Instant::now()) && began.elapsed() < TRANSFER_WAIT_MAX {
             let others = others_alive(&cluster.members().borrow(), cluster.local());
+            let progress = others.iter().map(|member| cluster.transfer_time(*member)).sum();
+            deadline.note_progress(Instant::now(), progress);
             others.into_iter().for_each(|member| ask(cluster, member));
             sleep(ASK_PAUSE).await;
             let (scope, members) = (self.scope(cluster), cluster.members().borrow().clone());

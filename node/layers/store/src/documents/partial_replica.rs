@@ -6,20 +6,20 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_base::boxed;
+use fipple_base::progress::unless_stalled;
 use fipple_cluster::net::{Host, Locked};
 use fipple_cluster::{Cluster, Role, Standing, read_registry};
 use fipple_crdt::{Part, Selection, Store, SyncMessage};
 use fipple_protocol::NodeId;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use super::replication::{self, Message};
 use super::scope::{Extent, KEEPS_FIELD, Scope};
 use super::trust::MemberVerifier;
 use super::{ACCOUNT_DATABASE, CLUSTER_DATABASE, Documents, Inner, Kept};
 
-/// How long a node that fetches a copy of a database waits for the next page: 256 KB over a slow
-/// link, from a disk that is busy.
+/// How long a node that fetches a copy of a database waits for the next page from a disk that is
+/// busy. Its time on a slow link does not count.
 pub const PULL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A copy that is being fetched.
@@ -234,8 +234,10 @@ impl Documents {
         let (is_whole, mut progress) = watch::channel(false);
         self.pulls().insert(database.to_owned(), Pull { from, is_whole });
         self.send_pull(cluster, from, database, Some(&question));
+        let transfer_time = || cluster.transfer_time(from);
         while !*progress.borrow_and_update() {
-            if !matches!(timeout(PULL_TIMEOUT, progress.changed()).await, Ok(Ok(()))) {
+            let page = unless_stalled(PULL_TIMEOUT, &transfer_time, progress.changed()).await;
+            if !matches!(page, Some(Ok(()))) {
                 self.pulls().remove(database);
                 return Ok(false);
             }

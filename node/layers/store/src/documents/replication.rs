@@ -117,6 +117,7 @@ pub(super) async fn run(
                 is_round_early = false;
                 documents.maintain(&cluster, &mut maintained).await;
                 recheck();
+                fetching.note_progress(Instant::now(), |member| cluster.transfer_time(member));
                 let next = next_after(&alive, last);
                 last = next.unwrap_or(last);
                 next.into_iter().chain(fetching.next(Instant::now())).collect()

@@ -25,7 +25,7 @@ const ANSWERING_MAX: usize = 16;
 
 /// What nodes ask each other about the log.
 pub(super) static PROTOCOL: Protocol<Question, Answer> = Protocol {
-    options: Options::new(Topic::Log, ANSWERING_MAX),
+    options: Options { is_transfer: true, ..Options::new(Topic::Log, ANSWERING_MAX) },
     request: Envelope::cbor(0),
     response: Envelope::cbor(1),
     meaning: |answer| match answer {

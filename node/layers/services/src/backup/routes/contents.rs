@@ -7,14 +7,14 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{Method, StatusCode};
 use fipple_base::Error;
-use fipple_pbx::media::SOUND_MAX_BYTES;
+use fipple_pbx::media::{SOUND_MAX_BYTES, SoundId};
 use fipple_rest::administration::RestoreLog;
 use fipple_rest::operator::{RestoreDestination, WantedAudio};
 use fipple_store::journal::Series;
 use futures_util::{StreamExt, stream};
 
 use super::restore::Origin;
-use crate::backup::{Encoder, Engine, Source, hash_of};
+use crate::backup::{Encoder, Engine, Source, hash_of, retrying};
 use crate::runtime::http::body::{Data, RequestData, read_file};
 use crate::runtime::http::idempotency::NoKey;
 use crate::runtime::http::outcome::{Failure, Success};
@@ -26,7 +26,7 @@ use crate::runtime::state::ApiState;
 /// How many bytes of lines are sent at a time.
 const FRAME_BYTES: usize = 64 * 1024;
 
-/// Enough for the largest audio file at 2 Mbit/s.
+/// How long an upload may go without progress.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(150);
 
 pub(crate) fn routes() -> Vec<Route> {
@@ -77,9 +77,9 @@ async fn audio(
     State(state): State<Arc<ApiState>>,
     Names((database, hash)): Names<(String, String)>,
 ) -> Result<Vec<u8>, Failure> {
-    state.service::<Engine>()?.audio(&database, &hash).await?.ok_or_else(|| {
-        Failure::new(StatusCode::NOT_FOUND, "unknown_audio", "No running node has this file.")
-    })
+    let unknown = || Failure::new(StatusCode::NOT_FOUND, "unknown_audio", "No node has this file.");
+    let sound = SoundId::new(&database, &hash).ok_or_else(unknown)?;
+    retrying(|| state.sounds.download(&sound)).await?.ok_or_else(unknown)
 }
 
 /// `GET /v2/restore`

@@ -12,7 +12,7 @@ use tokio::time::sleep;
 
 use super::{Credentials, ObjectStore};
 
-/// Enough for the largest object, 33 MB, over an uplink of 1 Mbit/s.
+/// How long a request may go without progress. Nobody is waiting, and a failure costs a backup.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// S3 servers fail a request now and then, and a backup makes thousands.

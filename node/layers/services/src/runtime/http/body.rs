@@ -1,8 +1,5 @@
 //! Reads the JSON body of a request, `{"data": ...}`, with limits on its size and time.
 
-use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use axum::BoxError;
@@ -10,12 +7,12 @@ use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use fipple_base::encoding::decode;
+use fipple_base::progress::{Meter, unless_stalled};
 use fipple_protocol::peer::{ChannelCommand, OriginateCommand};
 use fipple_rest::administration::{
     MemberAction, NewToken, Resolution, SwitchApiCommand, ZoneChange,
 };
 use fipple_rest::operator::NewSwitch;
-use futures_util::TryStreamExt;
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -28,7 +25,7 @@ use super::outcome::Failure;
 /// string has a few KiB.
 pub const API_BODY_MAX_BYTES: usize = 1024 * 1024;
 
-/// How long a request's body may take: enough for 1 MiB over a link of 1 Mbit/s.
+/// How long a request's body may go without progress.
 pub const API_BODY_READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The fewest bytes a second with which an upload keeps its place while others wait.
@@ -95,7 +92,7 @@ pub async fn read(request: Request) -> Result<Bytes, Failure> {
 
 /// [`read`], with another limit.
 pub async fn read_up_to(max_bytes: usize, request: Request) -> Result<Bytes, Failure> {
-    read_within(API_BODY_READ_TIMEOUT, max_bytes, request).await
+    read_within(API_BODY_READ_TIMEOUT, max_bytes, request, &Meter::default()).await
 }
 
 /// Reads a file. While `is_wanted` says that others wait, it has to keep up [`UPLOAD_PACE_MIN`].
@@ -105,14 +102,12 @@ pub async fn read_file(
     request: Request,
     is_wanted: impl Fn() -> bool,
 ) -> Result<Vec<u8>, Failure> {
-    let received = Arc::new(AtomicUsize::new(0));
-    let counter = received.clone();
-    let count = move |bytes: &Bytes| _ = counter.fetch_add(bytes.len(), Relaxed);
-    let request = request.map(|body| Body::from_stream(body.into_data_stream().inspect_ok(count)));
+    let meter = Meter::default();
     let falls_behind = async {
         loop {
+            let before = meter.bytes();
             sleep(UPLOAD_PACE_INTERVAL).await;
-            let pace = received.swap(0, Relaxed) as u64 / UPLOAD_PACE_INTERVAL.as_secs();
+            let pace = (meter.bytes() - before) / UPLOAD_PACE_INTERVAL.as_secs();
             if pace < UPLOAD_PACE_MIN && is_wanted() {
                 return;
             }
@@ -120,7 +115,7 @@ pub async fn read_file(
     };
     tokio::select! {
         biased;
-        file = read_within(timeout, max_bytes, request) => Ok(file?.into()),
+        file = read_within(timeout, max_bytes, request, &meter) => Ok(file?.into()),
         () = falls_behind => {
             let message = format!(
                 "The file came at less than {} KB/s while other uploads waited. Try again later, \
@@ -137,31 +132,33 @@ async fn read_within(
     timeout: Duration,
     max_bytes: usize,
     request: Request,
+    meter: &Meter,
 ) -> Result<Bytes, Failure> {
-    let reading = collect(request.into_body(), max_bytes);
-    match tokio::time::timeout(timeout, reading).await {
-        Ok(Ok(body)) => Ok(body),
-        Ok(Err(error)) if error.is::<LengthLimitError>() => {
+    let reading = collect(request.into_body(), max_bytes, meter);
+    match unless_stalled(timeout, &|| meter.progress(), reading).await {
+        Some(Ok(body)) => Ok(body),
+        Some(Err(error)) if error.is::<LengthLimitError>() => {
             let message = format!("The body is longer than {max_bytes} bytes.");
             Err(Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "body_too_large", message))
         }
-        Ok(Err(error)) => {
+        Some(Err(error)) => {
             let message = format!("The connection failed before the body was complete: {error}.");
             Err(Failure::new(StatusCode::BAD_REQUEST, "body_incomplete", message))
         }
-        Err(_elapsed) => {
-            let seconds = timeout.as_secs();
-            let message = format!("The body did not arrive within {seconds} s.");
+        None => {
+            let message = "The body has stalled, or arrives at less than 64 kbit/s.".to_owned();
             Err(Failure::new(StatusCode::REQUEST_TIMEOUT, "body_too_slow", message))
         }
     }
 }
 
 /// Unlike axum's `to_bytes`, it never holds a large file twice.
-async fn collect(body: Body, max_bytes: usize) -> Result<Bytes, BoxError> {
+async fn collect(body: Body, max_bytes: usize, meter: &Meter) -> Result<Bytes, BoxError> {
     let (mut body, mut bytes) = (Limited::new(body, max_bytes), Vec::new());
     while let Some(frame) = body.frame().await {
-        bytes.extend_from_slice(&frame?.into_data().unwrap_or_default());
+        let data = frame?.into_data().unwrap_or_default();
+        meter.add(data.len());
+        bytes.extend_from_slice(&data);
     }
     Ok(bytes.into())
 }
@@ -230,6 +227,19 @@ mod tests {
         assert_eq!(upload(1_000, false).await, Ok(10_000));
         assert_eq!(upload(1_000, true).await, Err("body_too_slow"));
         assert_eq!(upload(200_000, true).await, Ok(2_000_000));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_body_may_take_long_as_long_as_it_makes_progress() {
+        for (bytes_a_second, expected) in [(30_000, Ok(900_000)), (100, Err("body_too_slow"))] {
+            let pieces = futures_util::stream::unfold(0, move |second| async move {
+                sleep(Duration::from_secs(1)).await;
+                let piece = Ok::<_, std::io::Error>(vec![0; bytes_a_second]);
+                (second < 30).then_some((piece, second + 1))
+            });
+            let body = read(Request::new(Body::from_stream(pieces))).await;
+            assert_eq!(body.map(|body| body.len()).map_err(|failure| failure.code), expected);
+        }
     }
 
     #[test]
