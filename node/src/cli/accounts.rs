@@ -12,6 +12,7 @@ use super::files::Saving;
 use super::lookup::find_account;
 use super::output::{print, print_json};
 use super::table::counted;
+use super::terminal::progress::with_progress;
 use crate::Error;
 
 pub(super) const EXPORT_HELP: &str = "\
@@ -49,9 +50,8 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
     let account = find_account(client, &account).await.map_or(account, |found| found.id);
     let (saving, mut out) = Saving::begin(file.clone())?;
     let query = format!("secrets={secrets}&audio={}&config_only={config_only}", !no_audio);
-    client
-        .download(&format!("/v2/accounts/{}/export?{query}", segment(&account)), &mut out)
-        .await?;
+    let path = format!("/v2/accounts/{}/export?{query}", segment(&account));
+    with_progress(client, client.download(&path, &mut out)).await?;
     out.sync_all().map_err(Error::file("write", &saving.part().display()))?;
     let saved = AccountFile::read(saving.part())?;
     if config_only && !saved.config_only {
@@ -75,7 +75,7 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
     name_left_out(&saved);
     match named(&saved.missing_audio) {
         Some(missing) if !no_audio => Err(Error::io(format!("export {missing}"))(
-            std::io::Error::other("no running node has it. The file has everything else"),
+            std::io::Error::other("no node that answered has it. The file has everything else"),
         )),
         _ => Ok(()),
     }

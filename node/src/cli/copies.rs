@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use super::client::{Client, segment};
 use super::output::{print, print_json};
 use super::table::cell;
+use super::terminal::progress::with_progress;
 use crate::Error;
 
 pub(super) const ROUTE: &str = "/v2/cluster/copies";
@@ -34,7 +35,7 @@ pub(super) async fn leave(client: Client, force: bool, json: bool) -> Result<(),
     }
     let acted = tokio::select! {
         biased;
-        acted = client.post(&path, action) => acted?,
+        acted = with_progress(&client, client.post(&path, action)) => acted?,
         never = show_progress(&client) => match never {},
     };
     let member = ChangedMember::read(&acted)?;

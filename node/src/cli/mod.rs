@@ -236,7 +236,10 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             wanted => records::show(&client()?, wanted, json).await,
         },
         Command::Export(wanted) => accounts::export(&client()?, wanted, json).await,
-        Command::Import(wanted) => import::run(&client()?, wanted, json).await,
+        Command::Import(wanted) => {
+            let client = client()?;
+            terminal::progress::with_progress(&client, import::run(&client, wanted, json)).await
+        }
         Command::Status { machine: Some(it), .. } => failover::show(&client()?, &it, json).await,
         Command::Status { check: true, .. } => status::check(&client()?, json).await,
         Command::Status { .. } => status::status(&client()?, json).await,

@@ -19,6 +19,7 @@ use super::copies::Completeness;
 use super::lookup::find_account;
 use super::output::print_on;
 use super::table::{Table, cell, or_dash};
+use super::terminal::progress::with_progress;
 use crate::Error;
 
 /// How often `--follow` looks for new records. A node gets them from its switch every five seconds.
@@ -257,6 +258,16 @@ async fn pages(
     accepts_part: bool,
     mut take: impl FnMut(&[Value]) -> Result<bool, Error>,
 ) -> Result<(), Error> {
+    with_progress(client, read_pages(client, path, most, accepts_part, &mut take)).await
+}
+
+async fn read_pages(
+    client: &Client,
+    path: &str,
+    most: usize,
+    accepts_part: bool,
+    mut take: impl FnMut(&[Value]) -> Result<bool, Error>,
+) -> Result<(), Error> {
     let mut completeness = Completeness::new(accepts_part);
     let (mut count, mut after) = (0, String::new());
     loop {
@@ -292,7 +303,7 @@ async fn spreadsheet(
     let (account, query) = (segment(wanted.account.as_deref().unwrap_or_default()), wanted.query());
     let (times, partial) = (times.collect::<String>(), wanted.partial);
     let path = format!("/v2/accounts/{account}/calls?accept=csv&partial={partial}{query}{times}");
-    client.download(&path, &mut std::io::stdout()).await.map(drop)
+    with_progress(client, client.download(&path, &mut std::io::stdout())).await
 }
 
 /// Prints new records until the command is stopped.

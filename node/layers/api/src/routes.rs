@@ -19,6 +19,7 @@ pub(super) fn all() -> Vec<Route> {
         super::cluster::clock::routes(),
         super::cluster::membership::routes(),
         super::cluster::leaving::routes(),
+        super::cluster::transfers::routes(),
         super::cluster::zones::routes(),
         super::phones::states::routes(),
         super::calls::channels::routes(),

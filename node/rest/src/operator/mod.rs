@@ -29,7 +29,9 @@ pub use members::{
 };
 pub use notices::{Notice, Severity, Warning};
 pub use sip_traces::{SipDialog, SipDialogs, SipGap, SipGapReason, SipMessage, SipTrace};
-pub use storage::{AudioFormat, AudioMigration, Copies, CopyCounts, DocumentFormat, Handover};
+pub use storage::{
+    AudioFormat, AudioMigration, Copies, CopyCounts, DocumentFormat, Handover, Transfers,
+};
 pub use switch_changes::{Drain, NewSwitch, PreferredSwitches, SwitchMove, SwitchSettings};
 pub use switches::{
     AddedSwitch, ManagedSwitch, PairStatus, Readiness, RemovedSwitch, SipProfile, Switch,
@@ -73,6 +75,7 @@ pub(crate) fn describe(schemas: &mut schemars::SchemaGenerator) {
     schemas.subschema_for::<SwitchApiResult>();
     schemas.subschema_for::<Token>();
     schemas.subschema_for::<TraceEntry<'_>>();
+    schemas.subschema_for::<Transfers>();
     schemas.subschema_for::<WantedAudio>();
     schemas.subschema_for::<Warning<'_>>();
     schemas.subschema_for::<Zone>();

@@ -76,6 +76,16 @@ pub struct Handover {
     pub audio_files: u64,
 }
 
+/// The large messages, such as audio and pages of CDRs, since the responding node started.
+#[derive(Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Transfers {
+    /// To other nodes.
+    pub sent_bytes: u64,
+    /// From other nodes.
+    pub received_bytes: u64,
+}
+
 /// How the cluster stores documents and audio.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -16,6 +16,7 @@ use crate::cli::belonging::write_secret;
 use crate::cli::client::{Client, Download, segment};
 use crate::cli::files::{self, Saving};
 use crate::cli::output::{print, print_json};
+use crate::cli::terminal::progress::with_progress;
 
 const NEVER_SAVED: &str =
     "not in any backup: calls in progress, unsent webhooks and emails, and the nodes' own keys";
@@ -36,12 +37,14 @@ impl Input for NodeInput {
         let client = &self.client;
         let fetch = || async {
             let mut content = audio.buffer();
-            client.download(&path, &mut content).await.map(|()| Some(content))
+            match client.download(&path, &mut content).await {
+                // The backup names the file as an omission, which is better than no backup.
+                Err(Error::Answer { status: 404, .. }) => Ok(None),
+                Err(Error::Answer { code, .. }) if code == "node_unreachable" => Ok(None),
+                fetched => fetched.map(|()| Some(content)),
+            }
         };
-        match retrying(fetch).await {
-            Err(Error::Answer { status: 404, .. }) => Ok(None),
-            fetched => fetched,
-        }
+        retrying(fetch).await
     }
 
     async fn keys(&mut self) -> Result<Vec<String>, Error> {
@@ -91,7 +94,7 @@ pub(super) async fn to_file(
         let out: Box<dyn Write + Send> =
             if is_output { Box::new(io::stdout()) } else { Box::new(&part) };
         let mut output = FileOutput { name: &name, file: &mut BufWriter::new(out) };
-        let summary = write(&mut source, &mut output).await?;
+        let summary = with_progress(&client, write(&mut source, &mut output)).await?;
         part.sync_all().map(|()| summary).map_err(Error::file("write", &name))
     };
     let summary: Summary =
@@ -143,7 +146,8 @@ pub(super) async fn to_repository(
         create_key(key_file)?;
     }
     let repository = Repository::create(store, &super::place::read_key(key_file)?, &host).await?;
-    let snapshot = repository.save(&mut cluster(client.clone()).await?).await?;
+    let mut source = cluster(client.clone()).await?;
+    let snapshot = with_progress(&client, repository.save(&mut source)).await?;
     let (id, summary) = (&snapshot.id, &snapshot.summary);
     if json {
         let more = [("snapshot", json!(id)), ("added_bytes", json!(snapshot.added_bytes))];

@@ -15,6 +15,7 @@ use super::outcome::Outcome;
 use super::place::Found;
 use crate::Error;
 use crate::cli::client::{Client, segment};
+use crate::cli::terminal::progress::with_progress;
 
 /// Bytes of a backup in one request: with its envelope fewer than `API_BODY_MAX_BYTES`.
 pub const RESTORED_BYTES: usize = API_BODY_MAX_BYTES / 2;
@@ -58,6 +59,10 @@ impl Order<'_> {
         is_trial: bool,
         summary: &mut Summary,
     ) -> Result<Outcome, Error> {
+        with_progress(self.client, Box::pin(self.send_items(is_trial, summary))).await
+    }
+
+    async fn send_items(&self, is_trial: bool, summary: &mut Summary) -> Result<Outcome, Error> {
         let (outcome, batch, lines) = (Outcome::default(), Batch::Documents, Vec::new());
         let mut sender = Sender { order: self, is_trial, outcome, batch, lines, bytes: 0 };
         for is_first in [true, false] {

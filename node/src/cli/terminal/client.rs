@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -13,16 +14,18 @@ use fipple_base::error::start_command;
 use fipple_base::http_client::{Body, Connection, ResponseBody};
 pub(crate) use fipple_base::percent::encoded as segment;
 use fipple_base::pinned;
+use fipple_base::progress::Meter;
 use fipple_cluster::Identity;
 use fipple_cluster::net::{BoxStream, Host};
 use fipple_protocol::peer::IdempotencyKey;
+use fipple_rest::operator::Transfers;
 use fipple_services::runtime::http::body::API_BODY_MAX_BYTES;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, IF_MATCH};
 use hyper::http::request;
 use hyper::{Method, Request};
 use serde::Deserialize;
 use serde_json::Value;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::compat::of_older_node;
 use super::wording::with_advice;
@@ -34,6 +37,9 @@ pub const CLIENT_CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long it waits for the answer. A call may ring for 60 s by default before the switch answers.
 pub const CLIENT_ANSWER_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// After that, it keeps waiting as long as the node's transfers advance in each such interval.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The longest answer that it accepts, in bytes: three times a list of 20,000 channels of 1 KiB.
 pub const CLIENT_ANSWER_MAX_BYTES: usize = 64 * 1024 * 1024;
@@ -48,6 +54,10 @@ pub struct Client {
     /// Whether the node can prove that it has the admin key.
     proves_key: bool,
     timeout: Duration,
+    /// Whether the timeout is extended while the node transfers data to or from other nodes.
+    waits_for_transfers: bool,
+    /// The bytes that this client and its clones have sent and received.
+    meter: Arc<Meter>,
 }
 
 /// A node's answer.
@@ -102,8 +112,16 @@ impl Client {
         match PublishedApi::read(&host).map_err(named)? {
             Some(api) => {
                 let proves_key = PublishedApi::proves_key(&host).map_err(named)?;
-                let timeout = CLIENT_ANSWER_TIMEOUT;
-                Ok(Self { host, directory, api, admin_key, proves_key, timeout })
+                Ok(Self {
+                    host,
+                    directory,
+                    api,
+                    admin_key,
+                    proves_key,
+                    timeout: CLIENT_ANSWER_TIMEOUT,
+                    waits_for_transfers: true,
+                    meter: Arc::default(),
+                })
             }
             None => Err(Error::NotRunning { directory, detail: String::new() }),
         }
@@ -121,7 +139,41 @@ impl Client {
 
     /// Limits how long it waits for an answer.
     pub fn with_timeout(self, timeout: Duration) -> Self {
-        Self { timeout, ..self }
+        Self { timeout, waits_for_transfers: false, ..self }
+    }
+
+    /// How much this client and its clones have sent and received.
+    pub(crate) fn copied_bytes(&self) -> u64 {
+        self.meter.bytes()
+    }
+
+    /// How much the node has transferred to and from other nodes; none if it does not say.
+    pub(crate) async fn peer_transfer_bytes(&self) -> Option<u64> {
+        // Asking is no progress.
+        let client = Self { meter: Arc::default(), ..self.clone() };
+        let stream = client.reach().await.ok()?;
+        let asked =
+            client.exchange(stream, Method::GET, "/v2/cluster/transfers", Bytes::new(), None);
+        let reply = timeout(PROGRESS_INTERVAL, asked).await.ok()?.ok()?;
+        let transfers: Transfers = fipple_rest::read(&data_of(&reply).ok()?).ok()?;
+        Some(transfers.sent_bytes + transfers.received_bytes)
+    }
+
+    /// Returns when a request that was sent just now is overdue.
+    async fn overdue(&self) {
+        if !self.waits_for_transfers {
+            return sleep(self.timeout).await;
+        }
+        sleep(self.timeout.saturating_sub(PROGRESS_INTERVAL)).await;
+        let mut before = self.peer_transfer_bytes().await;
+        loop {
+            sleep(PROGRESS_INTERVAL).await;
+            let now = self.peer_transfer_bytes().await;
+            if now <= before {
+                return;
+            }
+            before = now;
+        }
     }
 
     /// Sends a GET, and returns `data` of the answer.
@@ -298,9 +350,12 @@ impl Client {
         let stream = self.reach().await?;
         let address = reachable(self.api.address);
         let not_running = |why: String| self.not_running(&why);
-        match timeout(self.timeout, self.exchange(stream, method, path, body, header)).await {
-            Ok(answer) => answer.map_err(|error| not_running(error.to_string())),
-            Err(_elapsed) => Err(Error::Answer {
+        tokio::select! {
+            biased;
+            answer = self.exchange(stream, method, path, body, header) => {
+                answer.map_err(|error| not_running(error.to_string()))
+            }
+            () = Box::pin(self.overdue()) => Err(Error::Answer {
                 status: 504,
                 code: "timed_out".into(),
                 message: format!(
@@ -346,7 +401,7 @@ impl Client {
     }
 
     async fn connect(&self, address: SocketAddr) -> std::io::Result<BoxStream> {
-        let stream = self.host.network.connect_tcp(address).await?;
+        let stream = self.meter.watch(self.host.network.connect_tcp(address).await?);
         match &self.api.certificate_pem {
             None => Ok(stream),
             Some(certificate) => pinned::connect(stream, certificate, address.ip()).await,

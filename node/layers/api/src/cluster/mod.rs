@@ -7,4 +7,5 @@ pub(super) mod leaving;
 pub mod membership;
 pub(super) mod monitoring;
 pub(super) mod overview;
+pub(super) mod transfers;
 pub(super) mod zones;
