@@ -9,6 +9,7 @@ import pytest
 from network.lab import notices
 from network.lab.calls import call, leave_message, play_message
 from network.lab.internet import Router
+from network.lab.links import CLEAR, LOSSY, THIN
 from network.lab.office import Office
 from network.lab.pbx import Managed
 from network.lab.ties import wait_for_line
@@ -112,6 +113,21 @@ def test_everything_works_with_one_path_blocked(sites, hub, other):
         works(sites[near], sites[far], [sites[other], sites[hub]])
         if (hub, other) == ("hub1", "north"):
             predicts(sites[far].pbx, "hub2", branches="fails")
+    has_relayed(sites, BETWEEN_OFFICES)
+
+
+@pytest.mark.parametrize("shape", [THIN, LOSSY], ids=["thin", "lossy"])
+@pytest.mark.parametrize("hub", HUBS)
+def test_everything_works_over_a_slow_link_with_one_path_blocked(internet, sites, hub, shape):
+    north = sites["north"]
+    uplink = internet.uplink(north.router)
+    uplink.shape(shape)
+    try:
+        with blocked(sites[hub], north):
+            has_relayed(sites, {*BETWEEN_OFFICES, (hub, "north")})
+            works(north, sites["south"], [north, sites[hub]])
+    finally:
+        uplink.shape(CLEAR)
     has_relayed(sites, BETWEEN_OFFICES)
 
 

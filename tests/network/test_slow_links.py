@@ -15,7 +15,7 @@ from network.lab.internet import Router
 from network.lab.links import LOSSY, REORDERING, THIN, Shape
 from network.lab.nodes import HostedNode
 from rig.seeding import store_recordings, store_records
-from rig.waiting import eventually
+from rig.waiting import eventually, wait_for
 
 SHAPES = {"thin": THIN, "lossy": LOSSY, "reordering": REORDERING}
 NUMBERS = itertools.count(100)
@@ -151,6 +151,24 @@ def test_audio_crosses_a_relay(place, shape):
     uplink.shape(SHAPES[shape])
     with calls_come_first(uplink, head, cloud, edge):
         assert is_relayed()
+
+
+def test_a_transfer_survives_the_return_to_a_direct_path(place):
+    head, cloud, far = place("head").found(), place("cloud"), place("far")
+    cloud.join(head)
+    office = fill(head, files=0, cdrs=0)
+    far.host.sh(f"ip route add blackhole {head.host.ip}")
+    join(far, cloud, office)
+
+    def is_relayed():
+        return next(one["via"] for one in far.members() if one["name"] == head.name)
+
+    eventually("the path is relayed", is_relayed)
+    store_records(head, office.path, CDRS, days=1)
+    far.uplink().shape(THIN)
+    far.host.sh(f"ip route del blackhole {head.host.ip}")
+    # One export follows the other, so one is under way when the path changes.
+    wait_for("the path is direct", lambda: check_cdrs(far) or not is_relayed(), 120, pause_s=0)
 
 
 def test_a_command_waits_as_long_as_its_node_makes_progress(place, machines):

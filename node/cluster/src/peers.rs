@@ -44,6 +44,9 @@ pub const QUIC_CLOSE_TICK: Duration = Duration::from_millis(10);
 /// How long a superseded duplicate connection stays open for its messages in flight.
 pub const DUPLICATE_LINGER: Duration = Duration::from_secs(1);
 
+/// How long it stays open while its transfers advance: 2 MB at 300 kbit/s.
+pub const DUPLICATE_TRANSFER_MAX: Duration = Duration::from_secs(60);
+
 /// The longest pause between dials, and so how late a healed link is noticed.
 pub const DIAL_BACKOFF_MAX: Duration = Duration::from_secs(5);
 
@@ -462,10 +465,7 @@ impl Peers {
         self.metrics.handshakes.inc();
         let connection = Arc::new(Connection::new(quic, peer, dialled, self.metrics.clone()));
         if let Some(loser) = self.lock().add(self.local, &connection) {
-            crate::spawn(async move {
-                tokio::time::sleep(DUPLICATE_LINGER).await;
-                loser.close(Close::Duplicate, "there is already another connection");
-            });
+            crate::spawn(self.clone().retire(loser));
         }
         // A new stream's queue is empty.
         let _has_room = connection.greet();
@@ -481,6 +481,25 @@ impl Peers {
         self.count();
         crate::spawn(self.clone().run(connection));
         Ok(())
+    }
+
+    /// Closes a superseded connection once its transfers are done. Their progress counts as that of
+    /// its successor, so that nobody gives up on them.
+    async fn retire(self: Arc<Self>, old: Arc<Connection>) {
+        let end = Instant::now() + DUPLICATE_TRANSFER_MAX;
+        let mut counted = Duration::ZERO;
+        loop {
+            let total = old.outgoing.transfers.time();
+            if let Some(successor) = self.connection(old.peer) {
+                successor.outgoing.transfers.add_time(total - counted);
+            }
+            counted = total;
+            tokio::time::sleep(DUPLICATE_LINGER).await;
+            if old.outgoing.transfers.time() == counted || Instant::now() >= end {
+                break;
+            }
+        }
+        old.close(Close::Duplicate, "there is already another connection");
     }
 
     async fn run(self: Arc<Self>, connection: Arc<Connection>) {

@@ -92,8 +92,13 @@ impl Transfers {
         progress.counted_until = now;
     }
 
-    fn time(&self) -> Duration {
+    pub(crate) fn time(&self) -> Duration {
         self.progress.locked().total
+    }
+
+    /// Counts progress on the connection that this one replaces.
+    pub(crate) fn add_time(&self, time: Duration) {
+        self.progress.locked().total += time;
     }
 }
 
@@ -115,8 +120,8 @@ impl Cluster {
     }
 
     /// For how long large messages have been making progress to or from a peer. It stands still
-    /// while none does, and starts over with each connection. While it advances, a response that is
-    /// late may just be on its way.
+    /// while none does, and starts over once the peer is disconnected. While it advances, a
+    /// response that is late may just be on its way.
     pub fn transfer_time(&self, peer: NodeId) -> Duration {
         let connection = self.inner.peers.connection(peer);
         connection.map_or(Duration::ZERO, |connection| connection.outgoing.transfers.time())
