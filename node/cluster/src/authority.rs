@@ -18,6 +18,9 @@ use super::tls::server_name;
 use crate::Error;
 use crate::net::Host;
 
+/// The parser's own errors show the missing marker as a list of numbers.
+const NO_PEM_KEY: &str = "it contains no complete PEM key";
+
 /// How long a node's certificate is valid: long enough for a week in which nothing can be renewed.
 pub const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(7 * 24 * 3600);
 
@@ -35,12 +38,11 @@ impl Authority {
         Ok(Self { key: new_key(host)? })
     }
 
-    /// The authorities of these keys in PEM. `origin` names them in errors.
-    pub(super) fn all_from_pem(pem: &[u8], origin: &str) -> Result<Vec<Self>, Error> {
-        let damaged = |detail: String| Error::Damaged { file: origin.to_owned(), detail };
+    /// The authorities of these keys in PEM, or what is wrong with the text.
+    pub(super) fn all_from_pem(pem: &[u8]) -> Result<Vec<Self>, String> {
         let keys = PrivatePkcs8KeyDer::pem_slice_iter(pem).map(|der| {
-            let der = der.map_err(|error| damaged(error.to_string()))?;
-            Ok(Self { key: key_from_der(&der).map_err(|error| damaged(error.to_string()))? })
+            let der = der.map_err(|_| NO_PEM_KEY)?;
+            Ok(Self { key: key_from_der(&der).map_err(|error| error.to_string())? })
         });
         keys.collect()
     }
@@ -159,12 +161,10 @@ pub(super) fn key_of_seed(seed: [u8; 32]) -> Result<KeyPair, Error> {
     key_from_der(&PrivatePkcs8KeyDer::from(pkcs8)).map_err(unusable("a new key"))
 }
 
-/// The Ed25519 key of a PEM text, which `origin` names in errors.
-pub(super) fn key_from_pem(pem: &[u8], origin: &str) -> Result<KeyPair, Error> {
-    let damaged = |detail: String| Error::Damaged { file: origin.to_owned(), detail };
-    let der = PrivatePkcs8KeyDer::from_pem_slice(pem)
-        .map_err(|error| damaged(format!("it contains no PEM key ({error})")))?;
-    key_from_der(&der).map_err(|error| damaged(error.to_string()))
+/// The Ed25519 key of a PEM text, or what is wrong with the text.
+pub(super) fn key_from_pem(pem: &[u8]) -> Result<KeyPair, String> {
+    let der = PrivatePkcs8KeyDer::from_pem_slice(pem).map_err(|_| NO_PEM_KEY)?;
+    key_from_der(&der).map_err(|error| error.to_string())
 }
 
 fn key_from_der(der: &PrivatePkcs8KeyDer<'_>) -> Result<KeyPair, rcgen::Error> {

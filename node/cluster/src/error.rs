@@ -5,7 +5,7 @@ use std::io;
 
 use fipple_protocol::peer::Refusal;
 
-use crate::Exclusion;
+use crate::{Exclusion, Remedy};
 
 /// Anything that stops a node's part in its cluster. Each message says what happened and to what,
 /// and names the way out where there is one.
@@ -43,7 +43,8 @@ pub enum Error {
     /// An operator's decision about a member was not valid. Nothing changed.
     #[error("the cluster's members are unchanged: {0}")]
     NotDecided(String),
-    /// A file of the data directory, or a join token, cannot be read. It was left as it is.
+    /// A file of the data directory, or a join token, cannot be read. It was left as it is. For a
+    /// file, use [`Error::damaged`].
     #[error("cannot use {file}: {detail}")]
     Damaged {
         /// The file's name.
@@ -89,6 +90,11 @@ impl Error {
     pub fn file(verb: &'static str, path: &dyn Display) -> impl FnOnce(io::Error) -> Self + use<> {
         let path = path.to_string();
         move |source| FileError { verb, path, source }.into()
+    }
+
+    /// One of a node's own files has the wrong content.
+    pub fn damaged(file: &str, cause: &dyn Display, remedy: Remedy) -> Self {
+        Self::Damaged { file: file.to_owned(), detail: format!("{cause}. {remedy}") }
     }
 }
 

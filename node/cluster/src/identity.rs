@@ -9,8 +9,8 @@ use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};
 
 use super::authority::{key_from_pem, new_key};
 use super::registry::PublicKey;
-use crate::Error;
 use crate::net::Host;
+use crate::{Error, Remedy};
 
 /// The node's Ed25519 key, PKCS #8 in PEM.
 const NODE_KEY_FILE: &str = "node.key";
@@ -33,7 +33,14 @@ impl Identity {
     /// If the file cannot be read or is damaged.
     pub fn load(host: &Host) -> Result<Option<Self>, Error> {
         let pem = host.disk.read(NODE_KEY_FILE).map_err(Error::file("read", &NODE_KEY_FILE))?;
-        pem.map(|pem| Ok(Self::of(key_from_pem(&pem, NODE_KEY_FILE)?))).transpose()
+        let Some(pem) = pem else { return Ok(None) };
+        let key = key_from_pem(&pem).map_err(|cause| Self::damaged(&cause))?;
+        Ok(Some(Self::of(key)))
+    }
+
+    /// The error for a file that does not hold this node's key.
+    pub(super) fn damaged(cause: &str) -> Error {
+        Error::damaged(NODE_KEY_FILE, &cause, Remedy::Rejoin)
     }
 
     /// Writes it to the disk, where there must be none yet.

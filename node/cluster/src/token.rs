@@ -11,8 +11,8 @@ use ring::hmac;
 
 use super::encode;
 use super::registry::{PublicKey, Role};
-use crate::Error;
 use crate::net::{Host, Locked};
+use crate::{Error, Remedy};
 
 /// Most tokens that a node keeps: more than an operator can keep track of.
 pub const TOKENS_MAX: usize = 1_024;
@@ -188,9 +188,10 @@ impl<'a> Tokens<'a> {
     pub(super) fn load(host: &'a Host) -> Result<Self, Error> {
         let turn = TURN.locked();
         let bytes = host.disk.read(TOKENS_FILE).map_err(Error::file("read", &TOKENS_FILE))?;
-        let damaged = |error: minicbor::decode::Error| Error::Damaged {
-            file: TOKENS_FILE.into(),
-            detail: format!("{error}. Delete it, and create new tokens"),
+        let damaged = |error: minicbor::decode::Error| {
+            // A running node reports this, without the file's full path.
+            let cause = format!("this file of the data directory is damaged ({error})");
+            Error::damaged(TOKENS_FILE, &cause, Remedy::Discard("create new tokens"))
         };
         let all: Vec<IssuedToken> = match bytes {
             Some(bytes) => minicbor::decode(&bytes).map_err(damaged)?,

@@ -21,8 +21,8 @@ use super::registry::{
 use super::saved_file::SavedFile;
 use super::time::Time;
 use super::tls::{Peer, Shown, expires_ms, public_key};
-use crate::Error;
 use crate::net::{Host, Locked};
+use crate::{Error, Remedy};
 use std::time::Duration;
 
 /// A certificate is renewed after two thirds of its life, which leaves 56 hours to try again.
@@ -143,14 +143,15 @@ impl Renewal {
 impl Trust {
     /// The trust that the data directory holds.
     pub(super) fn load(host: &Host, time: Time, identity: Arc<Identity>) -> Result<Self, Error> {
-        let missing = || Error::Damaged {
-            file: "registry".into(),
-            detail: "it is missing: restore it, or join again with an empty data directory".into(),
-        };
+        let missing = || Error::damaged(REGISTRY_FILE, &"it is missing", Remedy::CopyFromMember);
         let book = Book::load(host)?.ok_or_else(missing)?;
         let read = |file: &str| host.disk.read(file).map_err(Error::file("read", &file));
         let authorities = match read(AUTHORITY_FILE)? {
-            Some(pem) => Authority::all_from_pem(&pem, AUTHORITY_FILE)?,
+            Some(pem) => Authority::all_from_pem(&pem).map_err(|cause| {
+                let next = "start the node, which gets the key from another full member. If there \
+                            is none, no machine can join until you restore a backup";
+                Error::damaged(AUTHORITY_FILE, &cause, Remedy::Discard(next))
+            })?,
             None => Vec::new(),
         };
         let certificate = read(CERTIFICATE_FILE)?.and_then(|bytes| {
@@ -163,6 +164,13 @@ impl Trust {
             }
             certificate
         });
+        // A key with a flipped bit is still a key, but that of a node which nobody knows.
+        let certified = certificate.as_ref().and_then(|own| public_key(own.chain.first()?));
+        if certified.is_some_and(|key| key != identity.public_key())
+            && matches!(book.registry().standing(identity.id()), Standing::Unknown)
+        {
+            return Err(Identity::damaged("it is not the key with which this node joined"));
+        }
         let registry = watch::Sender::new(book.registry().clone());
         let state = Mutex::new(State {
             book,
@@ -314,7 +322,10 @@ impl Trust {
             .ok_or_else(|| refused("it is not a certificate"))?;
         let authorities = match &*renewal.authorities_pem {
             "" => Vec::new(),
-            pem => Authority::all_from_pem(pem.as_bytes(), "the key that a member sent")?,
+            pem => Authority::all_from_pem(pem.as_bytes()).map_err(|detail| Error::Damaged {
+                file: "the key that a member sent".into(),
+                detail,
+            })?,
         };
         let mut state = self.state();
         let registry = state.book.registry().clone();

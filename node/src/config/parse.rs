@@ -1,6 +1,7 @@
 //! Reads the configuration file, with errors for people who do not know TOML.
 
 use clap::{Args, Command};
+use fipple_cluster::Remedy;
 
 use super::Settings;
 use super::settings::place;
@@ -35,6 +36,11 @@ impl Settings {
     /// If the text is not valid TOML, or contains an unknown setting or a wrong value. The error
     /// names the line, but does not show it: the line may contain a password.
     pub fn parse(text: &str, origin: &str) -> Result<Self, Error> {
+        if text.contains('\0') {
+            let remedy = Remedy::Discard("enter its settings again");
+            let detail = format!("it contains null bytes, as after a power failure. {remedy}");
+            return Err(Error::Configuration { origin: origin.to_owned(), detail });
+        }
         toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let before = text.get(..start).unwrap_or_default();

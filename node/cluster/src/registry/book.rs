@@ -12,10 +12,9 @@ use ring::signature::{Ed25519KeyPair, KeyPair};
 use super::judgement::judge;
 use super::statement::{PublicKey, Replaced, Signed, Statement, StatementId, Unverified};
 use super::{Registry, Standing, Voice};
-use crate::Error;
-use crate::encode;
 use crate::identity::node_id;
 use crate::net::Host;
+use crate::{Error, Remedy, encode};
 
 /// Statements about who belongs that a node keeps: some three a member, for ten generations of the
 /// largest cluster.
@@ -106,7 +105,7 @@ impl Book {
     pub(crate) fn load(host: &Host) -> Result<Option<Self>, Error> {
         let bytes = host.disk.read(REGISTRY_FILE).map_err(Error::file("read", &REGISTRY_FILE))?;
         let Some(bytes) = bytes else { return Ok(None) };
-        let damaged = |detail: String| Error::Damaged { file: REGISTRY_FILE.into(), detail };
+        let damaged = |cause: String| Error::damaged(REGISTRY_FILE, &cause, Remedy::CopyFromMember);
         let kept: Kept = minicbor::decode(&bytes).map_err(|error| damaged(error.to_string()))?;
         let mut book = Self::new(&kept.cluster_name, kept.founder);
         for KeptStatement { received_at_ms, signed } in kept.statements {

@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::io;
 use std::path::Path;
 
-use fipple_cluster::FileError;
+use fipple_cluster::{FileError, Remedy};
 use fipple_protocol::peer::Refusal;
 
 use crate::message::Message;
@@ -85,7 +85,8 @@ pub enum Error {
     /// An operator's decision about a member was not valid. Nothing changed.
     #[error("the cluster's members are unchanged: {0}")]
     NotDecided(String),
-    /// A file or a join token has the wrong content. It was left as it is.
+    /// A file or a join token has the wrong content. It was left as it is. For one of a node's own
+    /// files, use [`Error::damaged`].
     #[error("cannot use {file}: {detail}")]
     Damaged {
         /// The file's name.
@@ -254,6 +255,11 @@ impl Error {
     pub fn file(verb: &'static str, path: &dyn Display) -> impl FnOnce(io::Error) -> Self + use<> {
         let path = path.to_string();
         move |source| FileError { verb, path, source }.into()
+    }
+
+    /// One of a node's own files has the wrong content.
+    pub fn damaged(file: &str, cause: &dyn Display, remedy: Remedy) -> Self {
+        fipple_cluster::Error::damaged(file, cause, remedy).into()
     }
 
     /// A folder or a bucket has failed.

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use fipple_base::own_addresses;
+use fipple_cluster::Remedy;
 use fipple_cluster::net::Host;
 use fipple_services::backup::retrying;
 use fipple_services::managed::folder::{Desired, Folder};
@@ -68,7 +69,8 @@ impl Inheritance {
             return Ok(None);
         }
         let mut pending: Self = serde_json::from_str(&files::read(&path)?).map_err(|error| {
-            Error::Damaged { file: path.display().to_string(), detail: error.to_string() }
+            let remedy = Remedy::Discard("run `fipple up` with the old switch's settings as flags");
+            Error::damaged(&path.display().to_string(), &error, remedy)
         })?;
         if Folder::of_node(data_dir).read::<Desired>().is_ok_and(|desired| desired.is_some()) {
             (pending.settings, pending.files) = Default::default();

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use fipple_base::Error;
+use fipple_cluster::Remedy;
 use fipple_cluster::keeper::PASS_FILE;
 use fipple_cluster::net::process::{self, Lock};
 use fipple_cluster::net::{DataDirectory, Disk};
@@ -23,6 +24,8 @@ const STOP_GRACE: Duration = Duration::from_secs(30);
 /// A JSON file in the folder. Each has one writer.
 pub trait File: Serialize + DeserializeOwned {
     const NAME: &str;
+    /// What to do if it is damaged.
+    const REMEDY: Remedy = Remedy::Discard("run `fipple up`");
 }
 
 /// What belongs to this machine, and not into a backup. `fipple up` writes it.
@@ -46,6 +49,8 @@ pub struct Machine {
 
 impl File for Machine {
     const NAME: &str = "machine.json";
+    const REMEDY: Remedy =
+        Remedy::Discard("run `fipple down`, then `fipple up` with the flags of its first run");
 }
 
 /// What has been taken out of the cluster. The node writes it, and `fipple up` resets it.
@@ -132,9 +137,8 @@ impl Folder {
 
     pub fn read<T: File>(&self) -> Result<Option<T>, Error> {
         let path = self.0.join(T::NAME);
-        let damaged = |error: serde_json::Error| Error::Damaged {
-            file: path.display().to_string(),
-            detail: error.to_string(),
+        let damaged = |error: serde_json::Error| {
+            Error::damaged(&path.display().to_string(), &error, T::REMEDY)
         };
         self.bytes(T::NAME)?
             .map(|bytes| serde_json::from_slice(&bytes).map_err(damaged))

@@ -2,6 +2,7 @@
 
 use fipple_base::Error;
 use fipple_base::hex::to_hex;
+use fipple_cluster::Remedy;
 use fipple_cluster::net::Host;
 use ring::digest::{SHA256, digest};
 use ring::hmac;
@@ -90,11 +91,9 @@ pub fn read_admin_key(host: &Host) -> Result<Option<String>, Error> {
     };
     let text = String::from_utf8_lossy(&bytes).trim().to_owned();
     if text.len() != 2 * KEY_BYTES || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        let digits = 2 * KEY_BYTES;
-        let detail = format!(
-            "it must contain {digits} hexadecimal digits. Delete the file to get a new key"
-        );
-        return Err(Error::Damaged { file: ADMIN_KEY_FILE.into(), detail });
+        let cause = format!("it must contain {} hexadecimal digits", 2 * KEY_BYTES);
+        let remedy = Remedy::Discard("restart the node, which creates a new key");
+        return Err(Error::damaged(ADMIN_KEY_FILE, &cause, remedy));
     }
     Ok(Some(text))
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use fipple_base::Error;
+use fipple_cluster::Remedy;
 use fipple_cluster::net::Host;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -64,7 +65,6 @@ fn read<T: DeserializeOwned>(host: &Host) -> Result<Option<T>, Error> {
     let Some(bytes) = host.disk.read(FILE).map_err(Error::file("read", &FILE))? else {
         return Ok(None);
     };
-    let damaged =
-        |error: serde_json::Error| Error::Damaged { file: FILE.into(), detail: error.to_string() };
-    serde_json::from_slice(&bytes).map(Some).map_err(damaged)
+    let remedy = Remedy::Discard("restart the node");
+    serde_json::from_slice(&bytes).map(Some).map_err(|error| Error::damaged(FILE, &error, remedy))
 }
