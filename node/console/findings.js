@@ -183,5 +183,5 @@ export const noSwitch = () => ({
   title: t`No FreeSWITCH is attached`,
   effect: t`Phones cannot connect or make calls.`,
   remedy: t`Run \`fipple switch install\` on its machine, and start the node with
-    \`--switch fs1=127.0.0.1:8021\`.`,
+    \`--switch NAME=127.0.0.1:8021\`.`,
 });

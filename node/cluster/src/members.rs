@@ -259,6 +259,12 @@ impl SwitchFact {
         text.len() <= FACT_TEXT_MAX_BYTES && is_plain(text)
     }
 
+    /// The [`Self::run`] of a switch with this `Core-UUID`, which is random: its first eight bytes.
+    pub fn run_of(core_uuid: &str) -> u64 {
+        let digits = core_uuid.chars().filter_map(|digit| digit.to_digit(16)).take(16);
+        digits.fold(0, |run, digit| run << 4 | u64::from(digit))
+    }
+
     /// Whether it is the managed switch of another machine.
     pub fn is_through_keeper(&self) -> bool {
         self.address == Self::THROUGH_KEEPER

@@ -32,7 +32,7 @@ use crate::config::{Config, Settings, SwitchSettings};
 /// With this line, the dialplan that FreeSWITCH ships with includes the files in `default`.
 const INCLUDE: &str = "<X-PRE-PROCESS cmd=\"include\" data=\"default/*.xml\"/>";
 
-/// The name of the switch if the configuration does not say it. The guides use it too.
+/// The name of the switch if the configuration does not say it.
 const NAME: &str = "fs1";
 
 pub(super) async fn install(data_dir: &Path, arguments: Install) -> Result<(), Error> {

@@ -197,9 +197,9 @@ fn first_config(name: Option<&str>, zone: Option<&str>, seeds: &[String]) -> Str
         line("zone", zone.map(Into::into), "\"default\""),
         line("seeds", seeds, "[\"10.0.0.1:7400\"]"),
         "# listen = \"[::]:7400\"\n# api = \"127.0.0.1:8000\"\n".to_owned(),
-        "\n# [[switch]]\n# name = \"fs1\"\n# address = \"10.0.0.9:8021\"\n# password = \
-         \"ClueCon\"\n"
-            .to_owned(),
+        // No two switches may share a name, so the example differs from node to node.
+        format!("\n# [[switch]]\n# name = {}\n", serde_json::json!(name.unwrap_or("west-1"))),
+        "# address = \"10.0.0.9:8021\"\n# password = \"ClueCon\"\n".to_owned(),
     ]
     .concat()
 }

@@ -40,11 +40,11 @@ level = "warn"
 
 # One [[switch]] for each FreeSWITCH.
 [[switch]]
-name = "fs1"
+name = "chicago-fs1"
 address = "192.0.2.9:8021"
 
 [[switch]]
-name = "fs2"
+name = "chicago-fs2"
 address = "192.0.2.10:8021"
 password = "another-secret"
 
@@ -117,7 +117,8 @@ metrics_key = "a-long-secret"
     ),
     (
         "Switches",
-        "[freeswitch.md](freeswitch.md) explains how to prepare a switch, what the\n\
+        "A switch has the same name on all nodes, and no other switch in the cluster may have it.\n\
+         [freeswitch.md](freeswitch.md) explains how to prepare a switch, what the\n\
          [fallback](freeswitch.md#when-every-node-dies) does, and what a\n\
          [fence](freeswitch.md#fences) is.",
         r#"switch_password = "a-long-secret"

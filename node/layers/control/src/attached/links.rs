@@ -43,7 +43,7 @@ impl Links {
             link,
             fence: (link == SwitchLink::Attached).then(|| switch.table().fence()),
             trouble,
-            run: known.core_uuid.as_deref().map(run_of),
+            run: known.core_uuid.as_deref().map(SwitchFact::run_of),
             restarted_at_ms: known.restarted_at_ms,
         };
         let mut facts = self.facts.locked();
@@ -60,23 +60,19 @@ impl Links {
     }
 }
 
-/// Identifies a run of a switch in published facts: the first eight bytes of its random
-/// `Core-UUID`.
-fn run_of(core_uuid: &str) -> u64 {
-    let digits = core_uuid.chars().filter_map(|digit| digit.to_digit(16)).take(16);
-    digits.fold(0, |run, digit| run << 4 | u64::from(digit))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn runs_of_a_switch_are_told_apart() {
-        assert_eq!(run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"), 0xc4db_52f0_7fa7_4b0c);
+        assert_eq!(
+            SwitchFact::run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"),
+            0xc4db_52f0_7fa7_4b0c
+        );
         assert_ne!(
-            run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"),
-            run_of("0062970c-f7fb-42d6-84c1-a681273b46a9")
+            SwitchFact::run_of("c4db52f0-7fa7-4b0c-b3ef-a1571ec6abd8"),
+            SwitchFact::run_of("0062970c-f7fb-42d6-84c1-a681273b46a9")
         );
     }
 }

@@ -254,8 +254,8 @@ impl Notices {
             for check in &watch.checks {
                 findings.extend(check.in_cluster().await?);
             }
-            findings.extend(self.about_namesakes());
             findings.extend(paths::finding(&self.cluster.members().borrow()));
+            findings.extend(self.about_namesakes().await);
             findings.extend(self.about_sip().await);
             findings.extend(self.about_silence().await?);
             findings.extend(self.about_dropped_calls().await?);

@@ -18,14 +18,19 @@ const EDGE_TIMEOUT: Duration = Duration::from_secs(3);
 impl Notices {
     /// The edges' claims that are ignored because of their zone, although the edge is attached.
     pub(super) async fn misplaced<'a>(&self, switches: &'a Switches) -> Vec<&'a Listed> {
-        let confirm = async |claim: &'a Listed| {
-            let request =
-                Request::SwitchApi { switch: claim.name.clone(), command: "status".to_owned() };
-            let reply = self.cluster.request(claim.edge?, request, EDGE_TIMEOUT).await;
-            matches!(reply, Response::Text(_)).then_some(claim)
-        };
+        let confirm = async |claim: &'a Listed| self.core_uuid_at_edge(claim).await.map(|_| claim);
         let asked: Vec<_> = switches.disputed.iter().map(confirm).collect();
         join_all(asked).await.into_iter().flatten().collect()
+    }
+
+    /// Asks the switch behind an edge's claim who it is. None unless the edge is attached to it.
+    pub(super) async fn core_uuid_at_edge(&self, claim: &Listed) -> Option<String> {
+        let command = "global_getvar core_uuid".to_owned();
+        let request = Request::SwitchApi { switch: claim.name.clone(), command };
+        match self.cluster.request(claim.edge?, request, EDGE_TIMEOUT).await {
+            Response::Text(core_uuid) => Some(core_uuid),
+            _ => None,
+        }
     }
 }
 
