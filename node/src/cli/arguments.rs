@@ -34,8 +34,8 @@ All commands:  fipple --help"
 fipple is a decentralized phone system on top of FreeSWITCH. Start here:
 
   fipple init                               create a cluster and its first node
-  fipple node --switch fs1=10.0.0.9:8021    run the node, with a FreeSWITCH to control
-  fipple switch check fs1                   see what the FreeSWITCH still needs
+  fipple node --switch NAME=10.0.0.9:8021   run the node, with a FreeSWITCH to control
+  fipple switch check NAME                  see what the FreeSWITCH still needs
   fipple status                             check the node and its cluster
   fipple calls                              list the calls
 
@@ -179,11 +179,8 @@ pub(super) enum Command {
         node: String,
     },
     /// Hand this node's calls and switches to other nodes, and take no new ones
-    Drain {
-        /// Take calls and switches again
-        #[arg(long)]
-        undo: bool,
-    },
+    #[command(after_help = super::drain::machine::HELP)]
+    Drain(super::drain::Drain),
     /// Hand this node's calls and data to other nodes, leave the cluster for good, and stop the
     /// node and its managed switch
     Leave {
@@ -485,8 +482,8 @@ pub(super) enum Switch {
     #[command(after_help = CHECK_EXAMPLES)]
     Check(Check),
     /// Have SIP proxies send no new phones and calls to a switch, and pause its probes
-    #[command(after_help = super::drain::HELP)]
-    Drain(super::drain::Drain),
+    #[command(after_help = super::drain::switch::HELP)]
+    Drain(super::drain::switch::Drain),
 }
 
 const CHECK_EXAMPLES: &str = "\

@@ -1,4 +1,4 @@
-//! `fipple token`, `revoke`, `members remove`, `drain` and `ca`: the cluster's members.
+//! `fipple token`, `revoke`, `members remove` and `ca`: the cluster's members.
 
 use std::io;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use fipple_api::cluster::join_commands;
 use fipple_cluster::net::{DataDirectory, Disk, Host};
 use fipple_cluster::{Role, Terms, issue_token};
-use fipple_rest::operator::{Authority, ChangedMember, Health, JoinCommands, Token as JoinToken};
+use fipple_rest::operator::{Authority, ChangedMember, JoinCommands, Token as JoinToken};
 use fipple_rest::read;
 use hyper::Method;
 use serde_json::{Value, json};
@@ -147,19 +147,9 @@ pub(super) async fn act(
     print(&format!("{node}: {}", member.state))
 }
 
-async fn request(client: &Client, node: &str, action: &str) -> Result<Value, Error> {
+pub(super) async fn request(client: &Client, node: &str, action: &str) -> Result<Value, Error> {
     let path = format!("/v2/cluster/members/{}", segment(node));
     client.post(&path, json!({ "action": action })).await
-}
-
-/// Drains or resumes the local node.
-pub(super) async fn act_here(client: &Client, action: &str, json: bool) -> Result<(), Error> {
-    let health: Health = read(&client.get("/health").await?)?;
-    let acted = request(client, &health.node, action).await?;
-    if json {
-        return print_json(&acted);
-    }
-    print(&format!("this node: {}", ChangedMember::read(&acted)?.state))
 }
 
 /// `fipple ca rotate`

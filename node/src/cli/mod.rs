@@ -178,9 +178,7 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
             copies::accept_loss(&client()?, &node, json).await
         }
         Command::Revoke { node } => belonging::act(&client()?, &node, "revoke", json).await,
-        Command::Drain { undo } => {
-            belonging::act_here(&client()?, if undo { "resume" } else { "drain" }, json).await
-        }
+        Command::Drain(wanted) => drain::run(&client()?, wanted, json).await,
         Command::Leave { force } => copies::leave(client()?, force, json).await,
         Command::Ca(Ca::Rotate) => belonging::rotate_authority(&client()?, json).await,
         Command::Switches => listings::switches(&client()?, json).await,
@@ -189,7 +187,9 @@ async fn dispatch(arguments: Arguments) -> Result<(), Error> {
         Command::Switch(Switch::Remove { switch }) => {
             added_switches::remove(&client()?, &switch, json).await
         }
-        Command::Switch(Switch::Drain(wanted)) => drain::run(&client()?, wanted, json).await,
+        Command::Switch(Switch::Drain(wanted)) => {
+            drain::switch::run(&client()?, wanted, json).await
+        }
         Command::Switch(Switch::Check(switch)) => {
             check::run(&data_dir, client().ok(), switch, json).await
         }

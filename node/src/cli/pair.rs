@@ -44,16 +44,23 @@ pub(super) async fn move_switch(client: Client, wanted: Move, json: bool) -> Res
         Some(name) => name,
         None => only_pair(&client).await?,
     };
-    let client = client.with_timeout(MOVE_TIMEOUT);
-    let (path, wish) = (format!("{}/move", path(&name)), json!({ "force": wanted.force }));
+    let moved = to_standby(&client, &name, wanted.force).await?;
+    if json {
+        return print_json(&moved);
+    }
+    print(&format!("Switch {name} has moved. The machine that had it is now the standby."))
+}
+
+/// Moves a pair's switch, and returns the node's answer.
+pub(super) async fn to_standby(client: &Client, name: &str, force: bool) -> Result<Value, Error> {
+    let client = client.clone().with_timeout(MOVE_TIMEOUT);
+    let path = format!("{}/move", path(name));
+    let wish = json!({ "force": force });
     let moved: Moved = read(&client.write(Method::POST, &path, &wish, None).await?)?;
     if moved.untested {
         eprintln!("warning: the standby's ports could not be tested first: make a test call");
     }
-    if json {
-        return print_json(&moved.data);
-    }
-    print(&format!("Switch {name} has moved. The machine that had it is now the standby."))
+    Ok(moved.data)
 }
 
 async fn only_pair(client: &Client) -> Result<String, Error> {

@@ -17,6 +17,9 @@ pub struct Switch {
     /// The address that the attached node uses, or that any node uses if none is attached. Empty if
     /// only its keeper knows it.
     pub address: String,
+    /// The address that the responding node uses; null if it has none, or goes through a keeper.
+    #[serde(default)]
+    pub own_address: Option<String>,
     /// How it became part of the cluster.
     #[cfg_attr(test, schemars(extend("enum" = ["managed", "added", "configured"])))]
     pub origin: String,

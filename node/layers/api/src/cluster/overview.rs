@@ -159,7 +159,11 @@ async fn switches(State(state): State<Arc<ApiState>>) -> Result<Success, Failure
     let catalog = provisional.unwrap_or_else(|| state.catalog.now());
     let controls = catalog.controls(&members, state.cluster.local());
     let mut entries: Vec<_> = controls.iter().map(switch_entry).collect();
+    let own_facts = members.all.get(&state.cluster.local()).map_or(&[][..], |own| &own.switches);
     for entry in &mut entries {
+        let own = own_facts.iter().find(|fact| fact.name == entry.name);
+        let direct = own.filter(|fact| !fact.is_through_keeper());
+        entry.own_address = direct.map(|fact| fact.address.clone());
         entry.is_drained = drained.contains(&entry.name);
         entry.profiles_down = reports.remove(&entry.name).unwrap_or_default().profiles_down;
     }
@@ -190,6 +194,7 @@ fn switch_entry(control: &Control<'_>) -> Switch {
             .find(|fact| !fact.is_through_keeper())
             .map_or("", |fact| &fact.address)
             .into(),
+        own_address: None,
         origin: origin.into(),
         home: switch.home().map(|home| home.to_string()),
         pair: switch.pair.as_ref().map(|pair| SwitchPair {

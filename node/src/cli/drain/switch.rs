@@ -4,19 +4,19 @@ use clap::Args;
 use fipple_rest::operator::SwitchApiResult;
 use fipple_rest::read;
 use hyper::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::client::{Client, segment};
-use super::output::{print, print_json};
-use super::table::counted;
 use crate::Error;
+use crate::cli::client::{Client, segment};
+use crate::cli::output::{print, print_json};
+use crate::cli::table::counted;
 
-pub(super) const HELP: &str = "\
+pub(in crate::cli) const HELP: &str = "\
 Calls on the switch go on. Phones move when they register again, and only if they come through a SIP
 proxy: see docs/operator/proxy.md. Repeat the command to see what is left.";
 
 #[derive(Args)]
-pub(super) struct Drain {
+pub(in crate::cli) struct Drain {
     /// The switch's name, as listed by `fipple switches`
     switch: String,
     /// Let it take phones and calls again
@@ -24,11 +24,10 @@ pub(super) struct Drain {
     undo: bool,
 }
 
-pub(super) async fn run(client: &Client, wanted: Drain, json: bool) -> Result<(), Error> {
+pub(in crate::cli) async fn run(client: &Client, wanted: Drain, json: bool) -> Result<(), Error> {
     let Drain { switch, undo } = wanted;
     let path = format!("/v2/cluster/switches/{}", segment(&switch));
-    let method = if undo { Method::DELETE } else { Method::PUT };
-    let mut drain = client.send_for_data(method, &format!("{path}/drain")).await?;
+    let mut drain = mark(client, &switch, !undo).await?;
     let mut counts = [None; 2];
     for (what, count) in ["channels", "registrations"].into_iter().zip(&mut counts) {
         let command = json!({ "command": format!("show {what} count") });
@@ -50,4 +49,10 @@ pub(super) async fn run(client: &Client, wanted: Drain, json: bool) -> Result<()
         ),
         _ => format!("{switch} is drained, and does not say what it still has."),
     })
+}
+
+/// Drains a switch, or puts it back in service.
+pub(super) async fn mark(client: &Client, switch: &str, is_drained: bool) -> Result<Value, Error> {
+    let method = if is_drained { Method::PUT } else { Method::DELETE };
+    client.send_for_data(method, &format!("/v2/cluster/switches/{}/drain", segment(switch))).await
 }
