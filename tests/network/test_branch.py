@@ -102,6 +102,10 @@ def without_nodes(*machines):
             wait_for("the node is back", lambda pbx=pbx: "UP" in pbx.api("status"), 90)
 
 
+def admins_see(it, kind):
+    return any(notice["key"].startswith(kind) for notice in it.office.rest("GET", "notices"))
+
+
 def test_one_line_gives_a_working_branch(it):
     call(it.ada, it.ben, seconds=5)
     wait_for_line(it.hq, it.branch)
@@ -218,7 +222,9 @@ def test_both_sites_report_the_cut(it):
     wait_for("the trunk is reported", lambda: notices.find(it.branch, "emergency_calls"), 240)
     assert "fail on shop: trunk telco" in notices.raised(it.branch, "emergency_calls")["remedy"]
     assert not notices.find(it.branch, "carriers")
-    assert notices.raised(it.hq, "branch_down") in it.office.rest("GET", "notices")
+    notices.raised(it.hq, "switch_down/shop")
+    wait_for("the office's admins are told", lambda: admins_see(it, "branch_down"), 120)
+    assert not notices.find(it.hq, "branch_down")
 
 
 def test_both_sites_add_people_and_phones(it):
@@ -246,7 +252,8 @@ def test_everything_merges(it):
     wait_for("its audio arrives", lambda: it.hq.request("GET", raw)[1].startswith(b"RIFF"), 60)
     print(f"cut for {healed_at - it.cut_at:.0f} s, merged in {time.monotonic() - healed_at:.0f} s")
     notices.cleared(it.branch, "cut_off")
-    notices.cleared(it.hq, "branch_down")
+    notices.cleared(it.hq, "switch_down")
+    wait_for("the admins' notice clears", lambda: not admins_see(it, "branch_down"), 120)
     wait_for_line(it.hq, it.branch)
     call(it.hal, it.ada, seconds=5)
     # The log makes missing copies once a minute.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use fipple_pbx::catalog::Switches;
 use fipple_rest::operator::Severity;
 
-use super::causes::{explains, is_cause};
+use super::causes::{explains, is_cause, lingers};
 use crate::runtime::notice::Notice;
 
 /// How long a problem must last before people are notified, in milliseconds: three rounds. A node
@@ -14,6 +14,10 @@ const HOLD_MS: u64 = 25_000;
 
 /// How long it must be gone: two rounds, so that one lucky sample sends no all-clear.
 const CLEAR_MS: u64 = 10_000;
+
+/// How long a probe may still fail after its cause has ended: a minute for the tie line to return,
+/// two good calls, and the next sample.
+const RECOVERY_MS: u64 = 240_000;
 
 /// How often a notice is stored again while it lasts, in milliseconds.
 pub(super) const RENEWAL_MS: u64 = 86_400_000;
@@ -40,6 +44,8 @@ pub(super) struct Board {
     differing: BTreeMap<String, u64>,
     /// When each current finding was first made, by key.
     onsets: BTreeMap<String, u64>,
+    /// The causes that were open within [`RECOVERY_MS`] by key, each with when it was last found.
+    recent: BTreeMap<String, (Notice, u64)>,
 }
 
 impl Board {
@@ -63,10 +69,16 @@ impl Board {
         };
         let mut found: BTreeMap<_, _> = findings.into_iter().map(dated).collect();
         let causes: Vec<_> = found.values().filter(|it| is_cause(it)).cloned().collect();
+        for cause in causes.iter().filter(|cause| self.open.contains_key(&cause.key)) {
+            self.recent.insert(cause.key.clone(), (cause.clone(), now_ms));
+        }
+        self.recent.retain(|_, (_, found_ms)| now_ms.abs_diff(*found_ms) < RECOVERY_MS);
         // An account's admins do not see the operator's notice about the cause.
         let is_symptom = |notice: &Notice, of_open: bool| {
-            let mut all = causes.iter().filter(|it| self.open.contains_key(&it.key) == of_open);
-            notice.account_id.is_empty() && all.any(|it| explains(it, notice, switches))
+            let current = causes.iter().filter(|it| self.open.contains_key(&it.key) == of_open);
+            let past = self.recent.values().map(|(cause, _)| cause).filter(|_| lingers(notice));
+            notice.account_id.is_empty()
+                && current.chain(past).any(|cause| explains(cause, notice, switches))
         };
         found.retain(|key, it| self.open.contains_key(key) || !is_symptom(it, true));
         self.differing.retain(|key, _| found.contains_key(key) != self.open.contains_key(key));
@@ -92,7 +104,9 @@ impl Board {
                 REWORDING_MS
             };
             if notice.severity < open.severity {
-                updates.push(Update::Tell(notice));
+                if !is_symptom(&notice, true) && !is_symptom(&notice, false) {
+                    updates.push(Update::Tell(notice));
+                }
             } else if now_ms.abs_diff(*stored_ms) >= wait_ms {
                 updates.push(Update::Store(notice));
             }
@@ -145,6 +159,53 @@ mod tests {
             }
         }
         done
+    }
+
+    /// What people are told in a quarter of an hour, given the findings at each second.
+    fn told(findings_at: impl Fn(u64) -> Vec<Notice>) -> Vec<String> {
+        let (mut board, mut told) = (Board::default(), Vec::new());
+        for second in (0..900).step_by(15) {
+            for update in board.compare(findings_at(second), &Switches::default(), second * 1_000) {
+                if let Update::Tell(notice) = &update {
+                    let state = if notice.is_cleared { "cleared" } else { notice.severity.word() };
+                    told.push(format!("{} {state}", notice.kind()));
+                }
+                let (Update::Tell(notice) | Update::Store(notice)) = update;
+                board.stored(notice, second * 1_000);
+            }
+        }
+        told
+    }
+
+    /// A switch is down from the second minute to the fifth.
+    fn outage(second: u64) -> Option<Notice> {
+        let notice = Notice::new("switch_down/b", "", "", "").on(["b"].into_iter());
+        (120..300).contains(&second).then(|| notice.critical())
+    }
+
+    fn probe() -> Notice {
+        Notice::new("probe//all/a~b", "", "", "")
+    }
+
+    #[test]
+    fn a_probe_gets_time_to_recover_from_an_outage() {
+        let failing_until = |end| {
+            told(|second| {
+                let probe = (210..end).contains(&second).then(|| probe().critical());
+                outage(second).into_iter().chain(probe).collect()
+            })
+        };
+        assert_eq!(failing_until(480), ["switch_down critical", "switch_down cleared"]);
+        assert_eq!(failing_until(900)[2..], ["probe critical"]);
+    }
+
+    #[test]
+    fn an_outage_does_not_turn_an_open_symptom_critical() {
+        let told = told(|second| {
+            let probe = if (210..420).contains(&second) { probe().critical() } else { probe() };
+            outage(second).into_iter().chain([probe]).collect()
+        });
+        assert_eq!(told, ["probe warning", "switch_down critical", "switch_down cleared"]);
     }
 
     fn disk(title: &str) -> Option<Notice> {

@@ -17,6 +17,23 @@ use super::{Notice, Notices};
 /// The cluster's notices that a site raises itself while it is cut off.
 const RAISED_LOCALLY: [&str; 3] = ["carriers", "emergency_calls", "resting_carriers"];
 
+/// Whether an edge has raised this because it reaches no full member.
+pub(super) fn is_of_cut_off_site(notice: &Notice) -> bool {
+    !notice.node.is_empty()
+        && (notice.kind() == "cut_off" || RAISED_LOCALLY.contains(&notice.kind()))
+}
+
+/// Removes what each account is told about an outage for which the operator has one notice.
+pub(super) fn drop_accounts_copies(notices: &mut Vec<Notice>) {
+    let mut is_first = true;
+    notices.retain(|notice| match notice.kind() {
+        // A branch is down only if its nodes are, and they have a notice.
+        "branch_down" => false,
+        "cut_off" => std::mem::take(&mut is_first),
+        _ => true,
+    });
+}
+
 impl Notices {
     /// What only a branch's own node can know.
     pub(super) async fn about_site(&self) -> Vec<Notice> {

@@ -8,10 +8,12 @@ use fipple_base::message::Message;
 use fipple_control::calls::Calls;
 use fipple_control::switch::handwritten::{flaws, flaws_command};
 use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, is_trunk, states_of_gateways};
+use fipple_model::Trunk;
 use fipple_pbx::accounts::reviews::NAMED;
 use fipple_pbx::carriers::state::{FAILURES, resting};
 use fipple_pbx::sip_health::Report;
 use fipple_protocol::{Inert, inert};
+use fipple_store::documents::database_of;
 use futures_util::future::{join, join_all};
 use tokio::time::timeout;
 
@@ -21,7 +23,7 @@ use super::trunk_faults::{Fault, Faults};
 /// How long a request waits for a switch. Its answers take milliseconds.
 const SWITCH_MAX: Duration = Duration::from_secs(2);
 
-const GATEWAYS_UP: &str = "sofia profile external gwlist up";
+pub(super) const GATEWAYS_UP: &str = "sofia profile external gwlist up";
 
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -68,6 +70,17 @@ impl Notices {
         let all = catalog.controls(&members, self.cluster.local()).into_iter();
         let attached = all.filter(|it| !it.is_foreign && it.attached().is_some());
         attached.map(|it| it.switch.name.clone()).collect()
+    }
+
+    /// Whether a gateway belongs to a trunk that only switches without a node may use.
+    pub(super) async fn is_out_of_reach(&self, gateway: &str) -> bool {
+        let ids = gateway.rsplit_once('-').and_then(|(trunk, _position)| trunk.split_once('-'));
+        let Some((account, id)) = ids else { return false };
+        let fields = self.document(&database_of(account), id).await;
+        let (switches, attached) = (self.catalog.now(), self.attached_switches());
+        let names = switches.iter().map(|switch| &switch.name);
+        let mut own = names.filter(|name| Trunk::new(id, &fields).is_for(name)).peekable();
+        own.peek().is_some() && own.all(|name| !attached.contains(name))
     }
 
     /// None if the switch does not answer in time. `sites` are the phones' own emergency gateways.

@@ -7,6 +7,7 @@ use fipple_cluster::{Member, MemberState, Members};
 use fipple_pbx::catalog::Control;
 use fipple_protocol::NodeId;
 
+use super::sites::{Resident, Sites};
 use super::{Notice, Notices, switches};
 
 impl Notices {
@@ -30,6 +31,15 @@ impl Notices {
                 None => notice,
             })
         }));
+        let mut nodes: Vec<_> = members.all.values().map(Resident::of).collect();
+        for (id, enrolled) in registry.members().filter(|(id, _)| !members.all.contains_key(id)) {
+            // Not heard since this node started, so its zone may be unknown.
+            let zone = catalog.managed_by(id).map(|switch| &switch.zone).or(enrolled.zone.as_ref());
+            let (name, role) = (&enrolled.name, enrolled.role);
+            nodes.extend(zone.map(|zone| Resident { id, name, zone, role, is_up: false }));
+        }
+        let sites = Sites { nodes, switches: &catalog, controls: &controls }.findings(&found);
+        found.extend(sites);
         found
     }
 }

@@ -33,6 +33,7 @@ mod routes;
 mod scripts;
 mod silence;
 mod sip;
+mod sites;
 mod sound;
 mod storage;
 mod switches;
@@ -160,22 +161,29 @@ impl Notices {
         &self,
         account: Option<String>,
     ) -> Result<(Coded<Vec<operator::Notice>>, Vec<NodeId>), Error> {
-        let (mut stored, unanswered) = self.stored(Search::all(account.clone())).await?;
-        // The operator has one notice for the switch, instead of one for each tenant.
-        stored.retain(|(it, _)| {
-            account.is_some() || !it.key.starts_with(emergency_routes::ROUTE_KEY)
-        });
+        let (notices, unanswered) = self.open(Search::all(account)).await?;
+        Ok((notices.into_iter().map(Notice::coded).collect(), unanswered))
+    }
+
+    /// What people and Prometheus are shown of these entries.
+    async fn open(&self, among: Search) -> Result<(Vec<Notice>, Vec<NodeId>), Error> {
+        let is_for_operator = among.account.is_none();
+        let (stored, unanswered) = self.stored(among).await?;
         let mut notices: Vec<_> = stored.into_iter().map(|(notice, _)| notice).collect();
-        if account.is_none() {
+        // The others learn of these only when the site is back, so they are history by then.
+        if self.cluster.members().borrow().has_live_full_member() {
+            notices.retain(|notice| !branches::is_of_cut_off_site(notice));
+        }
+        if is_for_operator {
+            // The operator has one notice for the switch, instead of one for each tenant.
+            notices.retain(|notice| !notice.key.starts_with(emergency_routes::ROUTE_KEY));
+            branches::drop_accounts_copies(&mut notices);
             self.add_own_storage(&mut notices);
             // A symptom may have come first, or from another node.
-            let causes: Vec<_> =
-                notices.iter().filter(|it| causes::is_cause(it)).cloned().collect();
-            let switches = self.catalog.now();
-            notices.retain(|one| !causes.iter().any(|it| causes::explains(it, one, &switches)));
+            causes::drop_symptoms(&mut notices, &self.catalog.now());
         }
         notices.sort_by_key(|notice| (notice.severity, notice.since_ms));
-        Ok((notices.into_iter().map(Notice::coded).collect(), unanswered))
+        Ok((notices, unanswered))
     }
 
     /// The open notices among these entries, each with when it was stored last.
@@ -276,7 +284,9 @@ impl Notices {
 
     async fn carry_out(&self, update: Update, now_ms: u64) -> Result<Notice, Error> {
         // First, because a node with a full disk can still hand this to another one.
-        if let Update::Tell(notice) = &update {
+        if let Update::Tell(notice) = &update
+            && (!branches::is_of_cut_off_site(notice) || self.speaks_for_site())
+        {
             self.tell(notice).await?;
         }
         let (Update::Tell(notice) | Update::Store(notice)) = update;

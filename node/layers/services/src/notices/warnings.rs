@@ -176,6 +176,7 @@ impl Notices {
         }
         for (gateway, phones) in missing {
             let mut warning = about_missing_gateway(&self.name_of_gateway(gateway).await, phones);
+            warning.is_symptom = self.is_out_of_reach(gateway).await;
             for (switch, gateways) in &switches {
                 if let Some(cause) = gateways.as_ref().and_then(|it| it.causes.get(gateway)) {
                     warning = warning.of_outage(switch, Some(cause.clone()));

@@ -36,7 +36,7 @@ impl Path {
 }
 
 /// How many of a probe's ends are one switch. Of two probes for a pair, the narrower one counts.
-fn narrowness(stored: &Stored) -> usize {
+pub(super) fn narrowness(stored: &Stored) -> usize {
     [&stored.probe.from, &stored.probe.to].into_iter().filter(|end| *end != EVERY_SWITCH).count()
 }
 

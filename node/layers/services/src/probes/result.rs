@@ -15,6 +15,9 @@ pub(super) const MINUTE_MS: u64 = 60_000;
 pub(super) const HOUR_MS: u64 = 60 * MINUTE_MS;
 pub(super) const DAY_MS: u64 = 24 * HOUR_MS;
 
+/// With more loss than this, there and back, people cannot hold a conversation.
+const USABLE_LOST_PERCENT: u32 = 25;
+
 /// What `fipple_probe.lua` reports. Times are from the start of the call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -44,6 +47,11 @@ pub(super) enum Verdict {
 impl Measured {
     pub(super) fn prevented(by: impl Into<String>) -> Self {
         Self { obstacle: Some(by.into()), ..Self::default() }
+    }
+
+    /// Whether people could have talked, whatever the probe's limits.
+    fn is_usable(&self) -> bool {
+        self.cause.is_none() && self.lost_percent.is_some_and(|lost| lost <= USABLE_LOST_PERCENT)
     }
 
     /// Why the call was not good enough.
@@ -86,6 +94,9 @@ pub(crate) struct ProbeResult {
     pub(crate) outage: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     outage_codes: Option<Codes>,
+    /// Whether the path is down only for exceeding a limit, while it still carries calls.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_degraded: bool,
     /// Whether the next call is to confirm this one, which contradicts the state of the path.
     is_unconfirmed: bool,
     /// When the schedule has the next call.
@@ -157,6 +168,7 @@ impl ProbeResult {
         (next.reason, next.reason_codes) = (fault.clone().unwrap_or_default(), codes.clone());
         next.is_unconfirmed = fault.is_some() != self.outage.is_some() && !self.is_unconfirmed;
         if !next.is_unconfirmed {
+            next.is_degraded = fault.is_some() && next.measured.is_usable();
             (next.outage, next.outage_codes) = (fault, codes);
         }
         next
@@ -210,12 +222,15 @@ mod tests {
         serde_json::from_str(json).unwrap()
     }
 
-    /// Makes each call when it is due: `+` is good, `-` fails, and `?` is not tried.
+    /// Makes each call when it is due: `+` is good, `-` fails, and `?` is not tried. `~` loses
+    /// a little too much, and `%` most of its audio.
     fn play(calls: &str, every_minutes: u64) -> Vec<ProbeResult> {
         let probe = Probe { every_minutes, ..Probe::default() };
         let results = calls.chars().scan(ProbeResult::default(), |last, call| {
             let found = match call {
                 '+' => measured(r#"{"delay_ms":40,"lost_percent":0}"#),
+                '~' => measured(r#"{"delay_ms":40,"lost_percent":7}"#),
+                '%' => measured(r#"{"delay_ms":40,"lost_percent":60}"#),
                 '-' => measured(r#"{"cause":"USER_BUSY"}"#),
                 _ => Measured::prevented("no switch"),
             };
@@ -232,6 +247,17 @@ mod tests {
         };
         assert_eq!(states("+-+-+--+-++"), "......xxxx.");
         assert_eq!(states("???-?-?++"), ".....xxx.");
+    }
+
+    #[test]
+    fn a_path_is_only_degraded_while_its_failed_calls_are_usable() {
+        let state = |result: &ProbeResult| match (&result.outage, result.is_degraded) {
+            (None, false) => '.',
+            (_, true) => '~',
+            (Some(_), false) => 'x',
+        };
+        let states: String = play("~~+?~-+~%~++", 1).iter().map(state).collect();
+        assert_eq!(states, ".~~~~xx~x~~.");
     }
 
     #[test]

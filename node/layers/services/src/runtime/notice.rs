@@ -15,14 +15,17 @@ const SUBJECT_MAX: usize = 32;
 struct Stored {
     #[serde(flatten)]
     shown: operator::Notice,
+    /// Its machine if it has only one, which is all that earlier releases read.
     switch: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    machines: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Notice {
     pub(crate) shown: operator::Notice,
-    /// The one switch that it is about, if its key does not say.
-    pub(crate) switch: Option<String>,
+    /// What it is about, if its key does not say: names of switches, or IDs of nodes without one.
+    pub(crate) machines: Vec<String>,
     codes: Codes,
 }
 
@@ -40,7 +43,8 @@ impl Notice {
     fn of(key: String, sentences: [Message; 3]) -> Self {
         let mut codes = Codes::default();
         let [title, effect, remedy] = sentences.map(|it| it.into_part(&mut codes));
-        Self { shown: operator::Notice::new(key, title, effect, remedy), switch: None, codes }
+        let shown = operator::Notice::new(key, title, effect, remedy);
+        Self { shown, machines: Vec::new(), codes }
     }
 
     pub(crate) fn critical(self) -> Self {
@@ -59,10 +63,20 @@ impl Notice {
         Self { shown: self.shown.of_account(account), ..self }
     }
 
-    /// Notes its switch, if these are all the same.
-    pub(crate) fn on<'a>(self, mut switches: impl Iterator<Item = &'a str>) -> Self {
-        let only = switches.next().filter(|first| switches.all(|it| it == *first));
-        Self { switch: only.map(str::to_owned), ..self }
+    /// Notes its machines.
+    pub(crate) fn on<'a>(self, machines: impl Iterator<Item = &'a str>) -> Self {
+        let mut distinct = Vec::new();
+        for machine in machines.map(str::to_owned) {
+            if !distinct.contains(&machine) {
+                distinct.push(machine);
+            }
+        }
+        Self { machines: distinct, ..self }
+    }
+
+    /// The first word of its key.
+    pub(crate) fn kind(&self) -> &str {
+        self.key.split('/').next().unwrap_or_default()
     }
 
     pub(crate) fn since(mut self, since_ms: u64) -> Self {
@@ -96,7 +110,9 @@ impl Notice {
     }
 
     pub(crate) fn to_stored(&self) -> Fields {
-        let stored = Stored { shown: self.shown.clone(), switch: self.switch.clone() };
+        let mut machines = self.machines.clone();
+        let switch = if machines.len() == 1 { machines.pop() } else { None };
+        let stored = Stored { shown: self.shown.clone(), switch, machines };
         let mut fields = json!(stored).as_object().cloned().unwrap_or_default();
         fields.insert(CODES.to_owned(), json!(self.codes));
         fields
@@ -104,10 +120,12 @@ impl Notice {
 
     pub(crate) fn from_stored(mut fields: Fields) -> Self {
         let codes = take_codes(&mut fields);
-        let Stored { shown, switch } = serde_json::from_value(fields.into()).unwrap_or_default();
+        let Stored { shown, switch, mut machines } =
+            serde_json::from_value(fields.into()).unwrap_or_default();
+        machines.extend(switch);
         Self {
             codes: Codes::stored(codes, &[&shown.title, &shown.effect, &shown.remedy]),
-            switch,
+            machines,
             shown,
         }
     }
@@ -137,5 +155,14 @@ mod tests {
         assert_eq!(earlier, notice.shown);
         stored.remove(CODES).unwrap();
         assert_eq!(Notice::from_stored(stored).shown, notice.shown);
+    }
+
+    #[test]
+    fn a_single_switch_is_stored_where_earlier_releases_read_it() {
+        for (machines, switch) in [(["a", "a"], json!("a")), (["a", "b"], json!(null))] {
+            let notice = Notice::new("key", "", "", "").on(machines.into_iter());
+            assert_eq!(notice.to_stored()["switch"], switch);
+            assert_eq!(Notice::from_stored(notice.to_stored()).machines, notice.machines);
+        }
     }
 }
