@@ -156,3 +156,120 @@ tests:
             exp_annotations:
               summary: "The test calls of probe-switches fail"
               description: "`fipple probes` shows the path and the reason."
+
+  - name: a healthy branch that Prometheus cannot scrape raises no alert
+    interval: 1m
+    input_series:
+      - &full_member
+        series: 'fipple_node_info{instance="a", node="1", role="full"}'
+        values: '1x20'
+      - &notices
+        series: 'fipple_notices{instance="a", severity="critical"}'
+        values: '0x20'
+      - &scraped
+        series: 'up{job="fipple", instance="a"}'
+        values: '1x20'
+      - series: 'up{job="fipple", instance="shop"}'
+        values: '0x20'
+      - series: 'fipple_switch_attached{switch="shop", instance="a"}'
+        values: '0x20'
+    promql_expr_test:
+      - { eval_time: 10m, expr: ALERTS }
+
+  - name: without notices, a standby raises no alert, and a warning says what is missing
+    interval: 1m
+    input_series:
+      - *full_member
+      - *scraped
+      - series: 'fipple_switch_attached{switch="shop", instance="a"}'
+        values: '0x20'
+      - series: 'fipple_switch_state{switch="shop", state="standby", instance="a"}'
+        values: '1x20'
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing count by (alertname, severity) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - { labels: '{alertname="FippleNoticesUnknown", severity="warning"}', value: 1 }
+
+  - name: a dead trunk raises one alert that names it, also while its notice outlasts it
+    interval: 1m
+    input_series:
+      - *full_member
+      - *notices
+      - *scraped
+      - series: 'fipple_trunk_up{instance="a", switch="hq", gateway="g", trunk="telco"}'
+        values: '1 0 0 0 1 1'
+      - series: 'fipple_notice{instance="a", key="carriers", kind="carriers", severity="warning"}'
+        values: '_ 1 1 1 1 stale'
+    alert_rule_test:
+      - { eval_time: 3m, alertname: FippleNotice }
+      - eval_time: 3m
+        alertname: FippleTrunkDown
+        exp_alerts:
+          - exp_labels: { severity: warning, switch: hq, gateway: g, trunk: telco }
+            exp_annotations:
+              summary: "Trunk telco is down on hq"
+              description: "Calls use another route, or fail. `fipple carriers` shows the reason."
+    promql_expr_test:
+      - { eval_time: 4m30s, expr: ALERTS }
+
+  - name: a notice raises one alert however many nodes report it, and an account's warning none
+    interval: 1m
+    input_series:
+      - series: 'fipple_notice{instance="a", kind="sip_down", severity="critical", switch="hq"}'
+        values: '1 1'
+      - series: 'fipple_notice{instance="b", kind="sip_down", severity="critical", switch="hq"}'
+        values: '1 1'
+      - series: 'fipple_notice{instance="a", kind="mailbox_full", severity="warning", account="x"}'
+        values: '1 1'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: FippleNotice
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: sip_down, switch: hq }
+            exp_annotations:
+              summary: "Notice sip_down on hq"
+              description: "`fipple notices` shows the cause, the effect and the remedy."
+
+  - name: each notice raises exactly one alert, also for a node that is not scraped
+    interval: 1m
+    input_series:
+      - *full_member
+      - *notices
+      - *scraped
+      - series: 'fipple_notice{kind="node_down", severity="warning", node="2"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="switch_down", severity="critical", switch="shop"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="probe", severity="warning", key="probe//all/x~y"}'
+        values: '1x20'
+      - series: 'fipple_probe_up{instance="a", probe="all", path="x~y"}'
+        values: '0x20'
+      - series: 'fipple_notice{kind="storage", severity="critical", node="3"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="certificate", severity="warning", node="3"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="clock", severity="warning", node="3"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="clock", severity="warning", node="1"}'
+        values: '1x20'
+      - series: 'fipple_clock_skew_seconds{instance="a"}'
+        values: '100x20'
+      - series: 'fipple_notice{kind="switch_scripts", severity="warning", switch="mill"}'
+        values: '1x20'
+      - series: 'fipple_notice{kind="carriers", severity="warning"}'
+        values: '1x20'
+    promql_expr_test:
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="FippleNodeGone", severity="warning"}', value: 1 }
+          - { labels: '{alertname="FippleSwitchUnattended", severity="critical"}', value: 1 }
+          - { labels: '{alertname="FipplePathDown", severity="warning"}', value: 1 }
+          - { labels: '{alertname="FippleDocumentsNotWritten", severity="critical"}', value: 1 }
+          - { labels: '{alertname="FippleCertificateNotRenewed", severity="warning"}', value: 1 }
+          - { labels: '{alertname="FippleClockOff", severity="warning"}', value: 2 }
+          - { labels: '{alertname="FippleNotice", severity="warning"}', value: 2 }
+      - eval_time: 10m
+        expr: count(ALERTS{probe="all", path="x~y"})
+        exp_samples: [{ labels: '{}', value: 1 }]

@@ -5,15 +5,111 @@
 groups:
   - name: fipple
     rules:
+      # Notices. Any full member reports those of the whole cluster, so nodes that Prometheus cannot
+      # scrape are covered too. fipple has already waited, and has left out the symptoms.
+
+      - record: cluster:fipple_notice:max
+        expr: max by (key, kind, severity, account, switch, node, name) (fipple_notice)
+
+      # A node needs a moment after a restart, hence the range.
+      - record: cluster:fipple_notices:present
+        expr: >-
+          group(last_over_time(fipple_notices[5m])
+          and on (instance) last_over_time(fipple_node_info{role="full"}[5m]))
+
+      # All kinds that have no alert of their own. An account's warnings are left to its admins.
+      - alert: FippleNotice
+        expr: >-
+          cluster:fipple_notice:max
+          unless cluster:fipple_notice:max{severity="warning", account!=""}
+          unless cluster:fipple_notice:max{kind=~"node_down|switch_down|switch_process|probe"}
+          unless cluster:fipple_notice:max{kind=~"storage|clock|certificate|backup|conflicts"}
+          unless (cluster:fipple_notice:max{kind="switch_scripts"}
+          and on (switch) fipple_switch_attached == 1)
+          unless (cluster:fipple_notice:max{kind="carriers"}
+          and on () min_over_time(fipple_trunk_up[5m]) == 0)
+        annotations:
+          summary: >-
+            Notice {{ $labels.kind }}{{ with or $labels.switch $labels.name }} on {{ . }}{{ end }}
+          description: "`fipple notices` shows the cause, the effect and the remedy."
+
+      # The notice says that trunks are down, and the gauge says which.
+      - alert: FippleTrunkDown
+        expr: >-
+          max by (switch, gateway, trunk, account) (fipple_trunk_up) == 0
+          and on () cluster:fipple_notice:max{kind=~"carriers|emergency_calls"}
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: "Trunk {{ $labels.trunk }} is down on {{ $labels.switch }}"
+          description: "Calls use another route, or fail. `fipple carriers` shows the reason."
+
       - alert: FippleNodeGone
-        expr: up{job="fipple"} == 0
+        expr: max by (node, name, severity) (cluster:fipple_notice:max{kind="node_down"})
+        annotations:
+          summary: "{{ $labels.name }} does not answer"
+          description: &node_gone >-
+            Other nodes have taken over its calls. Check the process and its log on that machine,
+            and start it again.
+
+      - alert: FippleSwitchUnattended
+        expr: >-
+          max by (switch, severity) (cluster:fipple_notice:max{kind=~"switch_down|switch_process"})
+        annotations: &switch_unattended
+          summary: "No node controls {{ $labels.switch }}"
+          description: >-
+            New calls go to the fallback of the switch. `fipple switches` shows the reason, and
+            `fipple switch check {{ $labels.switch }}` how to fix it.
+
+      # The key is probe/ACCOUNT/PROBE/PATH.
+      - alert: FipplePathDown
+        expr: >-
+          max by (account, probe, path, severity) (label_replace(label_replace(
+          cluster:fipple_notice:max{kind="probe"},
+          "probe", "$1", "key", ".*/(.*)/.*"), "path", "$1", "key", ".*/(.*)"))
+        annotations: &path_down
+          summary: "The test calls of {{ $labels.probe }} fail"
+          description: "`fipple probes` shows the path and the reason."
+
+      # Without notices, as from routers and earlier releases, each node speaks only for itself.
+
+      - alert: FippleNoticesUnknown
+        expr: group(fipple_node_info{role="full"}) unless on () cluster:fipple_notices:present
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "No node reports the cluster's notices"
+          description: >-
+            A dead trunk would raise no alert. Scrape a full member that runs the current release,
+            and is not a router.
+
+      - alert: FippleNodeGone
+        expr: up{job="fipple"} == 0 unless on () cluster:fipple_notices:present
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: >-
-            Other nodes have taken over its calls. Check the process and its log on that machine,
-            and start it again.
+          description: *node_gone
+
+      # A node stands by only while another one is attached.
+      - alert: FippleSwitchUnattended
+        expr: >-
+          max by (switch) (fipple_switch_attached) == 0
+          unless on (switch) fipple_switch_state{state="standby"} == 1
+          unless on () cluster:fipple_notices:present
+        for: 30s
+        labels: { severity: critical }
+        annotations: *switch_unattended
+
+      - alert: FipplePathDown
+        expr: >-
+          min by (account, probe, path) (fipple_probe_up) == 0
+          unless on () cluster:fipple_notices:present
+        for: 1m
+        labels: { severity: critical }
+        annotations: *path_down
+
+      # What nodes measure themselves. A notice in these rules covers nodes that are not scraped.
 
       # Dead nodes report nothing, so no other rule notices that all of them are dead.
       - alert: FippleClusterGone
@@ -36,16 +132,6 @@ groups:
             The network between the nodes is split, and each part works on its own. Run
             `fipple members` on both sides to see which nodes are cut off, and check that 7400/udp
             is open between them.
-
-      - alert: FippleSwitchUnattended
-        expr: max by (switch) (fipple_switch_attached) == 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: "No node controls {{ $labels.switch }}"
-          description: >-
-            New calls go to the fallback of the switch. `fipple switches` shows the reason, and
-            `fipple switch check {{ $labels.switch }}` how to fix it.
 
       - alert: FippleSwitchAttachedTwice
         expr: sum by (switch) (fipple_switch_attached) > 1
@@ -132,11 +218,13 @@ groups:
             between the nodes.
 
       - alert: FippleDocumentsNotWritten
-        expr: fipple_document_writes_refused == 1
+        expr: >-
+          fipple_document_writes_refused == 1 or fipple_storage_failed == 1
+          or (cluster:fipple_notice:max{kind="storage"} unless on (node) fipple_node_info)
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot write documents to its disk"
+          summary: "{{ or $labels.instance $labels.name }} cannot write documents to its disk"
           description: >-
             The disk is full, read-only or broken. Calls continue, documents can still be read, and
             other nodes accept writes.
@@ -168,11 +256,13 @@ groups:
             shows which document has it now, and `fipple docs resolve` settles the conflict.
 
       - alert: FippleClockOff
-        expr: abs(fipple_clock_skew_seconds) > 60
+        expr: >-
+          abs(fipple_clock_skew_seconds) > 60
+          or (cluster:fipple_notice:max{kind="clock"} unless on (node) fipple_node_info)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The clock of {{ $labels.instance }} is more than a minute off"
+          summary: "The clock of {{ or $labels.instance $labels.name }} is more than a minute off"
           description: >-
             Set the clock, and turn on NTP. Until then the node uses the clocks of the members that
             it can reach.
@@ -187,20 +277,14 @@ groups:
             in its configuration.
 
       - alert: FippleCertificateNotRenewed
-        expr: fipple_certificate_expiry_timestamp_seconds - time() < 48 * 3600
+        expr: >-
+          fipple_certificate_expiry_timestamp_seconds - time() < 48 * 3600
+          or (cluster:fipple_notice:max{kind="certificate"} unless on (node) fipple_node_info)
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in less than 48 hours"
+          summary: >-
+            The certificate of {{ or $labels.instance $labels.name }} expires in less than 48 hours
           description: >-
             A full member should have renewed it by now. `fipple status` on that node shows the
             reason. Once the certificate has expired, other nodes may refuse this one.
-
-      # The node that reports it can change.
-      - alert: FipplePathDown
-        expr: min by (account, probe, path) (fipple_probe_up) == 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: "The test calls of {{ $labels.probe }} fail"
-          description: "`fipple probes` shows the path and the reason."

@@ -2,9 +2,12 @@
 #
 # REST listens on 127.0.0.1 by default. Start the nodes with --api ADDRESS:8000, and let only
 # Prometheus and your own programs reach that port. GET /metrics needs no key, unless metrics_key is
-# set. It has figures about nodes and switches, but nothing about single calls.
+# set. It has figures about nodes, switches, trunks and phones, but nothing about single calls.
+#
+# You can leave out branches behind NAT: full members report their notices, trunks and phones.
 global:
   scrape_interval: 15s
+  evaluation_interval: 15s
 
 rule_files:
   - fipple.rules.yml

@@ -82,7 +82,8 @@ install_all() {
     local name
     apt_install python3-venv iproute2 nftables conntrack dnsmasq-base keepalived busybox openssl \
         curl baresip-core linphone-cli sip-tester sox poppler-utils espeak-ng kamailio \
-        kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark
+        kamailio-tls-modules postgresql pgbouncer rabbitmq-server twinkle-console tshark \
+        prometheus
     for name in base network numbering rabbitmq sandbox openapi bots storage speech; do
         install_for $name
     done

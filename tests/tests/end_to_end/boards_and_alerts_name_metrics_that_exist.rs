@@ -4,17 +4,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::{Duration, Instant};
 
+use fipple_emulator::Config;
 use fipple_tests::{NodeProcess, TestCluster, TestSwitch, eventually};
 use serde_json::Value;
 
-use crate::probes::{add_probe, measuring_switch};
+use crate::probes::{add_probe, measuring_switch_with};
 
 /// Metrics by their names, each with its labels.
 type Metrics = BTreeMap<String, BTreeSet<String>>;
 
 /// What a node tells that has seen everything that is counted by labels of its own: a peer, steps
-/// of a flow, a probe, and a call that got another owner.
+/// of a flow, a probe, a trunk, a call that got another owner, and a notice.
 fn all_metrics(switch: &TestSwitch, cluster: &mut TestCluster) -> Metrics {
     let switches =
         cluster.nodes[0].data("/v2/cluster/switches").expect("a node lists its switches");
@@ -43,6 +45,13 @@ fn all_metrics(switch: &TestSwitch, cluster: &mut TestCluster) -> Metrics {
         .ok_or_else(|| "not yet".into())
     });
     metrics.extend(after);
+    // Notices take longer than `eventually` waits.
+    let end = Instant::now() + Duration::from_secs(120);
+    while !["fipple_notice", "fipple_trunk_up"].iter().all(|name| metrics.contains_key(*name)) {
+        assert!(Instant::now() < end, "no notice, or no trunk: {:?}", metrics.keys());
+        std::thread::sleep(Duration::from_secs(1));
+        metrics.extend(told(&text_of(&cluster.nodes[attached]).expect("a node tells its metrics")));
+    }
     metrics
 }
 
@@ -130,7 +139,9 @@ fn named(text: &str) -> Vec<(String, Vec<String>)> {
         let rest = &text[start..];
         let ends =
             rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(rest.len());
-        (rest[..ends].to_owned(), labels_of(&rest[ends..]))
+        // A recording rule keeps the labels of the metric that it is named after.
+        let labels = rest[ends..].strip_prefix(":max").unwrap_or(&rest[ends..]);
+        (rest[..ends].to_owned(), labels_of(labels))
     });
     metrics.collect()
 }
@@ -163,8 +174,10 @@ fn questions() -> Vec<(String, String)> {
 
 #[test]
 fn boards_and_alerts_name_metrics_that_exist() {
-    let switch = measuring_switch(11);
+    let with_trunks = Config { pstn: Some(Vec::new()), ..TestSwitch::with_phones("fs1") };
+    let switch = measuring_switch_with(with_trunks, 11);
     let mut cluster = TestCluster::start(2, &[&switch]);
+    switch.ask_nodes_of(&cluster);
     let metrics = all_metrics(&switch, &mut cluster);
     let questions = questions();
     assert!(questions.len() > 50, "all boards and rules are looked at");

@@ -17,7 +17,11 @@ stream:write("+OK 0 " .. api:execute("hash", "select/attempts/" .. argv[2]))
 
 /// A switch whose probes are good until a test says otherwise.
 pub(crate) fn measuring_switch(seed: u64) -> TestSwitch {
-    let mut config = Config::default();
+    measuring_switch_with(Config::default(), seed)
+}
+
+/// The same with another configuration.
+pub(crate) fn measuring_switch_with(mut config: Config, seed: u64) -> TestSwitch {
     config.lua_scripts.insert("fipple_probe.lua".to_owned(), SCRIPT.to_owned());
     TestSwitch::start_with(config, seed)
 }
@@ -26,7 +30,8 @@ pub(crate) fn measuring_switch(seed: u64) -> TestSwitch {
 pub(crate) fn add_probe(node: &NodeProcess) -> (String, String) {
     let put = |path: &str, data: Value| id(&done(&node.client, "PUT", path, &data));
     let account = format!("/v2/accounts/{}", put("/v2/accounts", json!({ "name": "Office" })));
-    let carrier = json!({ "name": "telco", "gateways": [{ "server": "telco.example" }] });
+    let gateway = json!({ "server": "telco.example", "username": "1000", "password": "a secret" });
+    let carrier = json!({ "name": "telco", "gateways": [gateway] });
     let through = put(&format!("{account}/resources"), carrier);
     let probe =
         put(&format!("{account}/probes"), json!({ "to": "+4930123456", "through": through }));

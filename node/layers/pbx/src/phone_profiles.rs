@@ -5,5 +5,4 @@
 pub const EXTRA: [&str; 4] = ["internal-2", "internal-3", "internal-4", "internal-5"];
 
 /// The main one is first. A switch refuses commands for those that it lacks.
-pub(crate) const ALL: [&str; 6] =
-    ["internal", "internal-ipv6", EXTRA[0], EXTRA[1], EXTRA[2], EXTRA[3]];
+pub const ALL: [&str; 6] = ["internal", "internal-ipv6", EXTRA[0], EXTRA[1], EXTRA[2], EXTRA[3]];

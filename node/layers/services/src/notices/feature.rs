@@ -38,6 +38,13 @@ impl Feature for NoticesFeature {
         let notices = Notices::new(node);
         node.tasks
             .start("notices", (notices.clone(), checks), |(notices, checks)| notices.run(checks));
+        #[cfg(feature = "server")]
+        {
+            let exporter = super::metrics::Exporter::default();
+            node.metrics.register_collector(Box::new(exporter.clone()));
+            let parts = (exporter, notices.clone());
+            node.tasks.start("metrics", parts, |(exporter, notices)| exporter.run(notices));
+        }
         node.provide(notices);
         Ok(())
     }

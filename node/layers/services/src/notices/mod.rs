@@ -5,6 +5,7 @@
 //! `sound`, `sip` and `dropped_calls`. Services add their own findings, through `HealthCheck`.
 //! `board` decides when a finding becomes a notice, and `causes` which ones are only symptoms. The
 //! log keeps it, so every node can list it, and `telling` sends the event, webhook and email.
+//! `metrics` shows Prometheus the same list.
 
 mod audio_store;
 mod board;
@@ -22,6 +23,8 @@ mod feature;
 mod gateways;
 mod machine;
 mod members;
+#[cfg(feature = "server")]
+mod metrics;
 mod namesakes;
 mod outages;
 mod outbound;
@@ -30,6 +33,8 @@ mod phones;
 mod references;
 mod returning;
 mod routes;
+#[cfg(feature = "server")]
+mod samples;
 mod scripts;
 mod silence;
 mod sip;

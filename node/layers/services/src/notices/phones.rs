@@ -42,8 +42,7 @@ impl Notices {
             let names: BTreeSet<_> = unreachable.keys().chain(&refused).collect();
             for name in names {
                 if let Some((account, device)) = device_of_registration(name)
-                    && self.is_expected_at(&switch, account, device).await
-                    && let Some(shown) = self.name_of(account, device).await
+                    && let Some(shown) = self.name_of_expected(&switch, account, device).await
                 {
                     let lost = accounts.entry(account.to_owned()).or_default();
                     lost.switches.insert(switch.clone());
@@ -114,12 +113,18 @@ impl Notices {
         notice.critical()
     }
 
-    /// False for a browser tab, and for a phone that is disabled or has moved to another switch.
-    async fn is_expected_at(&self, switch: &str, account: &str, device: &str) -> bool {
+    /// None for a browser tab, and for a phone that is disabled or has moved to another switch.
+    pub(super) async fn name_of_expected(
+        &self,
+        switch: &str,
+        account: &str,
+        device: &str,
+    ) -> Option<String> {
         let fields = self.document(&database_of(account), device).await;
-        !device.starts_with(BROWSER_DEVICE)
+        let is_expected = !device.starts_with(BROWSER_DEVICE)
             && Device::new(device, &fields).last_switch().is_none_or(|home| home == switch)
-            && self.directory.may_register(account, device).await.unwrap_or(true)
+            && self.directory.may_register(account, device).await.unwrap_or(true);
+        if is_expected { self.name_of(account, device).await } else { None }
     }
 }
 

@@ -198,7 +198,7 @@ impl Notices {
     }
 
     /// The switch replies with an error instead of nothing.
-    async fn value(&self, switch: &str, command: Inert) -> Option<String> {
+    pub(super) async fn value(&self, switch: &str, command: Inert) -> Option<String> {
         let reply = self.health.run(switch, command).await?;
         let is_error = reply.starts_with('-') || reply.starts_with("Invalid");
         Some(if is_error { String::new() } else { reply.trim().to_owned() })
