@@ -80,7 +80,8 @@ async fn ask(data_dir: &Path, wanted: Value) -> Result<Value, Error> {
 /// What the node would answer if it were running.
 fn with_commands(token: &str, terms: &Terms, data_dir: &Path) -> Value {
     let config = Config::load(Settings::default(), None, data_dir).unwrap_or_default();
-    let seed = config.advertise.unwrap_or(join_commands::local_seed(config.listen).to_string());
+    let own = join_commands::local_seed(config.listen);
+    let seed = config.advertise.unwrap_or(join_commands::shown_seed(own, config.listen));
     let commands = join_commands::for_seeds(&seed, token, terms, &config.zone);
     json!({ "token": token, "commands": [commands] })
 }

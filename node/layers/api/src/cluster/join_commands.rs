@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+use fipple_base::own_addresses;
 use fipple_cluster::net::address_towards;
 use fipple_cluster::{DEFAULT_ZONE, Role, Terms};
 use fipple_rest::operator::JoinCommands;
@@ -30,8 +31,17 @@ pub fn for_seeds(seeds: &str, token: &str, terms: &Terms, zone: &str) -> JoinCom
 /// Where a node that listens at this address is reached from its own network.
 pub fn local_seed(listen: SocketAddr) -> SocketAddr {
     let routed = || ELSEWHERE.into_iter().find_map(|far| address_towards(far).ok());
-    let ip = Some(listen.ip()).filter(|ip| !ip.is_unspecified()).or_else(routed);
+    let any = || own_addresses::ips().ok()?.into_iter().find(|ip| !ip.is_loopback());
+    let ip = Some(listen.ip()).filter(|ip| !ip.is_unspecified()).or_else(routed).or_else(any);
     SocketAddr::new(ip.unwrap_or(Ipv4Addr::LOCALHOST.into()), listen.port())
+}
+
+/// A seed as a command has it. On a machine without an address, the reader has to fill it in.
+pub fn shown_seed(seed: SocketAddr, listen: SocketAddr) -> String {
+    match seed.ip().is_loopback() && listen.ip().is_unspecified() {
+        true => format!("ADDRESS:{}", seed.port()),
+        false => seed.to_string(),
+    }
 }
 
 /// The direct way, and the one through the NAT if there is one.
@@ -52,12 +62,14 @@ pub(crate) fn all(state: &ApiState, token: &str, terms: &Terms) -> Vec<JoinComma
     let direct = known.into_iter().chain(of_switch).find(|it| !it.ip().is_loopback());
     let direct = direct.unwrap_or_else(|| local_seed(listen));
     let zone = members.all.get(&id).map_or(DEFAULT_ZONE, |own| &own.zone);
-    let mut ways = vec![for_seeds(&direct.to_string(), token, terms, zone)];
+    let mut ways = vec![for_seeds(&shown_seed(direct, listen), token, terms, zone)];
     let alone = own.and_then(|switch| switch.pair.as_ref()).filter(|pair| pair.standby.is_none());
     if let Some(pair) = alone.filter(|_| terms.role == Role::Full) {
         ways[0].up = format!("sudo {} --pair {}", ways[0].up, pair.active.address);
     }
-    if let Some(public) = sip.public.filter(|public| *public != direct.ip()) {
+    if let Some(public) = sip.public.filter(|public| *public != direct.ip())
+        && !direct.ip().is_loopback()
+    {
         let mut seeds = vec![at(public)];
         let others = switches
             .iter()

@@ -1,6 +1,6 @@
 //! Finds a phone's servers. The catalog has a managed switch's addresses; others are asked.
 
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use fipple_base::Error;
 use fipple_base::address::is_web_name;
@@ -12,7 +12,8 @@ use fipple_services::runtime::state::ApiState;
 use serde_json::{Map, Value};
 
 const QUESTION: &str = "eval ${internal_sip_port},${local_ip_v4},${external_sip_ip},\
-                        ${fipple_phone_host},${internal_ssl_enable},${internal_tls_port}";
+                        ${fipple_phone_host},${internal_ssl_enable},${internal_tls_port},\
+                        ${local_ip_v6}";
 
 /// The servers of an account's phones in a zone.
 pub(crate) async fn find(
@@ -72,12 +73,19 @@ pub(crate) fn default_zone(state: &ApiState, account: &str) -> Option<String> {
 
 fn parse(answer: &str) -> Option<Sip> {
     let parts: Vec<_> = answer.trim().split(',').collect();
-    let [port, local, public, host, has_tls, tls_port] = parts[..] else { return None };
+    let [port, local, public, host, has_tls, tls_port, ipv6] = parts[..] else { return None };
     let ip = |text: &str| text.parse::<Ipv4Addr>().ok().map(IpAddr::from);
+    let mut local = ip(local)?;
+    if local.is_loopback() && host != local.to_string() {
+        // That is FreeSWITCH's placeholder on a machine without IPv4.
+        let is_usable = |own: &Ipv6Addr| !own.is_loopback() && !own.is_unicast_link_local();
+        local = ipv6.parse().ok().filter(is_usable).map_or(local, IpAddr::from);
+    }
     Some(Sip {
-        phones: Some((ip(local)?, port.parse().ok()?).into()),
-        public: ip(public.trim_start_matches("autonat:")),
-        phone_host: is_web_name(host).then(|| host.to_owned()),
+        phones: Some((local, port.parse().ok()?).into()),
+        public: ip(public.trim_start_matches("autonat:")).filter(|public| !public.is_loopback()),
+        phone_host: (is_web_name(host) || host.parse::<Ipv6Addr>().is_ok())
+            .then(|| host.to_owned()),
         tls_port: tls_port.parse().ok().filter(|_| has_tls == "true"),
         ..Sip::default()
     })
@@ -90,10 +98,16 @@ mod tests {
     #[test]
     fn a_switch_may_leave_out_all_but_its_local_address() {
         let plain = Sip { phones: "10.0.0.5:5060".parse().ok(), ..Sip::default() };
-        assert_eq!(parse("5060,10.0.0.5,,,false,5061\n"), Some(plain.clone()));
+        assert_eq!(parse("5060,10.0.0.5,,,false,5061,::1\n"), Some(plain.clone()));
         let (public, phone_host) = ("203.0.113.7".parse().ok(), Some("pbx.test".into()));
         let full = Sip { public, phone_host, tls_port: Some(5061), ..plain };
-        assert_eq!(parse("5060,10.0.0.5,autonat:203.0.113.7,pbx.test,true,5061"), Some(full));
+        assert_eq!(parse("5060,10.0.0.5,autonat:203.0.113.7,pbx.test,true,5061,"), Some(full));
         assert_eq!(parse("-ERR no reply"), None);
+    }
+
+    #[test]
+    fn a_switch_without_ipv4_is_given_by_its_ipv6_address() {
+        let sip = Sip { phones: "[2001:db8::5]:5060".parse().ok(), ..Sip::default() };
+        assert_eq!(parse("5060,127.0.0.1,127.0.0.1,,false,5061,2001:db8::5"), Some(sip));
     }
 }

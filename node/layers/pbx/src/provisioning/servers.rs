@@ -52,9 +52,12 @@ impl Server {
         let with_port = |ip: IpAddr| SocketAddr::new(ip, local.port()).to_string();
         let address = match &sip.phone_host {
             Some(host) => host.parse().map_or(format!("{host}:{}", local.port()), with_port),
+            // A managed switch without a network waits on loopback.
+            None if local.ip().is_loopback() && switch.home().is_some() => return None,
             None => local.to_string(),
         };
-        let local = Some(local.to_string()).filter(|local| *local != address);
+        let local = Some(local).filter(|local| !local.ip().is_loopback());
+        let local = local.map(|local| local.to_string()).filter(|local| *local != address);
         let public = sip.public.map(with_port).filter(|it| local.is_none() && *it != address);
         let (switch, tls_port) = (Some(switch.name.clone()), sip.tls_port);
         Some(Self { switch, address, local, public, tls_port })

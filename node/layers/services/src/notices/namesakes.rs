@@ -50,7 +50,8 @@ fn namesake(key: String, name: &str, remedy: Message) -> Notice {
 
 fn managed(switch: &Listed) -> Option<Notice> {
     let (name, home) = (&switch.name, switch.home()?);
-    let machine = switch.sip.phones.map_or(home.to_string(), |sip| sip.ip().to_string());
+    let address = switch.sip.phones.filter(|sip| !sip.ip().is_loopback());
+    let machine = address.map_or(home.to_string(), |sip| sip.ip().to_string());
     let remedy = message!(
         "On {0}, run `fipple switch remove {1}`, and then `fipple up` with another --name.",
         machine,
