@@ -171,7 +171,9 @@ fn continue_dialog(leg: &Leg, route: Route, at: &Occasion, new: &mut Variables) 
             (stand_in, "udp".to_owned())
         }
     };
-    set(new, "sip_network_ip", to.ip());
+    // mod_sofia builds a Route from it, and adds no brackets.
+    let host = if to.is_ipv6() { format!("[{}]", to.ip()) } else { to.ip().to_string() };
+    set(new, "sip_network_ip", host);
     set(new, "sip_network_port", to.port());
     set(new, "sip_route_uri", format!("sip:{to};transport={transport}"));
     set(new, "sip_via_protocol", &transport);
