@@ -1,6 +1,5 @@
 """`fipple up` of the previous release is upgraded as the manual says, with a call in each state."""
 
-import shutil
 import time
 
 import pytest
@@ -9,32 +8,13 @@ from network.lab import ears, processes
 from network.lab.books import eventually_none
 from network.lab.firm import Firm
 from network.lab.pair import Pair, Paired
-from network.lab.pbx import Managed
+from network.lab.previous import Old
 from network.lab.survivors import ACTIONS, Survivors
-from rig.installed import PREVIOUS
-from rig.waiting import wait_for
 
 pytestmark = pytest.mark.previous
 
 # The longest silence, as in test_pair.py: with the switch left alone, and with a move.
 UNDISTURBED_SECONDS, MOVED_SECONDS = 3, 15
-
-
-class Old(Managed):
-    def prepare(self):
-        super().prepare()
-        shutil.copy(PREVIOUS, self.host.folder / "fipple")
-        self.host.environment["PATH"] = f"{self.host.folder}:{self.host.environment['PATH']}"
-
-    def version(self):
-        return self.client.ask("GET", "/health")["version"]
-
-    def upgrade(self):
-        before, keeper = self.version(), processes.find(self, "keeper")
-        self.host.sh(f"install {self.host.lab.binaries}/fipple {self.host.folder}/fipple")
-        self.power_on()
-        assert before != self.version() == self.fipple("--version").split()[1]
-        wait_for("the keeper is replaced", lambda: processes.find(self, "keeper") != keeper)
 
 
 class OldPaired(Old, Paired):

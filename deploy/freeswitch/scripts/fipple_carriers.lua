@@ -13,7 +13,8 @@
 -- Names are gateways.<account>-<carrier> and addresses.<account>-<carrier>. The file is
 -- STORAGE_DIR/fipple_<name>.xml. sip_profiles/external/fipple.xml includes the gateways, and
 -- dialplan/public/00_fipple_carriers.xml the addresses. FreeSWITCH reads them when it starts, and
--- with `reloadxml`.
+-- with `reloadxml`. On a managed switch, gateways6.<account>-<carrier> has the gateways of the
+-- profile external-ipv6.
 --
 -- Emergency calls read routes.<account>, trunk.<gateway> and resolved.<gateway>, which end in .txt.
 -- If one of these cannot be written, `put` fails but keeps it in the hash realm fipple_unwritten.
@@ -29,12 +30,13 @@ local Files = Common.script("fipple_files.lua")
 local folder = api:execute("global_getvar", "storage_dir")
 
 local ENDINGS = {
-  gateways = ".xml", addresses = ".xml", routes = ".txt", trunk = ".txt", resolved = ".txt",
+  gateways = ".xml", gateways6 = ".xml", addresses = ".xml",
+  routes = ".txt", trunk = ".txt", resolved = ".txt",
 }
 
 -- Returns nil for the name of any other file.
 local function path_of(name)
-  local kind = name and #name <= 160 and name:match("^(%l+)%.[%w_-]+$")
+  local kind = name and #name <= 160 and name:match("^(%w+)%.[%w_-]+$")
   return ENDINGS[kind] and folder .. "/fipple_" .. name .. ENDINGS[kind] or nil
 end
 
@@ -65,6 +67,22 @@ local function keep_in_memory(name, hex)
   end
 end
 
+-- Nodes of 0.3.0 put every gateway into the main profile, where a twin of one that runs over IPv6
+-- would fail, and take that one down. Later nodes stop a gateway before they move it.
+---@param name string
+---@param text string
+---@return string
+local function without_ipv6_twins(name, text)
+  local trunk = name:match("^gateways%.(.+)$")
+  if not (trunk and Files.read(folder .. "/fipple_gateways6." .. trunk .. ".xml")) then
+    return text
+  end
+  return (text:gsub('<gateway name="([%w_-]+)">.-</gateway>\n', function(gateway)
+    local status = api:execute("sofia", "xmlstatus gateway " .. gateway)
+    return status:find("<profile>external-ipv6<", 1, true) and "" or nil
+  end))
+end
+
 local command, name, hex = argv[1], argv[2], argv[3]
 local reply = USAGE
 if command == "version" then
@@ -77,7 +95,7 @@ elseif command == "digests" then
     return path_of(own) and Common.hash("select/fipple_unwritten", own) == "" and own
   end)
 elseif command == "put" and path_of(name) and hex and #hex % 2 == 0 and hex:match("^%x+$") then
-  reply = Files.replace(path_of(name), Common.from_hex(hex))
+  reply = Files.replace(path_of(name), without_ipv6_twins(name, Common.from_hex(hex)))
   keep_in_memory(name, reply:find("^%-") and hex)
 elseif command == "delete" and path_of(name) then
   reply = "+OK\n"

@@ -93,6 +93,19 @@ function Common.claim(key, seconds)
   return true
 end
 
+-- A managed switch's address for trunks and tie lines over IPv6; nil if it has none.
+---@return string?
+function Common.ipv6_address()
+  return api:execute("global_getvar", "fipple_ipv6_address"):match("^%x*:[%x:.]+")
+end
+
+-- The SIP profile that reaches another switch's trunk port.
+---@param address string
+---@return string
+function Common.trunk_profile(address)
+  return address:find("^%[") and Common.ipv6_address() and "external-ipv6" or "external"
+end
+
 -- The switch's channels, the oldest first, each as its UUID and a function that reads a column.
 function Common.channels()
   local start = '{"uuid":"'

@@ -61,7 +61,7 @@ end
 ---@param name string
 ---@return string?
 local function account_of(kind, name)
-  if kind == "gateways" or kind == "addresses" then
+  if kind == "gateways" or kind == "gateways6" or kind == "addresses" then
     return account_of_trunk(name)
   elseif kind == "trunk" or kind == "resolved" then
     -- The operator can give a gateway any name.
@@ -73,7 +73,7 @@ end
 
 local function remove_settings()
   for _, file in names_in(storage) do
-    local kind, name = file:gsub("%.new$", ""):match("^fipple_(%l+)%.(.+)%.%l+$")
+    local kind, name = file:gsub("%.new$", ""):match("^fipple_(%w+)%.(.+)%.%l+$")
     if kind and is_erased[account_of(kind, name)] then
       if kind == "features" then
         -- This also logs its agents out.
@@ -137,10 +137,13 @@ local function unload()
       api:execute("sofia", ("profile %s flush_inbound_reg %s@%s"):format(profile, user, realm))
     end
   end
-  for _, state in ipairs({ "up", "down" }) do
-    for gateway in api:execute("sofia", "profile external gwlist " .. state):gmatch("%S+") do
+  for _, profile in ipairs({ "external", "external-ipv6" }) do
+    local list = "profile " .. profile .. " gwlist "
+    local gateways = api:execute("sofia", list .. "up") .. " "
+      .. api:execute("sofia", list .. "down")
+    for gateway in gateways:gmatch("%S+") do
       if is_erased[account_of_gateway(gateway)] then
-        api:execute("sofia", "profile external killgw " .. gateway)
+        api:execute("sofia", "profile " .. profile .. " killgw " .. gateway)
       end
     end
   end

@@ -75,6 +75,15 @@ function Gateway.read(kind, name)
   return unwritten:find("^%x+$") and Common.from_hex(unwritten) or stored(file .. ".txt")
 end
 
+-- A file of a gateway's trunk, of the kind `gateways` or `gateways6`; empty if it is missing.
+---@param kind string
+---@param name string
+---@return string
+function Gateway.trunk_file(kind, name)
+  local trunk = name:match("^([%w_-]+)%-%d+[%l-]*$")
+  return trunk and stored(kind .. "." .. trunk .. ".xml") or ""
+end
+
 local configuration
 
 ---@return string
@@ -107,9 +116,13 @@ end
 ---@param mark string?
 ---@return table<string, string>?
 local function params_of(name, mark)
-  local trunk = mark and name:match("^([%w_-]+)%-%d+[%l-]*$")
-  local params = trunk and params_in(stored("gateways." .. trunk .. ".xml"), name)
-  return params and params.fipple_settings == mark and params or nil
+  for _, kind in ipairs(mark and { "gateways", "gateways6" } or {}) do
+    local params = params_in(Gateway.trunk_file(kind, name), name)
+    if params.fipple_settings == mark then
+      return params
+    end
+  end
+  return nil
 end
 
 ---@param server string
@@ -163,12 +176,24 @@ function Gateway.find_managed(name)
   return mark_of(name) and Gateway.find(name)
 end
 
+-- Those that a gateway's profile can send to. It may have moved, and other switches may differ.
+---@param gateway Gateway
+---@param addresses string[]
+---@return string[]
+local function of_own_family(gateway, addresses)
+  local own = {}
+  for _, address in ipairs(addresses) do
+    own[#own + 1] = (address:find("^%[") and "-6" or "-4") == gateway.family and address or nil
+  end
+  return own
+end
+
 -- The addresses that a gateway had when it was last up.
 ---@param gateway Gateway
 ---@return string[]
 function Gateway.remembered(gateway)
   local addresses = Common.words(Gateway.read("resolved", gateway.name))
-  return table.remove(addresses, 1) == gateway.server and addresses or {}
+  return table.remove(addresses, 1) == gateway.server and of_own_family(gateway, addresses) or {}
 end
 
 ---@param gateway Gateway
@@ -198,6 +223,7 @@ function Gateway.accepted(gateway)
     local address = ip .. (gateway.server:match(":%d+$") or port)
     addresses[#addresses + 1], seen[address] = not seen[address] and address or nil, true
   end
+  addresses = of_own_family(gateway, addresses)
   return addresses[1] and addresses or Gateway.remembered(gateway)
 end
 

@@ -69,7 +69,7 @@ function Home.leg(account, features, switch, words, label)
   local name = words[1] == "emergency" and "fipple~emergency" or "fipple~home" .. (label or "")
   local address = features.address[switch]
   if address then
-    return variables, ("sofia/external/%s@%s"):format(name, address[1])
+    return variables, ("sofia/%s/%s@%s"):format(Common.trunk_profile(address[1]), name, address[1])
   end
   local tied = api:execute("lua", ("fipple_ties.lua dial %s %s a=b"):format(name, switch))
   local tie, target = tied:match("^{a=b(.-)}(sofia/.*)$")

@@ -25,7 +25,9 @@ local LAMPS_MAX = 200
 local RECEIVED, OWN_HEADER = "fipple::lamps", "Fipple-Relayed"
 
 -- A leg with a lamp in these SIP profiles leads to a phone at another switch.
-local LINK_PROFILES = { external = true, fipple_ties = true }
+local LINK_PROFILES = {
+  external = true, ["external-ipv6"] = true, fipple_ties = true, ["fipple_ties-ipv6"] = true,
+}
 
 local CHANNEL_STATES = { early = "CS_ROUTING", confirmed = "CS_EXECUTE", terminated = "CS_HANGUP" }
 

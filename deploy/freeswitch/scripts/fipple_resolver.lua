@@ -23,6 +23,11 @@
 --          with its present server.
 --   API: lua fipple_resolver.lua dig <transport> <server>
 --          Answers +OK, then each address of `host` or `host:port`. Blocks while DNS is silent.
+--   API: lua fipple_resolver.lua families ipv4|ipv6 [<gateway> <transport> <server>]...
+--          Answers +OK, then a line with each gateway and ipv4, ipv6, pending or unknown: the first
+--          argument if its server has such an address, or else the other family. It never blocks.
+--   API: luarun fipple_resolver.lua family ipv4|ipv6 <transport> <server>
+--          The lookup behind that. A new result changes fipple_resolved.
 --   API: lua fipple_resolver.lua flaws <gateway>
 --          Answers +OK, then "slow" if a handwritten gateway's profile delays failover, and "dns"
 --          if the gateway cannot do without DNS.
@@ -53,6 +58,11 @@ local RECENT_MS = 60000
 
 -- After this long, FreeSWITCH chooses again: the best address may have been down.
 local PREFERRED_SECONDS = 86400
+
+-- The realm with each server's address family, how long it is kept, and how long it counts.
+local FAMILIES, FAMILY_KEPT_SECONDS, FAMILY_RECENT_SECONDS = "fipple_families", 86400, 20
+
+local OTHER_FAMILY = { ipv4 = "ipv6", ipv6 = "ipv4" }
 
 local api = freeswitch.API()
 local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
@@ -300,12 +310,65 @@ local function list()
   return table.concat(lines, "\n")
 end
 
+-- A server's addresses in the preferred family, or else in the other, and that family.
+---@param preferred string
+---@param transport string
+---@param server string
+---@return string[]
+---@return string?
+local function resolve_either(preferred, transport, server)
+  local function addresses_in(family)
+    answers = {}
+    return (resolve({
+      name = "", server = server, needs_dns = Gateway.needs_dns(server), transport = transport,
+      family = "-" .. family:sub(-1),
+    }))
+  end
+  local own = addresses_in(preferred)
+  local others = own[1] and {} or addresses_in(OTHER_FAMILY[preferred])
+  -- An empty answer may have been a timeout, with DNS back just afterward.
+  own = others[1] and addresses_in(preferred) or own
+  if own[1] then
+    return own, preferred
+  end
+  return others, others[1] and OTHER_FAMILY[preferred]
+end
+
 local function dig(transport, server)
-  local addresses = resolve({
-    name = "", server = server, needs_dns = Gateway.needs_dns(server), transport = transport,
-    family = "-4",
-  })
+  local has_only_ipv6 = api:execute("global_getvar", "fipple_trunk_families") == "ipv6"
+  local addresses = resolve_either(has_only_ipv6 and "ipv6" or "ipv4", transport, server)
   return "+OK " .. table.concat(addresses, " ")
+end
+
+local function note_family(preferred, transport, server)
+  local key = FAMILIES .. "/" .. transport .. ":" .. server
+  local _, found = resolve_either(preferred, transport, server)
+  local known = Common.hash("select", key)
+  Common.claim(key, FAMILY_KEPT_SECONDS)
+  Common.hash("insert", key, found or OTHER_FAMILY[known] and known or "unknown")
+  if found and found ~= known then
+    api:execute("global_setvar", "fipple_resolved=" .. api:execute("create_uuid", ""))
+  end
+end
+
+local function families(preferred, words)
+  local lines = { "+OK" }
+  for index = 1, #words - 2, 3 do
+    local name, transport, server = words[index], words[index + 1], words[index + 2]
+    local key = transport .. ":" .. server
+    if Common.claim("fipple_family_lookups/" .. key, FAMILY_RECENT_SECONDS) then
+      api:execute("luarun", ("fipple_resolver.lua family %s %s %s"):format(preferred, transport,
+        server))
+    end
+    local family = Common.hash("select", FAMILIES, key)
+    if not OTHER_FAMILY[family] then
+      -- After a restart without DNS, a gateway stays where it is.
+      local is_ipv6 = Gateway.trunk_file("gateways6", name):find('"' .. name .. '"', 1, true)
+      family = is_ipv6 and "ipv6" or family == "unknown" and family or "pending"
+    end
+    lines[#lines + 1] = name .. " " .. family
+  end
+  return table.concat(lines, "\n")
 end
 
 local function flaws(name)
@@ -330,6 +393,10 @@ elseif command == "flaws" and argv[2] then
   reply = flaws(argv[2])
 elseif command == "dig" and argv[3] then
   reply = dig(argv[2], argv[3])
+elseif command == "families" and OTHER_FAMILY[argv[2]] then
+  reply = families(argv[2], Common.words_from(3))
+elseif command == "family" and OTHER_FAMILY[argv[2]] and argv[4] then
+  note_family(argv[2], argv[3], argv[4])
 elseif command == "refresh" then
   refresh()
 elseif command == "registered" and argv[2] then
@@ -349,6 +416,7 @@ else
   reply = "-USAGE: fipple_resolver.lua refresh | list | flaws <gateway> | register[ed] <gateway>"
     .. " | dig <transport> <server> | lookup <gateway> <uuid> <variable>"
     .. " | ask <gateway> | addresses <gateway> | answered <gateway> <leg>"
+    .. " | families <family> <gateway> <transport> <server>... | family <family> ..."
 end
 if stream then
   stream:write(reply .. "\n")

@@ -126,8 +126,9 @@ end
 -- one tries its Contact, unless a NAT or a proxy is in between.
 local function forget_connection(row)
   local transport = (row.contact or ""):lower():match(";transport=(%a+)")
-  if (transport == "tcp" or transport == "tls")
-    and row.contact:match("<sips?:[^@]*@([%d.]+)") == row.network_ip then
+  local host = (row.contact or ""):match("<sips?:[^@]*@([%d.]+)")
+    or (row.contact or ""):match("<sips?:[^@]*@%[([%x:]+)%]")
+  if (transport == "tcp" or transport == "tls") and host == row.network_ip then
     row.contact = row.contact:gsub(";fs_nat=yes", ""):gsub(";fs_path=[^;>]*", "")
   end
 end

@@ -25,14 +25,15 @@ local outages = Common.realm("fipple_tie_outages")
 local function probe(name, address)
   if Common.script("fipple_files.lua").is_port_open(address) then
     outages("insert_ifempty", name, Common.tick())
-    api:execute("sofia", "profile " .. Tls.PROFILE .. " register all")
+    api:execute("sofia", "profile " .. Tls.profile_for(address) .. " register all")
   end
 end
 
+---@param profile string
 ---@return boolean has_restarted
-local function restart()
-  return not api:execute("show", "channels as delim |"):find("|sofia/" .. Tls.PROFILE, 1, true)
-    and api:execute("sofia", "profile " .. Tls.PROFILE .. " restart"):find("restarting") ~= nil
+local function restart(profile)
+  return not api:execute("show", "channels as delim |"):find("|sofia/" .. profile .. "/", 1, true)
+    and api:execute("sofia", "profile " .. profile .. " restart"):find("restarting") ~= nil
 end
 
 ---@param peers {name: string}[]
@@ -43,7 +44,7 @@ local function recover(peers, lacking)
     local name = peer.name
     local outage = lacking[name] and outages("select", name)
     local is_due = tonumber(outage or "") and Common.ms_since(outage) >= GRACE_SECONDS * 1000
-    if is_due and restart() then
+    if is_due and restart(Tls.profile_for(lacking[name])) then
       outages("insert", name, "restarted")
     elseif is_due or not outage then
       outages("delete", name)

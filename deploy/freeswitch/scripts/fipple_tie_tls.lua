@@ -5,8 +5,12 @@
 --          All PEM is in hex. Starts the profile, and answers +OK.
 --
 -- OpenSSL looks for <subject hash>.0 when it needs a certificate, so a new switch takes no restart.
+-- A second profile runs on the IPv6 address while a line needs it.
 
-local PROFILE = "fipple_ties"
+local PROFILE, IPV6_PROFILE = "fipple_ties", "fipple_ties-ipv6"
+
+-- The pause between attempts to start that one. Starting it twice would leave a nameless copy.
+local START_SECONDS = 15
 
 -- Above the trunk port and its TLS port. Same in Rust: tests/fixtures/rules.
 local PORT_OFFSET = 2
@@ -32,9 +36,16 @@ end
 
 local folder = global_var("storage_dir") .. "/fipple_ties.tls"
 local profile_path = global_var("storage_dir") .. "/fipple_ties.profile.xml"
+local ipv6_profile_path = global_var("storage_dir") .. "/fipple_ties.profile-ipv6.xml"
 
-local function profile_xml()
-  local port = tostring(tonumber(global_var("external_sip_port")) + PORT_OFFSET):match("^%d+")
+local function own_port()
+  return tostring(tonumber(global_var("external_sip_port")) + PORT_OFFSET):match("^%d+")
+end
+
+---@param ipv6 string? the address of the second profile
+---@return string
+local function profile_xml(ipv6)
+  local port = own_port()
   local settings = {
     "context public", "dialplan XML", "user-agent-string fipple", "nonce-ttl 60",
     "sip-ip $${local_ip_v4}", "rtp-ip $${local_ip_v4}", "ext-sip-ip $${external_sip_ip}",
@@ -49,10 +60,16 @@ local function profile_xml()
     "disable-transfer true", "timer-T1X64 5000", "inbound-reg-in-new-thread true",
   }
   for index, setting in ipairs(settings) do
-    settings[index] = ('<param name="%s" value="%s"/>\n'):format(setting:match("^(%S+) (.*)$"))
+    local name, value = setting:match("^(%S+) (.*)$")
+    value = value == "$${local_ip_v4}" and ipv6 or value
+    local is_for_nat = name:find("^ext%-")
+    settings[index] = ipv6 and is_for_nat and ""
+      or ('<param name="%s" value="%s"/>\n'):format(name, value)
   end
-  return ('<include>\n<profile name="%s">\n<gateways>\n'):format(PROFILE)
-    .. '<X-PRE-PROCESS cmd="include" data="$${storage_dir}/fipple_ties.gateways*.xml"/>\n'
+  local gateways = ipv6 and "ipv6-gateways" or "gateways"
+  return ('<include>\n<profile name="%s">\n<gateways>\n'):format(ipv6 and IPV6_PROFILE or PROFILE)
+    .. ('<X-PRE-PROCESS cmd="include" data="$${storage_dir}/fipple_ties.%s*.xml"/>\n')
+      :format(gateways)
     .. "</gateways>\n<settings>\n" .. table.concat(settings)
     .. "</settings>\n</profile>\n</include>\n"
 end
@@ -67,7 +84,12 @@ local function is_running()
   return api:execute("sofia", "xmlstatus profile " .. PROFILE):find("<profile>")
 end
 
-local Tls = { PROFILE = PROFILE }
+local Tls = { PROFILE = PROFILE, IPV6_PROFILE = IPV6_PROFILE }
+
+-- The profile that reaches an address.
+function Tls.profile_for(address)
+  return address:find("^%[") and IPV6_PROFILE or PROFILE
+end
 
 function Tls.is_current()
   return Files.read(profile_path) == profile_xml() and is_running()
@@ -78,8 +100,9 @@ function Tls.address(plain)
   return ("%s:%d"):format(host, tonumber(port) + PORT_OFFSET)
 end
 
-local function read_connections()
-  local text, working = Files.read("/proc/self/net/tcp"), {}
+---@param file string tcp or tcp6
+local function read_connections(file)
+  local text, working = Files.read("/proc/self/net/" .. file), {}
   for remote, retries, keepalives in (text or ""):gmatch(ESTABLISHED) do
     if tonumber(retries, 16) + tonumber(keepalives) < STALLED_RETRIES then
       working[remote] = true
@@ -88,18 +111,37 @@ local function read_connections()
   return text and working
 end
 
-local connections
+-- An IP address as hexadecimal digits.
+---@param ip string
+---@return string
+local function digits_of(ip)
+  if not ip:find(":") then
+    return (ip:gsub("(%d+)%.?", function(byte) return ("%02X"):format(tonumber(byte)) end))
+  end
+  local function padded(groups)
+    return (groups:gsub("(%x+):?", function(group) return ("000" .. group):sub(-4):upper() end))
+  end
+  local head, tail = ip:match("^(.-)::(.*)$")
+  head, tail = padded(head or ip), padded(tail or "")
+  return head .. ("0"):rep(32 - #head - #tail) .. tail
+end
+
+-- By file.
+local tables = {}
 
 -- Whether a TCP connection with an address is established and answers. Off Linux, that is assumed.
 function Tls.is_connected(address)
-  connections = connections or read_connections()
-  local a, b, c, d, port = address:match("^(%d+)%.(%d+)%.(%d+)%.(%d+):(%d+)$")
+  local ip, port = address:match("^%[?([%x.:]+)%]?:(%d+)$")
+  local file = address:find("^%[") and "tcp6" or "tcp"
+  tables[file] = tables[file] or read_connections(file)
+  local connections = tables[file]
   if not (connections and port) then
     return true
   end
-  -- The address is in the host's byte order.
-  local hex = "%02X%02X%02X%02X:%04X"
-  return connections[hex:format(d, c, b, a, port)] or connections[hex:format(a, b, c, d, port)]
+  -- Each 32 bits of the address are in the host's byte order.
+  local digits, suffix = digits_of(ip), (":%04X"):format(tonumber(port))
+  local swapped = digits:gsub("(..)(..)(..)(..)", "%4%3%2%1")
+  return connections[swapped .. suffix] or connections[digits .. suffix]
 end
 
 -- The keeper tells only its own profiles of a new public address.
@@ -108,6 +150,26 @@ function Tls.follow_address()
   if Common.hash("select", "fipple_ties", "address") ~= address then
     Common.hash("insert", "fipple_ties", "address", address)
     api:execute("sofia", "profile " .. PROFILE .. " rescan")
+  end
+end
+
+-- Starts, moves or stops the second profile.
+---@param is_needed boolean
+function Tls.follow_ipv6(is_needed)
+  local ipv6 = is_needed and Common.ipv6_address()
+  if not ipv6 then
+    if Files.read(ipv6_profile_path) then
+      Files.remove(ipv6_profile_path)
+      api:execute("sofia", "profile " .. IPV6_PROFILE .. " stop")
+    end
+    return
+  end
+  write(ipv6_profile_path, profile_xml(ipv6))
+  local status = api:execute("sofia", "xmlstatus profile " .. IPV6_PROFILE)
+  if not status:find(("[%s]:%s"):format(ipv6, own_port()), 1, true)
+    and Common.claim("fipple_ties/starting", START_SECONDS) then
+    local verb = status:find("<profile>") and "restart" or "start"
+    api:execute("sofia", "profile " .. IPV6_PROFILE .. " " .. verb)
   end
 end
 
@@ -134,6 +196,10 @@ local function install(own, ...)
     api:execute("sofia", "profile " .. PROFILE .. " start")
   elseif is_new then
     api:execute("sofia", "profile " .. PROFILE .. " restart")
+  end
+  if is_new and Files.read(ipv6_profile_path) then
+    Common.claim("fipple_ties/starting", START_SECONDS)
+    api:execute("sofia", "profile " .. IPV6_PROFILE .. " restart")
   end
   return "+OK\n"
 end

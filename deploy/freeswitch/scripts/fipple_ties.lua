@@ -10,8 +10,9 @@
 --   API: lua fipple_ties.lua secret <64 hex digits>
 --          Answers +OK and the switch's secret. The first one that it is offered stays.
 --   API: lua fipple_ties.lua put <own name> <peer>...
---          A peer is name/password/addresses/relays[/certificate hash], with + between the items of
---          a list. Without a password, it has no tie line, and calls go straight to its address.
+--          A peer is name/password/addresses/relays[/certificate hash[/ipv6]], with + between the
+--          items of a list. Without a password, it has no tie line, and calls go straight to its
+--          address.
 --   API: lua fipple_ties.lua digests plain|tls
 --          The digest of the last `put`, named peers: see fipple_files.lua. With tls, there is none
 --          while that profile has to be started.
@@ -50,6 +51,8 @@ local ECHO, EMERGENCY = "fipple~echo", "fipple~emergency"
 
 -- A peer has up to four lines: at its private and its public address, and the same with TLS.
 local LINES, FIRST_TLS = 4, 3
+
+local IPV6_PROFILE = "external-ipv6"
 
 local SRTP = "rtp_secure_media=mandatory:AES_CM_128_HMAC_SHA1_80"
 
@@ -97,9 +100,13 @@ end
 -- Returns this switch's name, and its peers both as a list and by name.
 local function parse(text)
   local peers = {}
-  local form = " ([%w_.-]+)/(%x*)/([^/]*)/([^%s/]*)/?(%x*)"
-  for name, password, addresses, relays, certificate in text:gmatch(form) do
+  local form = " ([%w_.-]+)/(%x*)/([^/]*)/([^%s/]*)/?(%x*)(%S*)"
+  -- Nodes of 0.3.0 mark no peer.
+  local has_only_ipv6 = api:execute("global_getvar", "fipple_trunk_families") == "ipv6"
+  for name, password, addresses, relays, certificate, family in text:gmatch(form) do
     local peer = { name = name, addresses = items(addresses), relays = items(relays) }
+    peer.is_ipv6 = family == "/ipv6" or Common.trunk_profile(addresses) == IPV6_PROFILE
+      or has_only_ipv6 and addresses == ""
     peer.password = password ~= "" and password or nil
     peer.certificate = certificate ~= "" and certificate or nil
     for index = 1, peer.certificate and #peer.addresses or 0 do
@@ -138,14 +145,17 @@ local function outbound(peer, index)
   return address and gateway_status(peer, index):find("<status>UP<", 1, true) and address or nil
 end
 
-local function profile_of(index)
-  return index < FIRST_TLS and "external" or Tls.PROFILE
+local function profile_of(peer, index)
+  if index < FIRST_TLS then
+    return peer.is_ipv6 and IPV6_PROFILE or "external"
+  end
+  return peer.is_ipv6 and Tls.IPV6_PROFILE or Tls.PROFILE
 end
 
 local function inbound(peer, index, grace_seconds)
   local user = user_of(peer, peer.name, index)
   local xml =
-    api:execute("sofia", ("xmlstatus profile %s user %s@"):format(profile_of(index), user))
+    api:execute("sofia", ("xmlstatus profile %s user %s@"):format(profile_of(peer, index), user))
   local seconds, ip, port = xml:match("expsecs%((%d+)%)</status>.-"
     .. "<network%-ip>([%x.:]+)<.-<network%-port>(%d+)<")
   if seconds then
@@ -229,10 +239,10 @@ local function onward(phone, route, variables, is_here, is_relay)
       -- With fs_nat, ACK and BYE also go to this address, and not to the peer's Contact.
       return ("{%s,sip_h_X-fipple-tie=%s/%s/%s}sofia/%s/sip:%s@%s;fs_nat=yes"):format(
         has_tls and variables .. "," .. SRTP or variables, own, rest,
-        signature(peer, own, phone, rest), has_tls and Tls.PROFILE or "external", phone,
+        signature(peer, own, phone, rest), profile_of(peer, has_tls and FIRST_TLS or 1), phone,
         has_tls and address .. ";transport=tls" or address)
     elseif peer then
-      return ("{%s}sofia/external/%s@%s"):format(variables, phone, address)
+      return ("{%s}sofia/%s/%s@%s"):format(variables, profile_of(peer, 1), phone, address)
     end
   end
 end
@@ -284,13 +294,17 @@ local function elements(tag, values)
 end
 
 local function gateway_xml(peer, index)
-  return ('<gateway name="%s">\n%s</gateway>\n'):format(gateway_of(peer, index), elements("param", {
+  local parameters = elements("param", {
     "username", user_of(peer, own, index), "password", peer.password,
     "realm", realm_of(peer), "from-domain", realm_of(peer), "proxy", peer.addresses[index],
     "expire-seconds", #peers > MANY_PEERS and EXPIRES_SECONDS_MANY or EXPIRES_SECONDS,
     "retry-seconds", RETRY_SECONDS.down, "context", NO_CALLS,
     "register-transport", index < FIRST_TLS and "udp" or "tls",
-  }))
+  })
+  -- mod_sofia compares the source of a challenge with an IPv6 address in brackets.
+  local ipv6 = peer.addresses[index]:match("^%[(.*)%]")
+  parameters = parameters .. (ipv6 and elements("param", { "gw-auth-acl", ipv6 .. "/128" }) or "")
+  return ('<gateway name="%s">\n%s</gateway>\n'):format(gateway_of(peer, index), parameters)
 end
 
 local function user_xml(peer, index)
@@ -304,6 +318,14 @@ local function user_xml(peer, index)
   })
   return ('<user id="%s" cacheable="true">\n<params>\n%s</params>\n'):format(user, parameters)
     .. ("<variables>\n%s</variables>\n</user>\n"):format(variables)
+end
+
+local function follow_ipv6()
+  local is_needed = false
+  for _, peer in ipairs(peers) do
+    is_needed = is_needed or peer.is_ipv6 and peer.certificate ~= nil
+  end
+  Tls.follow_ipv6(is_needed)
 end
 
 local commands = {}
@@ -333,8 +355,13 @@ function commands.put(...)
   local gateways, domains = { external = "", [Tls.PROFILE] = "" }, ""
   for _, peer in ipairs(peers) do
     local users = ""
+    if peer.is_ipv6 then
+      -- Even an empty file has the keeper start that profile.
+      gateways[IPV6_PROFILE] = gateways[IPV6_PROFILE] or ""
+      gateways[Tls.IPV6_PROFILE] = gateways[Tls.IPV6_PROFILE] or ""
+    end
     for index = 1, peer.password and LINES or 0 do
-      local profile = profile_of(index)
+      local profile = profile_of(peer, index)
       users = users .. user_xml(peer, index)
       if peer.addresses[index] then
         gateways[profile] = gateways[profile] .. gateway_xml(peer, index)
@@ -345,13 +372,22 @@ function commands.put(...)
     end
   end
   local are_users_new = write("fipple_phones.~ties.xml", "<include>\n" .. domains .. "</include>\n")
-  local files =
-    { external = "fipple_gateways.ties.xml", [Tls.PROFILE] = "fipple_ties.gateways.xml" }
+  local files = {
+    external = "fipple_gateways.ties.xml", [Tls.PROFILE] = "fipple_ties.gateways.xml",
+    [IPV6_PROFILE] = "fipple_gateways6.ties.xml",
+    [Tls.IPV6_PROFILE] = "fipple_ties.ipv6-gateways.xml",
+  }
   for profile, file in pairs(files) do
-    local before = read(file)
-    if write(file, "<include>\n" .. gateways[profile] .. "</include>\n") or are_users_new then
+    local before, wanted, has_changed = read(file), gateways[profile], false
+    if wanted then
+      has_changed = write(file, "<include>\n" .. wanted .. "</include>\n") or are_users_new
+    elseif before ~= "" then
+      Files.remove(folder .. "/" .. file)
+      has_changed = true
+    end
+    if has_changed then
       for name in before:gmatch('<gateway name="(.-)"') do
-        if not gateways[profile]:find(name, 1, true) then
+        if not (wanted or ""):find(name, 1, true) then
           api:execute("sofia", "profile " .. profile .. " killgw " .. name)
         end
       end
@@ -359,6 +395,7 @@ function commands.put(...)
       api:execute("xml_flush_cache", "")
     end
   end
+  follow_ipv6()
   write("fipple_ties.peers", text)
   return "+OK\n"
 end
@@ -409,8 +446,8 @@ local function retry(peer, state)
   remember("retry." .. peer.name, state, RETRY_SECONDS[state])
   for index in pairs(peer.addresses) do
     if gateway_status(peer, index):find("<state>FAIL_WAIT<", 1, true) then
-      local command = ("profile %s register %s"):format(profile_of(index), gateway_of(peer, index))
-      api:execute("sofia", command)
+      local gateway = gateway_of(peer, index)
+      api:execute("sofia", ("profile %s register %s"):format(profile_of(peer, index), gateway))
     end
   end
 end
@@ -429,6 +466,7 @@ function commands.check(...)
   local reply, to_test = "+OK\n", " " .. table.concat({ ... }, " ") .. " "
   local lacking = {}
   Tls.follow_address()
+  follow_ipv6()
   for _, peer in ipairs(peers) do
     local hop, _, has_tls = next_hop(peer.name, true)
     local state = hop == peer and "up" or hop and "relayed" or "down"

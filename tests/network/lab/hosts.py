@@ -8,7 +8,7 @@ import subprocess
 
 from rig.waiting import wait_for
 
-DNS_SERVER = "203.0.113.1"
+DNS_SERVER, DNS_SERVER6 = "203.0.113.1", "2001:db8::1"
 
 # `daemon`: an unprivileged system user, like that of the package.
 USER = 1
@@ -35,6 +35,7 @@ class Lab:
         self.folder, self.binaries = folder, binaries
         self.folder.chmod(0o755)
         (self.folder / "resolv.conf").write_text(f"nameserver {DNS_SERVER}\n")
+        (self.folder / "resolv6.conf").write_text(f"nameserver {DNS_SERVER6}\n")
         self.hosts = []
 
     def close(self):
@@ -47,6 +48,7 @@ class Host:
     """A machine. Its programs ask only the lab's DNS server, and see only `environment`."""
 
     ip = ip6 = None
+    resolver = "resolv.conf"
 
     def __init__(self, lab, name):
         self.lab, self.name, self.namespace = lab, name, f"{lab.folder.name}-{name}"
@@ -62,7 +64,7 @@ class Host:
 
     def command(self, script, root=True):
         """The command line that runs a shell script here."""
-        mounts = f"""mount --bind {self.lab.folder}/resolv.conf /etc/resolv.conf
+        mounts = f"""mount --bind {self.lab.folder}/{self.resolver} /etc/resolv.conf
             mount --bind {self.folder}/shm /dev/shm
             exec "$@" """
         variables = [f"{name}={value}" for name, value in self.environment.items()]

@@ -32,6 +32,13 @@ class Gateway(Host):
         """A new machine on this network, whose address ends in `number`."""
         return self.connect(Host(self.lab, name), number)
 
+    def ipv6_host(self, name, number):
+        """The same without IPv4."""
+        host = self.host(name, number)
+        host.sh("ip -4 addr flush eth0")
+        host.ip, host.resolver = None, "resolv6.conf"
+        return host
+
     def wire(self, host, number, interface):
         """Gives a host an interface on this network, without a route. Returns its address."""
         self.sh(f"""ip link add port{number} type veth peer name {interface} netns {host.namespace}
@@ -86,13 +93,13 @@ class Internet(Gateway):
         self.uplink(host).shape(Shape(delay_ms=delay_ms, loss=loss))
 
     def publish(self, zone_file, ttl=30):
-        """Serves its SRV and A records, besides `NAMES`."""
+        """Serves its SRV, A and AAAA records, besides `NAMES`."""
         records = [f"--host-record={name},{PUBLIC}.{last}" for name, last in NAMES.items()]
         for line in zone_file.splitlines():
             match [word.rstrip(".") for word in line.split()]:
                 case [name, _, "IN", "SRV", priority, weight, port, target]:
                     records.append(f"--srv-host={name},{target},{port},{priority},{weight}")
-                case [name, _, "IN", "A", address]:
+                case [name, _, "IN", "A" | "AAAA", address]:
                     records.append(f"--host-record={name},{address}")
         if self.dns:
             self.dns.terminate()
@@ -134,6 +141,12 @@ class Router(Gateway):
         """Forwards ports, such as "5080, 16384-32768"."""
         rule = f"iif eth0 {protocol} dport {{ {ports} }} dnat to {host.ip}"
         self.sh(f"nft 'add rule ip nat inbound {rule}'")
+
+    def block_inbound_ipv6(self):
+        """Lets in only the replies to what its hosts have sent, as home routers do."""
+        self.sh("""nft 'table ip6 firewall { chain inbound {
+            type filter hook forward priority 0; iif eth0 ct state new drop;
+        }; }'""")
 
     def vpn(self, other):
         """Routes between the private networks of two sites, without NAT."""

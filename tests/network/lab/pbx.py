@@ -73,8 +73,9 @@ class Pbx:
         printed = seed.fipple(f"token create {token_flags}")
         lines = re.findall(f"(?m)^  (?:sudo )?(fipple {command} .*)", printed)
         with seed.host.inside():
-            listener = socket.create_server((seed.host.ip, 0))
-        with listener, self.host.inside(), socket.socket() as probe:
+            family = socket.AF_INET if seed.host.ip else socket.AF_INET6
+            listener = socket.create_server((seed.host.ip or seed.host.ip6, 0), family=family)
+        with listener, self.host.inside(), socket.socket(family) as probe:
             probe.settimeout(1)
             return lines[-1 if probe.connect_ex(listener.getsockname()) else 0]
 

@@ -1,7 +1,7 @@
 //! Asks a STUN server for this machine's public IPv4 address (RFC 8489).
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use fipple_cluster::net::Host;
@@ -47,7 +47,11 @@ pub async fn public_address(host: &Host, server: &str) -> io::Result<Ipv4Addr> {
 async fn bind(host: &Host, server: &str) -> io::Result<Ipv4Addr> {
     let server =
         if server.contains(':') { server.to_owned() } else { format!("{server}:{DEFAULT_PORT}") };
-    let addresses = host.network.resolve(&server).await?;
+    let mut addresses = host.network.resolve(&server).await?;
+    addresses.retain(SocketAddr::is_ipv4);
+    if addresses.is_empty() {
+        return Err(io::Error::other("the name has no IPv4 address"));
+    }
     let mut random = [0; 16];
     host.random.fill(&mut random)?;
     let id = TransactionId::from(u128::from_be_bytes(random));

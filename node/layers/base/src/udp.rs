@@ -2,7 +2,7 @@
 
 use std::future::poll_fn;
 use std::io::{self, IoSliceMut};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -58,8 +58,8 @@ impl Socket {
     }
 }
 
-/// Sends a request to each IPv4 address in turn, until `parse` accepts a response. The caller sets
-/// the timeout.
+/// Sends a request to each address in turn, until `parse` accepts a response. IPv6 addresses are
+/// used only if there are no others. The caller sets the timeout.
 pub async fn ask<T>(
     host: &Host,
     addresses: Vec<SocketAddr>,
@@ -77,8 +77,13 @@ pub async fn ask_from<T>(
     contents: &[u8],
     parse: impl Fn(&[u8]) -> Option<T>,
 ) -> io::Result<T> {
-    let socket = Socket::bind(host, (source.unwrap_or(Ipv4Addr::UNSPECIFIED.into()), 0).into())?;
-    for destination in addresses.into_iter().filter(SocketAddr::is_ipv4).cycle() {
+    let source = source.unwrap_or(match addresses.iter().any(SocketAddr::is_ipv4) {
+        true => Ipv4Addr::UNSPECIFIED.into(),
+        false => Ipv6Addr::UNSPECIFIED.into(),
+    });
+    let socket = Socket::bind(host, (source, 0).into())?;
+    let usable = addresses.into_iter().filter(|address| address.is_ipv4() == source.is_ipv4());
+    for destination in usable.cycle() {
         socket.send(destination, contents).await?;
         let response = async {
             loop {
@@ -91,5 +96,5 @@ pub async fn ask_from<T>(
             return response;
         }
     }
-    Err(io::Error::other("the name has no IPv4 address"))
+    Err(io::Error::other("the name has no usable address"))
 }

@@ -36,7 +36,17 @@ pub struct Addresses {
     pub(crate) ipv4: IpAddr,
     pub(crate) ipv6: Option<IpAddr>,
     pub(crate) trunks: IpAddr,
+    /// Only while somebody needs it: see [`Addresses::with_ipv6_trunks`].
+    pub(crate) trunks_ipv6: Option<IpAddr>,
     pub(crate) extra: Extra,
+}
+
+impl Addresses {
+    /// Opens the trunk port on IPv6 too. No NAT hides it there, so it stays closed until a trunk or
+    /// a tie line needs it.
+    pub(super) fn with_ipv6_trunks(self) -> Self {
+        Self { trunks_ipv6: self.ipv6, ..self }
+    }
 }
 
 impl Interfaces {
@@ -106,7 +116,13 @@ impl Interfaces {
         // Any other address would stay behind on its machine.
         if let Some(shared) = self.shared.map(IpAddr::from) {
             problems.extend(settings.check_for_pair().err().map(Problem::not_applied));
-            return Addresses { ipv4: shared, ipv6: None, trunks: shared, extra: Extra::default() };
+            return Addresses {
+                ipv4: shared,
+                ipv6: None,
+                trunks: shared,
+                trunks_ipv6: None,
+                extra: Extra::default(),
+            };
         }
         let in_use = |profile| address_of(current, profile);
         // Without its address, a running profile stays where it is: the cable may come back. A
@@ -134,7 +150,8 @@ impl Interfaces {
             _ => None,
         };
         let extra = self.extra(settings, ipv4, current);
-        let chosen = Addresses { ipv4, ipv6, trunks: trunks.unwrap_or(ipv4), extra };
+        let trunks_ipv6 = ipv6.filter(|_| settings.is_placeholder(ipv4));
+        let chosen = Addresses { ipv4, ipv6, trunks: trunks.unwrap_or(ipv4), trunks_ipv6, extra };
         problems.extend(self.problems(settings, anchor, chosen));
         chosen
     }
@@ -161,7 +178,7 @@ impl Interfaces {
     }
 
     fn problems(&self, settings: &Settings, anchor: Anchor, chosen: Addresses) -> Vec<Problem> {
-        let Addresses { ipv4, ipv6, trunks, extra } = chosen;
+        let Addresses { ipv4, ipv6, trunks, extra, .. } = chosen;
         let missing = named(settings).filter(|(ip, _)| !self.has(*ip));
         let mut problems: Vec<_> = missing.map(|(ip, reset)| self.missing(ip, reset)).collect();
         if settings.address == Choice::Auto && (ipv4.is_loopback() || !self.has(ipv4)) {
@@ -297,6 +314,22 @@ mod tests {
         settings.extra_addresses.remove(0);
         let after = choose("10.30.0.5", &settings, &current);
         assert_eq!(after, Addresses { extra: [None, before.extra[1], None, None], ..before });
+    }
+
+    #[test]
+    fn without_ipv4_trunks_and_call_buttons_use_ipv6() {
+        let on_ipv6 = |machine| {
+            let settings = Settings::default();
+            let mut problems = Vec::new();
+            let chosen =
+                interfaces(machine).choose(&settings, Anchor::default(), &[], &mut problems);
+            assert_eq!(problems, []);
+            let all = crate::plan::listeners(&settings, chosen, true).into_iter();
+            all.filter(|one| one.address.is_ipv6()).map(|one| one.profile).collect::<Vec<_>>()
+        };
+        assert_eq!(on_ipv6("*10.0.0.5 *2001:db8::5"), [Profile::PhonesIpv6]);
+        let all = [Profile::PhonesIpv6, Profile::Visitors, Profile::TrunksIpv6];
+        assert_eq!(on_ipv6("127.0.0.1 *2001:db8::5"), all);
     }
 
     #[test]

@@ -43,7 +43,7 @@ pub(super) struct Changes<'a> {
     is_loaded: bool,
     /// For how many more rounds a profile may be missing.
     grace_rounds: u8,
-    /// The profiles that still present an earlier certificate.
+    /// The profiles that still have an earlier certificate, or earlier options for trunks.
     stale: Vec<Profile>,
     /// Whether restarting the switch has been tried since all profiles last ran.
     has_restarted: bool,
@@ -139,14 +139,14 @@ impl<'a> Changes<'a> {
                 || old.profile == Profile::Trunks && options != Some(wanted.trunk_options())
         });
         for old in &outdated {
-            let is_trunks = old.profile == Profile::Trunks;
+            let is_trunks = old.profile.is_for_trunks();
             let new = wanted.listener(old.profile).map(|new| new.address);
             let is_urgent = match new.filter(|new| *new != old.address && interfaces.has(*new)) {
                 // Calls on an address that is gone are dead already.
                 Some(_) if !interfaces.has(old.address) => is_core_current || is_trunks,
                 // Emergency calls may fail until trunks have moved, so internal calls do not count.
                 Some(new) if is_trunks && (is_core_current || new != wanted.core.address) => {
-                    control.is_idle(Profile::Trunks).await
+                    control.is_idle(old.profile).await
                 }
                 _ => false,
             };
@@ -285,6 +285,9 @@ impl<'a> Changes<'a> {
         }
         tracing::info!("restarting the SIP profile {name} to apply a change");
         self.stale.retain(|stale| *stale != old.profile);
+        if new.trunk_options() != running.trunk_options() {
+            self.stale.push(Profile::TrunksIpv6);
+        }
         self.grace_rounds = GRACE_ROUNDS;
         self.save(new);
         Ok(())

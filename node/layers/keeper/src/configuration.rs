@@ -4,8 +4,12 @@
 //! one dialplan. Values need no escaping: `managed::fields` and `check_path` allow only plain ones.
 
 use std::fmt::Display;
+use std::net::IpAddr;
 
 use fipple_base::Error;
+use fipple_control::switch::families::{
+    FAMILIES_VARIABLE, Family, IPV6_ADDRESS_VARIABLE, IPV6_GATEWAY_FILES,
+};
 use fipple_control::switch::files::{FLOWS_XML, FRAGMENTS, SCRIPTS, SITE, VISITORS_XML, VISITS};
 use fipple_control::switch::trunk_tls::{self, Check};
 use fipple_pbx::emergency_numbers;
@@ -131,7 +135,11 @@ fn variables(plan: &Plan) -> String {
     let public = plan.public.map_or(core.address, Into::into);
     // With `autonat:`, peers in the local networks get the local address.
     let external = format!("autonat:{public}");
-    let phone_host = settings.phone_host(core.address, public);
+    let phone_host = match plan.only_ipv6() {
+        Some(own) => settings.phone_host(own, own),
+        None => settings.phone_host(core.address, public),
+    };
+    let is_unknown = phone_host.parse().is_ok_and(|host| settings.is_placeholder(host));
     let [phones, trunks] = [Profile::Phones, Profile::Trunks].map(|it| plan.listener(it));
     let tls_port = phones.and_then(|phones| phones.tls_port);
     let web = plan.certificate.as_ref().filter(|_| phones.is_some_and(|it| it.wss_port.is_some()));
@@ -143,6 +151,8 @@ fn variables(plan: &Plan) -> String {
     set(&[
         ("fipple_managed", &true),
         ("fipple_extra_profiles", &extra),
+        (FAMILIES_VARIABLE, &trunk_families(plan)),
+        (IPV6_ADDRESS_VARIABLE, &plan.ipv6().map(|own| own.to_string()).unwrap_or_default()),
         ("fipple_sip_capture", &plan.has_capture),
         ("fipple_g711", &g711),
         ("global_codec_prefs", &settings.codecs.join(",")),
@@ -152,7 +162,7 @@ fn variables(plan: &Plan) -> String {
         ("domain", &core.address),
         ("external_sip_ip", &external),
         ("external_rtp_ip", &external),
-        ("fipple_phone_host", &phone_host),
+        ("fipple_phone_host", &if is_unknown { "" } else { &phone_host }),
         ("fipple_stun_server", &settings.stun_server),
         ("fipple_web_name", &web.map_or("", |certificate| &certificate.name)),
         ("internal_sip_port", &phones.map_or(settings.sip_port, |it| it.sip_port)),
@@ -167,13 +177,25 @@ fn variables(plan: &Plan) -> String {
     ])
 }
 
+fn trunk_families(plan: &Plan) -> String {
+    let is_on_loopback =
+        plan.listener(Profile::Trunks).is_some_and(|own| own.address.is_loopback());
+    let lacks_ipv4 = plan.only_ipv6().is_some() && is_on_loopback;
+    let families = [(!lacks_ipv4).then_some(Family::Ipv4), plan.ipv6().map(Family::of)];
+    families.into_iter().flatten().map(Family::word).collect::<Vec<_>>().join(",")
+}
+
 fn profile(plan: &Plan, listener: Listener) -> String {
     let Listener { profile, address, sip_port, tls_port, wss_port } = listener;
+    let gateways = |files: &str| {
+        let include = format!(r#"<X-PRE-PROCESS cmd="include" data="{files}"/>"#);
+        format!("  <gateways>\n    {include}\n  </gateways>")
+    };
     let (kind, children) = match profile {
-        Profile::Visitors => return visitors(),
-        Profile::Trunks => {
-            let files = r#"<X-PRE-PROCESS cmd="include" data="sip_profiles/external/*.xml"/>"#;
-            ("external", format!("  <gateways>\n    {files}\n  </gateways>"))
+        Profile::Visitors => return visitors(address),
+        Profile::Trunks => ("external", gateways("sip_profiles/external/*.xml")),
+        Profile::TrunksIpv6 => {
+            ("external", gateways(&format!("$${{storage_dir}}/{IPV6_GATEWAY_FILES}*.xml")))
         }
         Profile::Phones => {
             ("internal", r#"  <aliases><alias name="$${domain}"/></aliases>"#.into())
@@ -202,7 +224,7 @@ fn profile(plan: &Plan, listener: Listener) -> String {
             ("ext-sip-ip", &"$${external_sip_ip}"),
         ]);
     }
-    if profile != Profile::Trunks {
+    if !profile.is_for_trunks() {
         settings += &params(&[
             ("apply-nat-acl", &"nat.auto"),
             ("manage-presence", &true),
@@ -215,7 +237,7 @@ fn profile(plan: &Plan, listener: Listener) -> String {
         settings += &params(&[("parse-all-invite-headers", &true)]);
         settings += &params(&[("enable-100rel", &plan.settings.prack)]);
     }
-    if let Some(port) = tls_port.filter(|_| profile != Profile::Trunks) {
+    if let Some(port) = tls_port.filter(|_| !profile.is_for_trunks()) {
         // This is the lowest version.
         settings +=
             &params(&[("tls", &true), ("tls-sip-port", &port), ("tls-version", &"tlsv1.2")]);
@@ -233,8 +255,13 @@ fn profile(plan: &Plan, listener: Listener) -> String {
 }
 
 /// The fragment's `<profile>`, with the same local networks and capture as the other profiles.
-fn visitors() -> String {
-    let fragment = VISITORS_XML.text();
+fn visitors(address: IpAddr) -> String {
+    let mut fragment = VISITORS_XML.text();
+    if address.is_ipv6() {
+        let kept = fragment.lines().filter(|line| !line.contains("$${external_"));
+        let kept = kept.collect::<Vec<_>>().join("\n");
+        fragment = kept.replace("$${local_ip_v4}", &address.to_string());
+    }
     let start = fragment.find("<profile ").unwrap_or_default();
     let shared = params(&[
         ("local-network-acl", &"fipple_local"),

@@ -48,6 +48,16 @@ impl Plan {
         self.listeners.iter().copied().find(|listener| listener.profile == profile)
     }
 
+    /// The address for everything that uses IPv6.
+    pub(super) fn ipv6(&self) -> Option<IpAddr> {
+        self.listener(Profile::PhonesIpv6).map(|listener| listener.address)
+    }
+
+    /// The same if the machine has no IPv4 address.
+    pub(super) fn only_ipv6(&self) -> Option<IpAddr> {
+        self.ipv6().filter(|_| self.settings.is_placeholder(self.core.address))
+    }
+
     /// The settings that the trunks' profile reads only when it starts.
     pub(super) fn trunk_options(&self) -> (String, bool) {
         (self.settings.trunk_tls_check.clone(), self.settings.prack)
@@ -72,7 +82,7 @@ impl Plan {
         self.core = running.core.clone();
         // Trunks can do without a certificate.
         let needs_certificate =
-            |it: &Listener| it.profile != Profile::Trunks && it.secure_ports().next().is_some();
+            |it: &Listener| !it.profile.is_for_trunks() && it.secure_ports().next().is_some();
         if up.iter().any(needs_certificate) {
             self.certificate = self.certificate.or_else(|| running.certificate.clone());
         }
@@ -96,20 +106,31 @@ pub fn listeners(settings: &Settings, addresses: Addresses, has_tls: bool) -> Ve
         tls_port: None,
         ..phones
     };
+    let trunks = Listener {
+        address: addresses.trunks,
+        tls_port: settings.free_trunk_tls_port(),
+        ..other(Profile::Trunks, settings.trunk_port, None)
+    };
+    let only_ipv6 = addresses.ipv6.filter(|_| settings.is_placeholder(addresses.ipv4));
+    let visitors = Listener {
+        address: only_ipv6.unwrap_or(addresses.ipv4),
+        ..other(Profile::Visitors, VISITOR_SIP_PORT, Some(VISITOR_WSS_PORT))
+    };
     let all = [
         Some(phones),
         addresses.ipv6.map(|address| Listener { profile: Profile::PhonesIpv6, address, ..phones }),
-        Some(Listener {
-            address: addresses.trunks,
-            tls_port: settings.free_trunk_tls_port(),
-            ..other(Profile::Trunks, settings.trunk_port, None)
-        }),
-        has_tls.then(|| other(Profile::Visitors, VISITOR_SIP_PORT, Some(VISITOR_WSS_PORT))),
+        Some(trunks),
+        has_tls.then_some(visitors),
     ];
     let extra = addresses.extra.into_iter().enumerate().map(|(index, address)| {
         Some(Listener { profile: Profile::ExtraPhones(index), address: address?, ..phones })
     });
-    all.into_iter().chain(extra).flatten().collect()
+    let trunks_ipv6 = addresses.trunks_ipv6.map(|address| Listener {
+        profile: Profile::TrunksIpv6,
+        address,
+        ..trunks
+    });
+    all.into_iter().chain(extra).chain([trunks_ipv6]).flatten().collect()
 }
 
 #[cfg(test)]
@@ -119,7 +140,8 @@ mod tests {
     impl Plan {
         pub(crate) fn example(settings: Settings, has_tls: bool) -> Self {
             let (ipv4, ipv6) = ([10, 0, 0, 5].into(), "2001:db8::5".parse().ok());
-            let addresses = Addresses { ipv4, ipv6, trunks: ipv4, extra: [None; 4] };
+            let addresses =
+                Addresses { ipv4, ipv6, trunks: ipv4, trunks_ipv6: None, extra: [None; 4] };
             let rtp_ports = (settings.rtp_start_port, settings.rtp_end_port);
             Self {
                 core: Core {

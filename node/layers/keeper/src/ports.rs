@@ -40,7 +40,7 @@ pub async fn available(
         };
         let (flag, is_vital) = match profile {
             Profile::Phones | Profile::ExtraPhones(_) => ("--sip-port PORT", true),
-            Profile::Trunks => ("--trunk-port PORT", true),
+            Profile::Trunks | Profile::TrunksIpv6 => ("--trunk-port PORT", true),
             Profile::PhonesIpv6 => ("--ipv6-address none", false),
             Profile::Visitors => ("--tls off", false),
         };
@@ -49,7 +49,7 @@ pub async fn available(
             continue;
         }
         let flag =
-            if profile == Profile::Trunks { "--trunk-tls-port PORT" } else { "--tls-port PORT" };
+            if profile.is_for_trunks() { "--trunk-tls-port PORT" } else { "--tls-port PORT" };
         if let Some(port) = listener.tls_port
             && is_busy(port, flag, false).await
         {

@@ -36,7 +36,9 @@ async fn empty(keeper: &Keeper<'_>) -> Option<()> {
     let control = Control::open_for_changes(&keeper.host, &keeper.machine).await?;
     // Phones get a 503, and turn to their backup.
     control.run("fsctl pause inbound").await.ok()?;
-    control.profile(Profile::Trunks, "killgw _all_").await.ok()?;
+    for profile in [Profile::Trunks, Profile::TrunksIpv6] {
+        control.profile(profile, "killgw _all_").await.ok()?;
+    }
     while control.status().await?.sessions > 0 {
         sleep(ROUND).await;
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_base::Error;
 use fipple_cluster::net::{Disk, Locked};
+use fipple_control::switch::families::IPV6_GATEWAY_FILES;
 use fipple_services::managed::folder::{Desired, Process};
 use fipple_services::managed::problem::Problem;
 use fipple_services::managed::report::{Listener, Report, Status};
@@ -97,13 +98,19 @@ impl<'a> Supervisor<'a> {
         // Without a NAT, STUN finds this machine's own address.
         let is_own = |ip: &Ipv4Addr| Interfaces::now().is_ok_and(|own| own.has((*ip).into()));
         status.public_address = public.address.map(|it| pair.filter(|_| is_own(&it)).unwrap_or(it));
-        status.problems.extend(public.problem);
         let outcome = if self.child.is_alive() || !matches!(folder.pid(Process::Switch), Ok(None)) {
             self.follow(&desired, status).await.map_err(Problem::not_applied)
         } else {
             let started = self.start(&desired, status).await;
             started.map(|()| false).map_err(|error| Problem::not_running(error, &logs))
         };
+        status.is_ipv6_only = self.changes.applied.as_ref().and_then(Plan::only_ipv6).is_some();
+        if status.is_ipv6_only {
+            // IPv6 has no NAT.
+            status.public_address = None;
+        } else {
+            status.problems.extend(public.problem);
+        }
         let failure =
             self.child.failure.as_ref().filter(|_| self.child.attempts > ATTEMPTS_WITH_REPAIRS);
         let failure = failure
@@ -146,6 +153,13 @@ impl<'a> Supervisor<'a> {
         Ok(())
     }
 
+    /// Whether a trunk or a tie line uses IPv6. The switch's files say so even without a node.
+    fn has_ipv6_peers(&self, desired: &Desired) -> bool {
+        let is_for_ipv6 = |name: String| name.starts_with(IPV6_GATEWAY_FILES);
+        desired.settings.carrier_networks.iter().any(|network| network.addr().is_ipv6())
+            || self.keeper.folder.names("storage").any(is_for_ipv6)
+    }
+
     /// `current` is where the switch is configured to listen, and `status` has what it holds.
     async fn plan(
         &mut self,
@@ -157,7 +171,10 @@ impl<'a> Supervisor<'a> {
         let Status { problems, profiles, public_address, .. } = status;
         let settings = desired.settings.clone();
         let certificate = desired.certificate.clone().filter(|_| settings.tls);
-        let addresses = interfaces.choose(&settings, self.tracker.anchor, current, problems);
+        let mut addresses = interfaces.choose(&settings, self.tracker.anchor, current, problems);
+        if addresses.ipv6.is_some() && self.has_ipv6_peers(desired) {
+            addresses = addresses.with_ipv6_trunks();
+        }
         self.moved = self.tracker.anchor.problem(&settings, addresses.ipv4);
         let listeners = plan::listeners(&settings, addresses, certificate.is_some());
         Plan {

@@ -12,6 +12,7 @@ use fipple_protocol::esl::Event;
 use fipple_protocol::{Inert, inert};
 use tokio::sync::watch;
 
+use super::families::{Family, IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use super::scripts::Script;
 use super::service::{SwitchApi, SwitchService};
 
@@ -43,8 +44,18 @@ pub fn is_trunk(gateway: &str) -> bool {
     !gateway.ends_with(PROBE) && !gateway.ends_with(LIFELINE) && !is_tie_line(gateway)
 }
 
-/// The SIP profile that has the gateways. `fipple switch install` prepares it.
-const PROFILE: &str = "external";
+/// The commands that list the gateways that are `up` or `down`: those of the main profile, and then
+/// those for IPv6. A command about one gateway finds it through any profile.
+pub fn gateway_lists(state: &str) -> [Inert; 2] {
+    [TRUNK_PROFILE, IPV6_TRUNK_PROFILE]
+        .map(|profile| inert!("sofia profile {} gwlist {}", profile, state))
+}
+
+/// The names in the answer to one of these. A profile that is not running has none.
+pub fn gateway_names(answer: &str) -> impl Iterator<Item = &str> {
+    let is_error = answer.starts_with('-') || answer.starts_with("Invalid Profile");
+    (if is_error { "" } else { answer }).split_whitespace()
+}
 
 /// The global variables of a switch that name the gateways for emergency calls: see
 /// `deploy/freeswitch/site.xml`.
@@ -80,6 +91,8 @@ pub struct GatewayState {
     pub is_silent: bool,
     /// Whether it is pinged, and has no answer to its credit. A new gateway is up all the same.
     pub is_unconfirmed: bool,
+    /// The address family that its server needs, and the switch lacks.
+    pub lacks: Option<Family>,
 }
 
 impl GatewayState {
@@ -97,12 +110,18 @@ pub fn states_of_gateways(xml: &str) -> BTreeMap<String, GatewayState> {
             Some(rest.split_once('<')?.0)
         };
         let number = |name: &str| value(name).and_then(|value| value.parse().ok()).unwrap_or(0_u64);
-        let is_up = value("status")? == "UP";
+        let word = value("state")?.to_owned();
+        // The switch may have got its address since a node has written the gateway.
+        let has_answered = word == "REGED" || number("pingcount") > 0;
+        let lacks = [Family::Ipv4, Family::Ipv6]
+            .into_iter()
+            .find(|family| !has_answered && gateway.contains(&family.contact_parameter()));
+        let is_up = value("status")? == "UP" && lacks.is_none();
         let is_unconfirmed = number("pingfreq") > 0 && value("pingcount") == Some("0");
         let is_silent = is_up && is_unconfirmed && number("uptime-usec") > ASKED_TWICE_US;
         Some((
             value("name")?.to_owned(),
-            GatewayState { word: value("state")?.to_owned(), is_up, is_silent, is_unconfirmed },
+            GatewayState { word, is_up, is_silent, is_unconfirmed, lacks },
         ))
     });
     gateways.collect()
@@ -165,7 +184,7 @@ impl GatewayWatch {
             commands.push(match news {
                 News::Up(_) => inert!("hash delete/{}/{}", REASONS, gateway),
                 News::Down(reason) => inert!("hash insert/{}/{}/{}", REASONS, gateway, *reason),
-                News::Probed => inert!("sofia profile {} register {}", PROFILE, gateway),
+                News::Probed => inert!("sofia profile {} register {}", TRUNK_PROFILE, gateway),
             });
             false
         });
@@ -248,6 +267,20 @@ mod tests {
         assert!(state(0, 200_000_000));
         assert!(!state(1, 200_000_000) && !state(0, 50_000_000));
         assert!(states_of_gateways("Invalid Gateway!\n").is_empty());
+    }
+
+    #[test]
+    fn a_gateway_without_its_address_family_is_down_until_the_server_answers() {
+        let state = |pings: u64| {
+            let xml = format!(
+                "<gateway><name>a</name><contact>&lt;sip:gw+a@10.0.0.5;fipple-lacks=ipv6&gt;\
+                 </contact><state>NOREG</state><pingcount>{pings}</pingcount><status>UP</status>"
+            );
+            let state = &states_of_gateways(&xml)["a"];
+            (state.is_up, state.lacks)
+        };
+        assert_eq!(state(0), (false, Some(Family::Ipv6)));
+        assert_eq!(state(1), (true, None));
     }
 
     #[test]

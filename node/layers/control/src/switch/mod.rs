@@ -17,6 +17,7 @@ pub mod connection;
 pub(crate) mod detection;
 pub mod dump;
 pub mod fallback;
+pub mod families;
 pub(crate) mod fence;
 pub mod files;
 mod folders;
@@ -56,5 +57,5 @@ pub use fence::Fence;
 pub use folders::Folders;
 pub use gateways::{
     EMERGENCY_GATEWAYS, GatewayState, LIFELINE, NO_EMERGENCY_GATEWAY, PROBE, REASONS, REGISTRARS,
-    emergency_problem, is_tie_line, is_trunk, states_of_gateways,
+    emergency_problem, gateway_lists, gateway_names, is_tie_line, is_trunk, states_of_gateways,
 };

@@ -9,7 +9,8 @@ use super::check::{Checked, Verdict};
 use super::connection::Connection;
 use super::detection::has_module;
 use super::gateways::{
-    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, is_trunk, states_of_gateways,
+    EMERGENCY_GATEWAYS, GatewayState, emergency_problem, gateway_lists, gateway_names, is_trunk,
+    states_of_gateways,
 };
 use super::handwritten::{flaws, flaws_command};
 use super::mend::Managed;
@@ -43,7 +44,7 @@ struct Told {
     flaws: Vec<String>,
     gateways: BTreeMap<String, GatewayState>,
     /// The names of all gateways that are down.
-    down: String,
+    down: Vec<String>,
     /// Whether the switch has the sounds of its language, for voicemail and for forwarded calls.
     sounds: [String; 2],
     /// What callers hear on hold, and the music that the switch has.
@@ -99,7 +100,9 @@ pub(super) async fn phones(
             told.emergency.push(name);
         }
     }
-    told.down = ask("sofia profile external gwlist down".into()).await?;
+    for command in gateway_lists("down") {
+        told.down.extend(gateway_names(&ask(command).await?).map(str::to_owned));
+    }
     let sounds = ask("global_getvar sound_prefix".into()).await?;
     for (place, folder) in ["voicemail", "ivr"].into_iter().enumerate() {
         told.sounds[place] =
@@ -180,8 +183,7 @@ fn judge(told: &Told, config: &SwitchConfig) -> Vec<Checked> {
         Checked::ok("emergency calls", format!("they go to the gateway {gateways}"))
     };
     // Without any, the switch says "-ERR no reply".
-    let down = Some(told.down.as_str()).filter(|down| !down.starts_with('-')).unwrap_or_default();
-    let down: Vec<_> = down.split_whitespace().filter(|name| is_trunk(name)).collect();
+    let down: Vec<_> = told.down.iter().map(String::as_str).filter(|name| is_trunk(name)).collect();
     let down = (!down.is_empty()).then(|| {
         let detail = format!("calls through these gateways fail: {}", down.join(", "));
         let lines = ["fipple carriers   # says why".to_owned()];
@@ -260,7 +262,7 @@ mod tests {
             emergency: vec!["telco".into()],
             gateways: BTreeMap::from([("telco".into(), up.clone())]),
             flaws: Vec::new(),
-            down: "-ERR no reply\n".into(),
+            down: Vec::new(),
             sounds: ["true", "true"].map(str::to_owned),
             hold_music: "local_stream://moh\n".into(),
             music: "moh/8000,/usr/share/freeswitch/sounds/music/8000\n".into(),
@@ -285,7 +287,10 @@ mod tests {
             assert_eq!(verdicts(&told), [("phones", expected[0]), (emergency, expected[1])]);
         }
         let with_carriers = judge(
-            &Told { down: "a-telco-1 a-telco-1-ping b-telco-1 \n".into(), ..ready() },
+            &Told {
+                down: ["a-telco-1", "a-telco-1-ping", "b-telco-1"].map(String::from).into(),
+                ..ready()
+            },
             &config,
         );
         assert_eq!(with_carriers[2].finding.verdict, Verdict::Advice);

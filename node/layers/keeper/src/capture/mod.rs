@@ -66,7 +66,9 @@ impl Capture {
     /// Follows the plan in force.
     pub(super) fn follow(&self, plan: &Plan) {
         let trunks = plan.listener(Profile::Trunks);
-        let ties = trunks.map(|it| (plan.core.address, it.sip_port.saturating_add(PORT_OFFSET)));
+        let tie_port = trunks.map(|trunks| trunks.sip_port.saturating_add(PORT_OFFSET));
+        let addresses = [Some(plan.core.address), plan.ipv6()].into_iter();
+        let ties = addresses.filter_map(|address| address.zip(tie_port));
         let own = plan.listeners.iter().flat_map(|it| it.ports().map(|port| (it.address, port)));
         self.0.locked().own = plan.has_capture.then(|| own.chain(ties).map(Into::into).collect());
     }

@@ -157,8 +157,10 @@ async fn wait_until_ready(keeper: &Keeper<'_>, control: &Control) -> Option<Plan
     let began = Instant::now();
     loop {
         let plan: Plan = keeper.folder.read().ok()??;
-        let wanted = [Profile::Phones, Profile::Trunks].map(|it| plan.listener(it));
-        let up = control.running(&wanted.into_iter().flatten().collect::<Vec<_>>()).await?;
+        let mut wanted = vec![plan.listener(Profile::Phones), plan.listener(Profile::Trunks)];
+        let ipv6 = [Profile::PhonesIpv6, Profile::TrunksIpv6].map(|profile| plan.listener(profile));
+        wanted.extend(ipv6.into_iter().filter(Option::is_some));
+        let up = control.running(&wanted.iter().copied().flatten().collect::<Vec<_>>()).await?;
         let is_late = began.elapsed() > PROFILES_TIMEOUT;
         if up.len() == wanted.len() || is_late && !keeper.is_paired(&plan) {
             return Some(plan);

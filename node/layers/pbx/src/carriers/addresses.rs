@@ -35,6 +35,10 @@ impl Network {
     pub fn contains(&self, address: IpAddr) -> bool {
         self.0.contains(&address.to_canonical())
     }
+
+    pub(super) fn is_ipv6(&self) -> bool {
+        self.0.addr().is_ipv6()
+    }
 }
 
 impl FromStr for Network {

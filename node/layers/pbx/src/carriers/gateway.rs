@@ -9,6 +9,7 @@ use fipple_base::hex::to_hex;
 use fipple_base::message::Message;
 use fipple_base::{message, percent};
 use fipple_callflow::gateway_name;
+use fipple_control::switch::families::Family;
 use fipple_control::switch::{LIFELINE, PROBE};
 use fipple_model::{Transport, Trunk};
 use fipple_protocol::Inert;
@@ -85,6 +86,8 @@ pub(super) struct Gateway {
     pub(super) server: String,
     /// See [`Server::is_pinned_by`].
     pub(super) is_pinned: bool,
+    /// Whether it belongs into the switch's profile for IPv6.
+    pub(super) is_ipv6: bool,
     /// The same gateway without its registration, if it has one and may do without it.
     pub(super) standby: Option<Box<Gateway>>,
     /// What finds out whether the server answers, if it registers there: see [`PROBE`].
@@ -219,6 +222,18 @@ pub(super) fn gateway(
     password: Option<&str>,
     is_emergency: bool,
 ) -> Result<Gateway, GatewayProblem> {
+    gateway_lacking(carrier, place, password, is_emergency, None)
+}
+
+/// The same for a switch that may lack the server's address family. Such a gateway is always
+/// pinged, so that calls skip it and another switch takes its registration.
+pub(super) fn gateway_lacking(
+    carrier: &Map<String, Value>,
+    place: GatewayPosition<'_>,
+    password: Option<&str>,
+    is_emergency: bool,
+    lacks: Option<Family>,
+) -> Result<Gateway, GatewayProblem> {
     let trunk = Trunk::new(place.carrier, carrier);
     let settings = trunk.gateways().find(|it| it.index == place.index && it.is_enabled());
     let settings = settings.ok_or(GatewayProblem::Disabled)?;
@@ -248,12 +263,16 @@ pub(super) fn gateway(
     let next_hop = proxy.as_ref().unwrap_or(&server);
     let has_wildcard = settings.transport() == Transport::Tls && next_hop.has_wildcard_in(trunk);
     let wildcard_uri = next_hop.wildcard_uri().filter(|_| has_wildcard);
+    // Otherwise each challenge makes mod_sofia look up the server, which may have no address, and
+    // all SIP waits while DNS is silent. And it compares an IPv6 address with its brackets.
+    let challengers = next_hop.network().filter(|_| proxy.is_some() || next_hop.is_ipv6());
     let (is_pinned, next_hop) = (next_hop.is_pinned_by(trunk), next_hop.to_string());
     let registrars: Vec<_> = trunk.registrars(&next_hop).iter().map(ToString::to_string).collect();
     let networks = trunk.trusted_addresses().filter_map(|it| it.parse::<Network>().ok());
     let approved: Vec<_> = networks.take(APPROVED_MAX).map(|it| it.to_string()).collect();
     let domain = settings.realms().map(str::trim).find_map(Server::host);
-    let (shows_caller, is_pinged) = (settings.has_caller_in_from(), settings.is_pinged());
+    let shows_caller = settings.has_caller_in_from();
+    let is_pinged = settings.is_pinged() || lacks.is_some();
     let (transport, seconds) = (settings.transport(), settings.expire_seconds());
     let params = |logs_in: bool, is_pinged: bool| {
         let proxy_uri = || proxy.as_ref().map(|proxy| proxy.uri(transport));
@@ -280,9 +299,8 @@ pub(super) fn gateway(
             (transport != Transport::Udp).then(|| ("register-transport", transport.word().into())),
             wildcard_uri.clone().or_else(proxy_uri).map(|uri| ("register-proxy", uri)),
             proxy_uri().map(|uri| ("outbound-proxy", uri)),
-            // Otherwise each challenge makes mod_sofia look up the server, which may have no
-            // address, and all SIP waits while DNS is silent.
-            proxy.as_ref().and_then(Server::network).map(|own| ("gw-auth-acl", own)),
+            challengers.clone().map(|network| ("gw-auth-acl", network)),
+            lacks.map(|family| ("contact-params", family.contact_parameter())),
         ];
         let variables = [
             settings.requires_srtp().then(|| ("rtp_secure_media", SRTP.to_owned())),

@@ -32,6 +32,11 @@ impl Resolved {
     pub(super) fn acl(&self, gateway: &str, server: &str) -> Option<&str> {
         self.0.get(&(gateway.to_owned(), server.to_owned())).map(String::as_str)
     }
+
+    /// Whether the gateway has been up over IPv4 with this server.
+    pub(super) fn has_ipv4(&self, gateway: &str, server: &str) -> bool {
+        self.acl(gateway, server).is_some_and(|acl| acl.contains('.'))
+    }
 }
 
 #[cfg(test)]

@@ -3,7 +3,8 @@
 //!
 //! A carrier is a document of the kind `resource`. The attached node keeps its gateways on the
 //! switch, in files, so that they are there whatever happens to the nodes: see `service`. `gateway`
-//! writes what the switch reads, and `book` has the carriers of all accounts.
+//! writes what the switch reads, `reach` chooses between IPv4 and IPv6, and `book` has the carriers
+//! of all accounts.
 //!
 //! Most carriers keep one registration per login. `trunk` says which switches may hold it, and
 //! `failover` moves it between them, by what its `survey` finds and by the timers in `standby`.
@@ -22,6 +23,7 @@ mod lifeline;
 #[cfg(feature = "server")]
 pub mod ping;
 pub mod presets;
+mod reach;
 pub mod refusals;
 pub(crate) mod senders;
 mod server;

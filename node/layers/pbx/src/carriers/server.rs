@@ -69,6 +69,10 @@ impl Server {
         Some(format!("{address}/{}", if address.is_ipv4() { 32 } else { 128 }))
     }
 
+    pub(super) fn is_ipv6(&self) -> bool {
+        self.host.starts_with('[')
+    }
+
     /// Whether the operator has allowed it for calls without a registration.
     pub fn is_trusted_by(&self, trunk: Trunk<'_>) -> bool {
         let address: Option<IpAddr> = self.name().parse().ok();

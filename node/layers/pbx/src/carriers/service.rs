@@ -10,9 +10,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use fipple_base::Error;
 use fipple_callflow::gateway_name;
+use fipple_control::switch::families::{IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use fipple_control::switch::scripts::{FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
-use fipple_control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE};
+use fipple_control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE, gateway_lists, gateway_names};
 use fipple_model::Trunk;
 use fipple_protocol::peer::Refusal;
 use fipple_protocol::{Inert, inert};
@@ -20,17 +21,15 @@ use fipple_store::documents::database_of;
 use serde_json::{Map, Value};
 use tokio::time::{Instant, sleep};
 
-use super::Carriers;
 use super::addresses::extension;
 use super::book::Id;
 use super::emergency::HAS_SCRIPT;
-use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway, networks};
+use super::gateway::{Gateway, GatewayPosition, GatewayProblem, MARK, gateway_lacking, networks};
 use super::lifeline::Resolved;
+use super::reach::{NamedHop, Placement, Reach};
 use super::trunk::is_for;
+use super::{Carriers, Server};
 use crate::barriers::Stage;
-
-/// The SIP profile that has the gateways. `fipple switch install` prepares it.
-pub(super) const PROFILE: &str = "external";
 
 /// The pause after a change, so that several edits in a row become one.
 pub(super) const SETTLE_PAUSE: Duration = Duration::from_millis(500);
@@ -42,6 +41,9 @@ const RETRY_PAUSE: Duration = Duration::from_secs(30);
 /// switch does this once a second, in three steps.
 const GONE_PAUSE: Duration = Duration::from_millis(250);
 const GONE_LOOKS: usize = 40;
+
+/// The same for the profile for IPv6, which the keeper starts within seconds of its first file.
+const PROFILE_LOOKS: usize = 60;
 
 /// How long a node leaves carriers alone of which it has never heard. A node that has just joined
 /// the cluster gets its documents within seconds.
@@ -88,6 +90,7 @@ struct Configuration {
 /// What a switch says about emergency calls.
 #[derive(Default)]
 struct Emergency {
+    has_resolver: bool,
     gateways: Vec<String>,
     resolved: Resolved,
 }
@@ -103,6 +106,10 @@ pub(super) struct GatewaySynchronizer<'a, A> {
     files: Option<SwitchFiles>,
     /// The accounts' gateways that run there, with their marks.
     running: BTreeMap<String, String>,
+    /// Those of them that are in the profile for IPv6.
+    running_ipv6: BTreeSet<String>,
+    /// See [`Reach::awaits_dns`].
+    awaits_dns: bool,
     /// Those that the switch did not take, with their marks.
     refused: BTreeMap<String, String>,
     /// The problems that are in the log already.
@@ -143,6 +150,7 @@ impl Carriers {
             last_problem = problem;
             progress.set_all_lagging(&synchronizer.lagging);
             progress.finish(is_done);
+            let is_settled = is_done && !synchronizer.awaits_dns;
             tokio::select! {
                 biased;
                 changed = changed.changed() => {
@@ -153,7 +161,7 @@ impl Carriers {
                 }
                 Ok(()) = duties.changed() => continue,
                 () = progress.raised() => continue,
-                () = sleep(if is_done { UNKNOWN_FOR } else { RETRY_PAUSE }) => {
+                () = sleep(if is_settled { UNKNOWN_FOR } else { RETRY_PAUSE }) => {
                     synchronizer.look_again();
                 }
             }
@@ -168,12 +176,33 @@ impl Carriers {
         Ok(book.changes())
     }
 
+    /// A switch's gateways whose next hop is a name.
+    async fn named_hops(&self, switch: &str) -> Vec<NamedHop> {
+        let book = self.book.lock().await;
+        let mut hops = Vec::new();
+        for ((account, carrier), fields) in book.carriers() {
+            let Some(fields) = fields.filter(|fields| is_for(switch, fields)) else { continue };
+            for settings in Trunk::new(carrier, fields).gateways() {
+                let position = GatewayPosition { account, carrier, index: settings.index };
+                if let Some(server) = Server::next_hop(settings)
+                    && server.network().is_none()
+                    && super::problem(fields, position, None).is_none()
+                {
+                    let gateway = gateway_name(account, carrier, settings.index);
+                    hops.push(NamedHop { gateway, transport: settings.transport(), server });
+                }
+            }
+        }
+        hops
+    }
+
     /// What a switch has to have by the documents.
     async fn wanted(
         &self,
         switch: &str,
         duties: &Duties,
         emergency: &Emergency,
+        reach: &Reach,
     ) -> Result<(Configuration, BTreeSet<Id>), Error> {
         let (mut wanted, mut known) = (Configuration::default(), BTreeSet::new());
         let mut book = self.book.lock().await;
@@ -182,7 +211,7 @@ impl Carriers {
         for (id, fields) in book.carriers() {
             known.insert(id.clone());
             let Some(fields) = fields.filter(|fields| is_for(switch, fields)) else { continue };
-            self.want(&mut wanted, id, fields, duties, emergency).await?;
+            self.want(&mut wanted, id, fields, duties, emergency, reach).await?;
         }
         Ok((wanted, known))
     }
@@ -194,9 +223,11 @@ impl Carriers {
         fields: &Map<String, Value>,
         duties: &Duties,
         emergency: &Emergency,
+        reach: &Reach,
     ) -> Result<(), Error> {
         let (account, carrier) = id;
-        let mut elements = String::new();
+        let mut main_elements = String::new();
+        let mut ipv6_elements = String::new();
         for settings in Trunk::new(carrier, fields).gateways() {
             let (index, mut password) = (settings.index, None);
             if let Some(sealed) = settings.password().filter(|sealed| sealed.is_object()) {
@@ -211,7 +242,13 @@ impl Carriers {
             let name = gateway_name(account, carrier, index);
             let (place, is_emergency) =
                 (GatewayPosition { account, carrier, index }, emergency.gateways.contains(&name));
-            match gateway(fields, place, password, is_emergency) {
+            let placement = Server::next_hop(settings).map(|hop| reach.place(&name, &hop));
+            let is_ipv6 = placement == Some(Placement::Ipv6);
+            let lacks = match placement {
+                Some(Placement::Lacking(family)) => Some(family),
+                _ => None,
+            };
+            match gateway_lacking(fields, place, password, is_emergency, lacks) {
                 Ok(mut gateway) => {
                     let login =
                         (settings.password().unwrap_or(&Value::Null), password.unwrap_or_default());
@@ -228,8 +265,10 @@ impl Carriers {
                         }
                     };
                     wanted.other_marks.extend(other.map(|other| (name, other.mark)));
-                    for one in [gateway, probe, lifeline].into_iter().flatten() {
+                    let elements = if is_ipv6 { &mut ipv6_elements } else { &mut main_elements };
+                    for mut one in [gateway, probe, lifeline].into_iter().flatten() {
                         elements.push_str(&one.xml);
+                        one.is_ipv6 = is_ipv6;
                         wanted.gateways.insert(one.name.clone(), one);
                     }
                 }
@@ -239,9 +278,19 @@ impl Carriers {
                 Err(_) => {}
             }
         }
-        if !elements.is_empty() {
-            let text = format!("<include>\n{elements}</include>\n");
-            wanted.files.insert(format!("gateways.{account}-{carrier}"), text);
+        if !main_elements.is_empty() || !ipv6_elements.is_empty() {
+            let mut add_file = |kind: &str, elements: &str| {
+                let text = format!("<include>\n{elements}</include>\n");
+                wanted.files.insert(format!("{kind}.{account}-{carrier}"), text);
+            };
+            if !main_elements.is_empty() {
+                add_file("gateways", &main_elements);
+            }
+            // Even an empty file has the keeper open the port.
+            let calls_over_ipv6 = networks(fields).any(|network| network.is_ipv6());
+            if !ipv6_elements.is_empty() || calls_over_ipv6 && reach.has_ipv6_profile() {
+                add_file("gateways6", &ipv6_elements);
+            }
             let name = format!("addresses.{account}-{carrier}");
             let mut enabled = Trunk::new(carrier, fields).gateways().filter(|it| it.is_enabled());
             let text = extension(&name, networks(fields), enabled.all(|it| it.requires_srtp()));
@@ -253,7 +302,8 @@ impl Carriers {
 
 /// The carrier to which a file or a gateway belongs; none if fipple has not named it.
 fn id_of(name: &str) -> Option<Id> {
-    let name = name.strip_prefix("gateways.").or_else(|| name.strip_prefix("addresses."))?;
+    let kinds = ["gateways.", "gateways6.", "addresses."];
+    let name = kinds.into_iter().find_map(|kind| name.strip_prefix(kind))?;
     name.split_once('-').map(|(account, carrier)| (account.to_owned(), carrier.to_owned()))
 }
 
@@ -279,6 +329,8 @@ where
             since,
             files: None,
             running,
+            running_ipv6: BTreeSet::new(),
+            awaits_dns: false,
             refused,
             unusable,
             duties,
@@ -320,7 +372,10 @@ where
         }
         self.done = None;
         let emergency = self.emergency().await?;
-        let (wanted, known) = self.carriers.wanted(self.switch, &self.duties, &emergency).await?;
+        let reach = self.reach(&emergency).await?;
+        self.awaits_dns = reach.awaits_dns;
+        let (wanted, known) =
+            self.carriers.wanted(self.switch, &self.duties, &emergency, &reach).await?;
         for (gateway, problem) in &wanted.unusable {
             if !self.unusable.contains_key(gateway) {
                 tracing::warn!(gateway, %problem, "the switch does not get the gateway");
@@ -335,6 +390,10 @@ where
             self.done = Some(changes);
             return Ok(());
         };
+        // Before its new file is there: FreeSWITCH would run it in both profiles.
+        for gateway in wanted.gateways.values().filter(|gateway| self.has_moved(gateway)) {
+            self.run(inert!("sofia profile {} killgw {}", TRUNK_PROFILE, gateway.name)).await?;
+        }
         wanted.files.iter().for_each(|(name, text)| files.want(name, text));
         let mut is_stale = files.flush(&self.api).await?.is_some();
         let extra: Vec<_> =
@@ -375,9 +434,28 @@ where
             found.gateways.push(answer.trim().to_owned());
         }
         if self.run(inert!("global_getvar {}", HAS_SCRIPT)).await?.trim() == "true" {
+            found.has_resolver = true;
             found.resolved = Resolved::read(&self.run(Script::RESOLVER.verb("list").line()).await?);
         }
         Ok(found)
+    }
+
+    async fn reach(&self, emergency: &Emergency) -> Result<Reach, Error> {
+        let mut reach = Reach::ask(&self.api).await?;
+        if emergency.has_resolver {
+            let mut hops = self.carriers.named_hops(self.switch).await;
+            // Trouble with DNS must not move a trunk that has worked, or cost it its lifeline.
+            hops.retain(|NamedHop { gateway, server, .. }| {
+                !(reach.has_ipv4() && emergency.resolved.has_ipv4(gateway, &server.to_string()))
+            });
+            reach.look_up(&self.api, hops).await?;
+        }
+        Ok(reach)
+    }
+
+    /// Whether a gateway runs in the other profile.
+    fn has_moved(&self, Gateway { name, is_ipv6, .. }: &Gateway) -> bool {
+        self.running.contains_key(name) && self.running_ipv6.contains(name) != *is_ipv6
     }
 
     /// The files on the switch. They are forgotten until the update has succeeded. None if there is
@@ -395,7 +473,9 @@ where
         files.note_listed(&names);
         self.running.clear();
         self.listed_at = Instant::now();
-        for name in self.gateways_there().await? {
+        let [main, ipv6] = self.gateways_there().await?;
+        self.running_ipv6.clone_from(&ipv6);
+        for name in main.into_iter().chain(ipv6) {
             let mark = self.mark(&name).await?;
             if !mark.is_empty() {
                 self.refused.remove(&name);
@@ -405,15 +485,17 @@ where
         Ok(Some(files))
     }
 
-    /// The names of the gateways on the switch that could be fipple's.
-    async fn gateways_there(&self) -> Result<BTreeSet<String>, Error> {
-        let mut names = BTreeSet::new();
+    /// The names of the gateways on the switch that could be fipple's, by profile.
+    async fn gateways_there(&self) -> Result<[BTreeSet<String>; 2], Error> {
+        let mut profiles = [BTreeSet::new(), BTreeSet::new()];
         for state in ["up", "down"] {
-            let list = self.run(inert!("sofia profile {} gwlist {}", PROFILE, state)).await?;
-            let all = list.split_whitespace().filter(|name| id_of_gateway(name).is_some());
-            names.extend(all.map(str::to_owned));
+            for (names, command) in profiles.iter_mut().zip(gateway_lists(state)) {
+                let list = self.run(command).await?;
+                let all = gateway_names(&list).filter(|name| id_of_gateway(name).is_some());
+                names.extend(all.map(str::to_owned));
+            }
         }
-        Ok(names)
+        Ok(profiles)
     }
 
     /// The mark of a gateway; empty if fipple has not written it, or it does not exist.
@@ -456,18 +538,21 @@ where
         for (name, mark) in &self.running {
             let is_stale = match wanted.gateways.get(name) {
                 Some(gateway) => {
-                    gateway.mark != *mark && wanted.other_marks.get(name) != Some(mark)
+                    self.has_moved(gateway)
+                        || gateway.mark != *mark && wanted.other_marks.get(name) != Some(mark)
                 }
                 None => self.may_remove(id_of_gateway(name), wanted, known).await?,
             };
             stale.extend(is_stale.then(|| name.clone()));
         }
         for name in &stale {
-            self.run(inert!("sofia profile {} killgw {}", PROFILE, name)).await?;
+            self.run(inert!("sofia profile {} killgw {}", TRUNK_PROFILE, name)).await?;
         }
         // A new gateway would register before the old one has unregistered, and be unregistered.
         for _ in 0..GONE_LOOKS {
-            if stale.is_empty() || self.gateways_there().await?.is_disjoint(&stale) {
+            if stale.is_empty()
+                || self.gateways_there().await?.iter().all(|names| names.is_disjoint(&stale))
+            {
                 break;
             }
             sleep(GONE_PAUSE).await;
@@ -484,21 +569,35 @@ where
         };
         let new: Vec<_> = wanted.gateways.values().filter(|gateway| !is_tried(gateway)).collect();
         let (is_batch, mut count) = (new.len() > STARTED_SINGLY_MAX, 0);
-        for Gateway { name, .. } in &new {
+        let profile_of =
+            |gateway: &Gateway| if gateway.is_ipv6 { IPV6_TRUNK_PROFILE } else { TRUNK_PROFILE };
+        let profiles: BTreeSet<_> = new.iter().map(|gateway| profile_of(gateway)).collect();
+        if profiles.contains(IPV6_TRUNK_PROFILE) {
+            self.wait_for_ipv6_profile().await?;
+        }
+        for gateway in &new {
+            let name = &gateway.name;
             // Only its duty has changed. Just one of the two registers, so there is no need to
             // wait for the old one to go, while calls would fail.
             if self.running.remove(name).is_some() {
-                self.run(inert!("sofia profile {} killgw {}", PROFILE, name)).await?;
+                self.run(inert!("sofia profile {} killgw {}", TRUNK_PROFILE, name)).await?;
             }
             if !is_batch {
-                self.run(inert!("sofia profile {} startgw {}", PROFILE, name)).await?;
+                self.run(inert!("sofia profile {} startgw {}", profile_of(gateway), name)).await?;
             }
         }
         if is_batch {
             // `startgw _all_` would add the gateways of other profiles too.
-            self.run(inert!("sofia profile {} rescan", PROFILE)).await?;
+            for profile in profiles {
+                self.run(inert!("sofia profile {} rescan", profile)).await?;
+            }
         }
-        for Gateway { name, mark, .. } in new {
+        for Gateway { name, mark, is_ipv6, .. } in new {
+            if *is_ipv6 {
+                self.running_ipv6.insert(name.clone());
+            } else {
+                self.running_ipv6.remove(name);
+            }
             let list = if self.mark(name).await? == *mark {
                 count += 1;
                 &mut self.running
@@ -514,5 +613,16 @@ where
             list.insert(name.clone(), mark.clone());
         }
         Ok(count)
+    }
+
+    async fn wait_for_ipv6_profile(&self) -> Result<(), Error> {
+        for _ in 0..PROFILE_LOOKS {
+            let [_, list] = gateway_lists("down");
+            if !self.run(list).await?.starts_with("Invalid Profile") {
+                break;
+            }
+            sleep(GONE_PAUSE).await;
+        }
+        Ok(())
     }
 }

@@ -129,6 +129,9 @@ fn described(
                    there, and look into the log of the attached node";
         return ("missing", Some(why.into()));
     };
+    if let Some(family) = state.lacks {
+        return ("down", Some(family.why_lacking()));
+    }
     if state.is_up && *is_resting {
         let why = "its last five calls have failed. Calls that have another carrier use that one, \
                    except for one a minute";

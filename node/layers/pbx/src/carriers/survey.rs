@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use fipple_cluster::Members;
 use fipple_control::calls::Calls;
-use fipple_control::switch::{PROBE, REGISTRARS, states_of_gateways};
+use fipple_control::switch::families::TRUNK_PROFILE;
+use fipple_control::switch::{PROBE, REGISTRARS, gateway_lists, gateway_names, states_of_gateways};
 use fipple_protocol::{Inert, inert};
 use tokio::time::timeout;
 
 use super::gateway::MARK;
-use super::service::PROFILE;
 use super::trunk::Trunk;
 
 /// How long a switch may take to reply. It normally takes milliseconds.
@@ -22,8 +22,8 @@ pub(super) struct Survey<'a> {
     calls: &'a Calls,
     /// The attached switches that have not failed to reply.
     reachable: BTreeSet<String>,
-    /// Whether each gateway of a switch is up.
-    lists: BTreeMap<String, BTreeMap<String, bool>>,
+    /// Whether each gateway is up, by switch and place in [`gateway_lists`].
+    lists: BTreeMap<(String, usize), BTreeMap<String, bool>>,
     /// Where each gateway of a switch has last registered.
     registrars: BTreeMap<String, BTreeMap<String, SocketAddr>>,
 }
@@ -46,15 +46,22 @@ impl<'a> Survey<'a> {
 
     /// None if the switch is out of reach, its SIP profile is down, or it lacks the gateway.
     pub(super) async fn is_up(&mut self, switch: &str, gateway: &str) -> Option<bool> {
-        if !self.lists.contains_key(switch) {
-            let mut all = BTreeMap::new();
-            for (state, is_up) in [("down", false), ("up", true)] {
-                let list = self.run(switch, inert!("sofia profile {} gwlist {}", PROFILE, state));
-                all.extend(list.await?.split_whitespace().map(|name| (name.to_owned(), is_up)));
+        let profiles = gateway_lists("down").into_iter().zip(gateway_lists("up"));
+        for (profile, (down, up)) in profiles.enumerate() {
+            let key = (switch.to_owned(), profile);
+            if !self.lists.contains_key(&key) {
+                let mut all = BTreeMap::new();
+                for (command, is_up) in [(down, false), (up, true)] {
+                    let list = self.run(switch, command).await?;
+                    all.extend(gateway_names(&list).map(|name| (name.to_owned(), is_up)));
+                }
+                self.lists.insert(key.clone(), all);
             }
-            self.lists.insert(switch.to_owned(), all);
+            if let Some(is_up) = self.lists.get(&key)?.get(gateway) {
+                return Some(*is_up);
+            }
         }
-        self.lists.get(switch)?.get(gateway).copied()
+        None
     }
 
     /// The first of these switches that reaches the carrier. One that the carrier refuses counts:
@@ -105,6 +112,6 @@ impl<'a> Survey<'a> {
 
     /// Makes a switch register now. If this gets lost, it does so within two minutes.
     pub(super) async fn register(&mut self, switch: &str, gateway: &str) {
-        self.run(switch, inert!("sofia profile {} register {}", PROFILE, gateway)).await;
+        self.run(switch, inert!("sofia profile {} register {}", TRUNK_PROFILE, gateway)).await;
     }
 }

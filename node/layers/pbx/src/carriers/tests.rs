@@ -115,6 +115,12 @@ impl Switch {
                 return gateways.keys().cloned().collect::<Vec<_>>().join(" ");
             }
             ["sofia", "profile", "external", "gwlist", "down"] => return String::new(),
+            ["sofia", "profile", "external-ipv6", "gwlist", _] => {
+                return "Invalid Profile [external-ipv6]".into();
+            }
+            ["sofia", "xmlstatus", "profile", "external"] => {
+                return "<sip-ip>10.0.0.5</sip-ip>".into();
+            }
             ["sofia_gateway_data", name, "ivar", "fipple_settings"] => {
                 return gateways.get(name).cloned().unwrap_or_default();
             }

@@ -1,6 +1,7 @@
 //! What attached nodes have found out about switches. Each keeps that in its own document.
 
 use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
 
 use fipple_base::Error;
 use fipple_cluster::{Registry, Role};
@@ -29,6 +30,9 @@ pub struct Observed {
     /// A managed switch's certificate for encrypted tie lines, as PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tie_certificate: Option<String>,
+    /// Where a managed switch takes tie lines from those without IPv4.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ipv6: Option<Ipv6Addr>,
     /// Switches that have had a tie line to it, and can pass on the calls of others.
     pub relays: Vec<String>,
 }

@@ -16,11 +16,13 @@ use std::time::Duration;
 pub use certificate::PORT_OFFSET;
 use fipple_base::Error;
 use fipple_cluster::net::Random;
+use fipple_control::switch::families::IPV6_ADDRESS_VARIABLE;
 use fipple_control::switch::scripts::{Command, Feature, FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::SwitchApi;
-pub use peers::are_tied;
+use fipple_protocol::inert;
 pub(crate) use peers::direct_address;
 use peers::{Peer, Secret};
+pub use peers::{are_tied, tie_address};
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
@@ -93,6 +95,8 @@ impl Ties {
         let features = api.features().await?;
         if own.sip.trunks.is_some() && features.has(Feature::TIES) {
             let secret = self.secret(api).await?;
+            let ipv6 = api.run(inert!("global_getvar {}", IPV6_ADDRESS_VARIABLE)).await?;
+            found.ipv6 = ipv6.trim().parse().ok();
             let peers = peers::of(own, all, &secret);
             let list: String = peers.iter().map(|peer| format!(" {peer}")).collect();
             let list = format!("{}{list}", own.name);

@@ -53,6 +53,8 @@ pub(super) struct Peer<'a> {
     relays: Vec<&'a str>,
     /// The subject hash and the certificate, if both switches have TLS.
     certificate: Option<(String, &'a str)>,
+    /// Whether this switch reaches it through its profiles for IPv6.
+    is_ipv6: bool,
     pub(super) may_relay: bool,
     /// Whether this switch makes test calls to it.
     pub(super) is_tested: bool,
@@ -63,7 +65,12 @@ impl fmt::Display for Peer<'_> {
         let addresses: Vec<_> = self.addresses.iter().map(ToString::to_string).collect();
         let password = self.password.as_deref().unwrap_or_default();
         write!(f, "{}/{password}/{}/{}", self.name, addresses.join("+"), self.relays.join("+"))?;
-        self.certificate.iter().try_for_each(|(hash, _)| write!(f, "/{hash}"))
+        let hash = self.certificate.as_ref().map(|(hash, _)| hash.as_str());
+        match (hash, self.is_ipv6) {
+            (hash, true) => write!(f, "/{}/ipv6", hash.unwrap_or_default()),
+            (Some(hash), false) => write!(f, "/{hash}"),
+            (None, false) => Ok(()),
+        }
     }
 }
 
@@ -80,6 +87,26 @@ impl Peer<'_> {
 pub fn are_tied(all: &Switches, pair: [&Listed; 2]) -> bool {
     pair.iter().all(|it| it.home().is_some() || all.tie_key(&it.name).is_some())
         && pair.iter().any(|it| it.origin != Origin::Configured)
+}
+
+/// The trunk port at a switch's main address.
+fn main_address(switch: &Listed) -> Option<SocketAddr> {
+    if switch.home().is_some() { switch.sip.for_encrypted_ties() } else { switch.sip.trunks }
+}
+
+/// Two switches use IPv6 only if one of them has nothing else.
+fn need_ipv6(pair: [&Listed; 2]) -> bool {
+    pair.into_iter().filter_map(main_address).any(|address| address.is_ipv6())
+}
+
+/// Where a switch takes a peer's tie line, behind any NAT; none if it lacks the peer's address
+/// family.
+pub fn tie_address(all: &Switches, switch: &Listed, peer: &Listed) -> Option<SocketAddr> {
+    let main = main_address(switch)?;
+    if main.is_ipv6() || !need_ipv6([switch, peer]) {
+        return Some(main);
+    }
+    Some((all.observed.get(&switch.name)?.ipv6?, main.port()).into())
 }
 
 /// Where a switch sends calls for one that it has no tie line to.
@@ -109,7 +136,12 @@ pub(super) fn of<'a>(own: &Listed, all: &'a Switches, secret: &Secret) -> Vec<Pe
             peer.is_tested = [own, other].iter().any(|it| it.origin != Origin::Configured);
             return Some(peer);
         }
-        if registers(own, other) || registers(other, own) {
+        let over_ipv6 = need_ipv6([own, other]);
+        let ends = tie_address(all, own, other).zip(tie_address(all, other, own));
+        // Without a common address family, only a relay connects them.
+        if (registers(own, other) || registers(other, own)) && (!over_ipv6 || ends.is_some()) {
+            let observed = all.observed.get(&own.name);
+            peer.is_ipv6 = over_ipv6 && observed.is_some_and(|own| own.ipv6.is_some());
             let key = all.tie_key(&other.name);
             peer.password = key.and_then(|key| secret.password(key, [&own.name, &other.name]));
             peer.may_relay = may_relay(other, own);
@@ -120,7 +152,13 @@ pub(super) fn of<'a>(own: &Listed, all: &'a Switches, secret: &Secret) -> Vec<Pe
             let pem = certificate_of(own).and(certificate_of(other));
             peer.certificate = key.filter(|_| peer.password.is_some()).map(subject_hash).zip(pem);
         }
-        if peer.password.is_some() && registers(own, other) {
+        let is_registrant = peer.password.is_some() && registers(own, other);
+        let is_tester = own.name > other.name || !registers(other, own);
+        if is_registrant && over_ipv6 {
+            peer.addresses.extend(ends.map(|(_, there)| there));
+            // No public address tells whether a firewall is in between.
+            peer.is_tested = is_tester;
+        } else if is_registrant {
             let [here, there] = [own, other].map(|it| match peer.certificate {
                 Some(_) => it.sip.for_encrypted_ties(),
                 None => it.sip.trunks,
@@ -130,7 +168,7 @@ pub(super) fn of<'a>(own: &Listed, all: &'a Switches, secret: &Secret) -> Vec<Pe
             peer.addresses.extend(public_address(own, other));
             peer.addresses.dedup();
             let is_far = own.sip.public != other.sip.public || own.zone != other.zone;
-            peer.is_tested = is_far && (own.name > other.name || !registers(other, own));
+            peer.is_tested = is_far && is_tester;
         }
         let relays = all.observed.get(&other.name).into_iter().flat_map(|it| &it.relays);
         let relays = relays.filter_map(|name| all.get(name)).filter(|it| may_relay(it, other));
@@ -185,6 +223,29 @@ mod tests {
         assert_ne!(hq[0].password, hq[1].password);
         assert_eq!(branch[0].to_string(), format!("s0/{password}/203.0.113.0:5080/s0"));
         assert!(branch[1..].iter().all(|it| it.to_string() == format!("{}///s0", it.name)));
+    }
+
+    #[test]
+    fn only_the_lines_of_a_switch_without_ipv4_use_ipv6() {
+        let before = sites(3);
+        let mut listed: Vec<_> = before.iter().cloned().collect();
+        listed[1].sip = Sip { trunks: "[2001:db8:1::5]:5080".parse().ok(), ..Sip::default() };
+        let mut all = Switches::of(listed);
+        all.observed.clone_from(&before.observed);
+        let mut give = |name: &str, address: &str| {
+            all.observed.get_mut(name).unwrap().ipv6 = address.parse().ok();
+            all.clone()
+        };
+        let line = |all: &Switches, from: u8, index: usize| peers_of(from, all)[index].to_string();
+
+        let without_common_family = give("s1", "2001:db8:1::5");
+        assert_eq!(line(&without_common_family, 1, 0), "s0///s0");
+
+        let dual_stack = give("s0", "2001:db8::5");
+        assert!(line(&dual_stack, 1, 0).ends_with("/[2001:db8::5]:5080/s0//ipv6"));
+        assert!(line(&dual_stack, 0, 0).ends_with("//s0//ipv6"));
+        assert_eq!(line(&dual_stack, 0, 1), line(&before, 0, 1));
+        assert_eq!(line(&dual_stack, 2, 0), line(&before, 2, 0));
     }
 
     #[test]

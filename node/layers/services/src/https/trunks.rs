@@ -11,6 +11,7 @@ use fipple_cluster::net::Host;
 use fipple_control::switch::scripts::{Reply, Script};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_control::switch::trunk_tls::{self, Check};
+use fipple_control::switch::{gateway_lists, gateway_names};
 use fipple_pbx::carriers::Carriers;
 use fipple_pbx::carriers::wildcard::TlsGateway;
 use fipple_store::documents::Documents;
@@ -77,10 +78,12 @@ impl TrunkCertificates {
         {
             return Ok(());
         }
-        let down = api.run("sofia profile external gwlist down").await?;
+        let mut down = Vec::new();
+        for command in gateway_lists("down") {
+            down.extend(gateway_names(&api.run(command).await?).map(str::to_owned));
+        }
         due.retain(|it| {
-            attempts.get(&key(it)).is_none_or(|(_, was_read)| !was_read)
-                || down.split_whitespace().any(|name| name == it.name)
+            attempts.get(&key(it)).is_none_or(|(_, was_read)| !was_read) || down.contains(&it.name)
         });
         for batch in due.chunks(BATCH) {
             let found = join_all(batch.iter().map(|gateway| self.read(api, gateway))).await;

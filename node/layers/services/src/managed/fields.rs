@@ -60,7 +60,7 @@ pub const FIELDS: [Field; 30] = fields! {
     trunk_public_address, "trunk-public", |text| choice(text, machine_address),
         "The public IPv4 address for SIP trunks on an uplink of their own, `auto` or `none`";
     ipv6_address, "ipv6-address", ipv6_address,
-        "The local IPv6 address for phones, `auto` or `none`";
+        "The local IPv6 address for phones, trunks and tie lines, `auto` or `none`";
     public_address, "public", public_address,
         "The public IPv4 address, or a DNS name for it. `auto` asks the STUN server, and `none` \
          means that there is no NAT";

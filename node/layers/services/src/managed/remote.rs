@@ -113,7 +113,7 @@ impl RemoteSwitches {
                 cluster.is_full(from).then(|| {
                     // First, so that a finished change never comes with the status before it.
                     let is_applying = local.is_applying(&settings);
-                    StatusResponse { status: local.status(), is_applying }
+                    StatusResponse { status: local.status().shown(), is_applying }
                 })
             })
         });

@@ -2,6 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
+use fipple_control::switch::families::{IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use fipple_pbx::catalog::Sip;
 use fipple_pbx::phone_profiles;
 use fipple_rest::operator::{SipProfile, SwitchProblem, SwitchStatus};
@@ -43,13 +44,19 @@ impl Report {
     /// Where the switch takes SIP; none unless it does.
     pub(super) fn sip(&self) -> Option<Sip> {
         let running = |profile| self.status.profiles.iter().find(|it| it.profile == profile);
-        let (phones, trunks) = (running(Profile::Phones)?, running(Profile::Trunks)?);
+        let (phones, trunks) = match self.status.is_ipv6_only {
+            true => (running(Profile::PhonesIpv6)?, running(Profile::TrunksIpv6)?),
+            false => (running(Profile::Phones)?, running(Profile::Trunks)?),
+        };
         let (local, public) = (phones.address, self.status.public_address.map(IpAddr::from));
+        let settings = self.settings.as_ref()?;
+        let phone_host = settings.phone_host(local, public.unwrap_or(local));
+        let is_unknown = settings.is_placeholder(local) && phone_host == local.to_string();
         Some(Sip {
             trunks: Some((trunks.address, trunks.sip_port).into()),
             phones: Some((local, phones.sip_port).into()),
             public,
-            phone_host: Some(self.settings.as_ref()?.phone_host(local, public.unwrap_or(local))),
+            phone_host: (!is_unknown).then_some(phone_host),
             tls_port: phones.tls_port,
             moved_ms: 0,
         })
@@ -66,13 +73,30 @@ pub struct Status {
     pub rtp_ports: Option<(u16, u16)>,
     /// The SIP profiles that are running.
     pub profiles: Vec<Listener>,
+    /// Whether the machine has only IPv6. The profiles for IPv4 then wait on loopback.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_ipv6_only: bool,
     pub problems: Vec<Problem>,
     pub pair: Option<PairReport>,
 }
 
+impl Status {
+    /// With only the profiles that others can reach, and in terms that all releases can read.
+    pub(super) fn shown(mut self) -> Self {
+        self.profiles.retain(|listener| !(self.is_ipv6_only && listener.address.is_loopback()));
+        for listener in &mut self.profiles {
+            if listener.profile == Profile::TrunksIpv6 {
+                listener.profile = Profile::Trunks;
+            }
+        }
+        self
+    }
+}
+
 impl From<Status> for SwitchStatus {
     fn from(status: Status) -> Self {
-        let Status { version, public_address, rtp_ports, profiles, problems, pair } = status;
+        let Status { version, public_address, rtp_ports, profiles, problems, pair, .. } =
+            status.shown();
         let profile = |Listener { profile, address, sip_port, tls_port, wss_port }| SipProfile {
             profile: profile.word().to_owned(),
             address,
@@ -100,15 +124,20 @@ pub enum Profile {
     Visitors,
     /// For one of the extra addresses. It indexes [`phone_profiles::EXTRA`].
     ExtraPhones(usize),
+    TrunksIpv6,
 }
 
 impl Profile {
+    pub fn is_for_trunks(self) -> bool {
+        matches!(self, Self::Trunks | Self::TrunksIpv6)
+    }
+
     /// Its name in REST.
     fn word(self) -> &'static str {
         match self {
             Self::Phones | Self::ExtraPhones(_) => "phones",
             Self::PhonesIpv6 => "phones_ipv6",
-            Self::Trunks => "trunks",
+            Self::Trunks | Self::TrunksIpv6 => "trunks",
             Self::Visitors => "visitors",
         }
     }
@@ -118,7 +147,8 @@ impl Profile {
         match self {
             Self::Phones => "internal",
             Self::PhonesIpv6 => "internal-ipv6",
-            Self::Trunks => "external",
+            Self::Trunks => TRUNK_PROFILE,
+            Self::TrunksIpv6 => IPV6_TRUNK_PROFILE,
             Self::Visitors => "fipple_visitors",
             Self::ExtraPhones(index) => phone_profiles::EXTRA.get(index).unwrap_or(&"unknown"),
         }

@@ -207,6 +207,11 @@ impl Settings {
         }
     }
 
+    /// Whether the switch is on this address only for lack of an IPv4 address.
+    pub fn is_placeholder(&self, address: IpAddr) -> bool {
+        address.is_loopback() && !matches!(self.address, Choice::Fixed(own) if own == address)
+    }
+
     /// The TLS port for trunks. Older settings may use its default for something else.
     pub fn free_trunk_tls_port(&self) -> Option<u16> {
         let taken = [self.sip_port, self.trunk_port, self.tls_port];

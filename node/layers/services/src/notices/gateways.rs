@@ -7,7 +7,9 @@ use fipple_base::Error;
 use fipple_base::message::Message;
 use fipple_control::calls::Calls;
 use fipple_control::switch::handwritten::{flaws, flaws_command};
-use fipple_control::switch::{EMERGENCY_GATEWAYS, GatewayState, is_trunk, states_of_gateways};
+use fipple_control::switch::{
+    EMERGENCY_GATEWAYS, GatewayState, gateway_lists, gateway_names, is_trunk, states_of_gateways,
+};
 use fipple_model::Trunk;
 use fipple_pbx::accounts::reviews::NAMED;
 use fipple_pbx::carriers::state::{FAILURES, resting};
@@ -22,8 +24,6 @@ use super::trunk_faults::{Fault, Faults};
 
 /// How long a request waits for a switch. Its answers take milliseconds.
 const SWITCH_MAX: Duration = Duration::from_secs(2);
-
-pub(super) const GATEWAYS_UP: &str = "sofia profile external gwlist up";
 
 /// The gateways of a switch, as far as they matter.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -98,8 +98,8 @@ impl Notices {
             found.states.entry(gateway.clone()).and_modify(|state| fault.apply(state));
         }
         if faults.values().any(|fault| *fault != Fault::Down) {
-            let up = self.health.run(switch, GATEWAYS_UP.into()).await.unwrap_or_default();
-            let mut trunks = up.split_whitespace().filter(|it| is_trunk(it)).peekable();
+            let up = self.gateways_that_are("up", switch).await.unwrap_or_default();
+            let mut trunks = up.iter().filter(|it| is_trunk(it)).peekable();
             found.do_all_fail = trunks.peek().is_some() && trunks.all(|it| faults.contains_key(it));
         }
         found.has_profile =
@@ -156,9 +156,11 @@ async fn gateways_of(calls: &Calls, switch: &str, sites: &[String]) -> Option<Ga
     let failures = ask(FAILURES.into()).await?;
     if resting(&failures).next().is_some() {
         // The switch keeps the failures of a gateway that has been removed.
-        let up = ask(GATEWAYS_UP.into()).await?;
-        let is_up = |name: &&str| up.split_whitespace().any(|one| one == *name);
-        found.resting = resting(&failures).filter(is_up).map(str::to_owned).collect();
+        for command in gateway_lists("up") {
+            let up = ask(command).await?;
+            let is_up = |name: &&str| gateway_names(&up).any(|one| one == *name);
+            found.resting.extend(resting(&failures).filter(is_up).map(str::to_owned));
+        }
     }
     Some(found)
 }

@@ -12,7 +12,6 @@ use fipple_rest::operator::Severity;
 use fipple_store::journal::Search;
 use futures_util::future::{join_all, join3};
 
-use super::gateways::GATEWAYS_UP;
 use super::trunk_faults::Fault;
 use super::{Notice, Notices, causes};
 use crate::runtime::health::name_of_node;
@@ -132,10 +131,10 @@ impl Notices {
 
     /// By gateway; none if the switch does not reply.
     async fn trunk_states(&self, switch: &str) -> Option<BTreeMap<String, TrunkState>> {
-        let up = self.value(switch, GATEWAYS_UP.into()).await?;
+        let up = self.gateways_that_are("up", switch).await?;
         let faults = self.trunk_faults(switch).await?;
-        let up = up.split_whitespace().filter(|gateway| is_trunk(gateway));
-        let mut states: BTreeMap<_, _> = up.map(|name| (name.to_owned(), TrunkState::Up)).collect();
+        let up = up.into_iter().filter(|gateway| is_trunk(gateway));
+        let mut states: BTreeMap<_, _> = up.map(|name| (name, TrunkState::Up)).collect();
         for (gateway, fault) in faults {
             let state = if fault == Fault::Down { TrunkState::Down } else { TrunkState::Failing };
             states.insert(gateway, state);

@@ -8,7 +8,9 @@ use fipple_base::boxed;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_control::switch::scripts::{Reply, Script};
-use fipple_control::switch::{GatewayState, PROBE, REASONS, is_trunk, states_of_gateways};
+use fipple_control::switch::{
+    GatewayState, PROBE, REASONS, gateway_lists, gateway_names, is_trunk, states_of_gateways,
+};
 use fipple_model::{Transport, Trunk};
 use fipple_pbx::carriers::Server;
 use fipple_pbx::carriers::state::{may_be_unanswered, why_down};
@@ -66,7 +68,7 @@ impl Fault {
 }
 
 impl Notices {
-    /// None if the switch does not reply. While all is well, this takes two cheap commands.
+    /// None if the switch does not reply. While all is well, this takes three cheap commands.
     #[boxed]
     pub(super) async fn trunk_faults(&self, switch: &str) -> Option<Faults> {
         let mut faults = Faults::new();
@@ -75,8 +77,7 @@ impl Notices {
             faults.extend(list.lines().filter_map(failing));
         }
         let is_cut_off = !self.cluster.members().borrow().has_live_full_member();
-        let down = self.value(switch, "sofia profile external gwlist down".into()).await?;
-        for name in down.split_whitespace() {
+        for name in &self.gateways_that_are("down", switch).await? {
             if is_trunk(name) {
                 faults.insert(name.to_owned(), Fault::Down);
             } else if let Some(gateway) = name.strip_suffix(PROBE).filter(|_| is_cut_off)
@@ -88,6 +89,16 @@ impl Notices {
             }
         }
         Some(faults)
+    }
+
+    /// `state` is `up` or `down`. None if the switch does not reply.
+    pub(super) async fn gateways_that_are(&self, state: &str, switch: &str) -> Option<Vec<String>> {
+        let mut names = Vec::new();
+        for command in gateway_lists(state) {
+            let list = self.health.run(switch, command).await?;
+            names.extend(gateway_names(&list).map(str::to_owned));
+        }
+        Some(names)
     }
 
     /// Compares the faults of all switches with the last round's, and retries new ones.
@@ -131,7 +142,11 @@ impl Notices {
 
     async fn cause_of_outage(&self, switch: &str, gateway: &str) -> Message {
         let reason = self.reason(switch, gateway).await;
-        let registers = self.state_of(switch, gateway).await.is_none_or(|it| it.registers());
+        let state = self.state_of(switch, gateway).await;
+        if let Some(family) = state.as_ref().and_then(|state| state.lacks) {
+            return family.why_lacking();
+        }
+        let registers = state.is_none_or(|state| state.registers());
         let hop = self.next_hop(switch, gateway).await.filter(|_| may_be_unanswered(&reason));
         let Some(hop) = hop else { return why_down(&reason, registers, false) };
         let Hop { server, transport, .. } = &hop;

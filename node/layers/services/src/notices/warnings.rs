@@ -499,7 +499,8 @@ mod tests {
     use super::*;
 
     fn state(is_up: bool, is_silent: bool) -> GatewayState {
-        GatewayState { word: "NOREG".to_owned(), is_up, is_silent, is_unconfirmed: is_silent }
+        let word = "NOREG".to_owned();
+        GatewayState { word, is_up, is_silent, is_unconfirmed: is_silent, lacks: None }
     }
 
     fn switch(emergency: &[&str], states: &[(&str, GatewayState)]) -> (String, Option<Gateways>) {

@@ -22,7 +22,7 @@ use finding::{Port, Traffic};
 use fipple_base::peer_requests::{ANSWER_TIMEOUT, Envelope, Options, PeerResult, Protocol, Rpc};
 use fipple_base::topic::Topic;
 use fipple_cluster::Cluster;
-use fipple_cluster::net::Host;
+use fipple_cluster::net::{Host, address_towards};
 use fipple_pbx::catalog::{Catalog, Listed, Switches};
 use fipple_protocol::NodeId;
 #[cfg(unix)]
@@ -152,6 +152,15 @@ impl Reachability {
 
     async fn try_ports(&self, address: IpAddr, ports: Vec<Port>, token: u64) -> Option<Finding> {
         let local = self.cluster.local();
+        // Without the address family, this machine would find every port blocked.
+        let own = switch_on(&self.catalog.now(), local).and_then(|switch| switch.sip.phones);
+        let lacks_family = match address {
+            IpAddr::V4(_) => own.is_some_and(|own| own.is_ipv6()),
+            IpAddr::V6(_) => address_towards(&format!("[{address}]:9")).is_err(),
+        };
+        if lacks_family {
+            return None;
+        }
         let witness = self.cluster.members().borrow().all.get(&local)?.name.clone();
         let id = format!("{token}-{local}");
         let blocked = packets::unanswered(&self.host, address, ports, &id).await;

@@ -10,8 +10,9 @@ use std::time::Duration;
 use fipple_base::message;
 use fipple_base::message::Message;
 use fipple_cluster::net::address_towards;
-use fipple_control::switch::PROBE;
+use fipple_control::switch::families::{IPV6_TRUNK_PROFILE, TRUNK_PROFILE, profile_address};
 use fipple_control::switch::trunk_tls::{self, Check};
+use fipple_control::switch::{PROBE, states_of_gateways};
 use fipple_model::{Gateway, Transport};
 use fipple_pbx::accounts::Caller;
 use fipple_pbx::carriers::Server;
@@ -39,6 +40,11 @@ impl Test<'_> {
         let (transport, began) = (gateway.transport(), Instant::now());
         if addresses.is_empty() {
             return Ok(Skipped("there is no address".into()));
+        }
+        let name = fipple_callflow::gateway_name(request.account(), self.trunk.id, gateway.index);
+        let status = self.ask(self.switch, inert!("{} {}", GATEWAYS, name)).await?;
+        if let Some(family) = states_of_gateways(&status).get(&name).and_then(|own| own.lacks) {
+            return Ok(Failed(family.why_lacking()));
         }
         if !matches!(request.caller()?, Caller::Operator) && !server.is_trusted_by(self.trunk) {
             let purpose = Purpose::Server(request.account());
@@ -109,8 +115,9 @@ impl Test<'_> {
 
     /// The switch's address for trunks, if this machine has it.
     async fn source_for(&self, server: SocketAddr) -> Option<IpAddr> {
-        let status = self.ask(self.switch, "sofia xmlstatus profile external".into()).await.ok()?;
-        let own: IpAddr = status.split_once("<sip-ip>")?.1.split_once('<')?.0.parse().ok()?;
+        let profile = if server.is_ipv4() { TRUNK_PROFILE } else { IPV6_TRUNK_PROFILE };
+        let status = self.ask(self.switch, inert!("sofia xmlstatus profile {}", profile)).await;
+        let own = profile_address(&status.ok()?)?;
         let state = &self.request.state;
         let switches = state.catalog.now();
         let switch = switches.get(self.switch)?;
@@ -151,7 +158,8 @@ impl Test<'_> {
         let switches = self.request.state.catalog.now();
         switches.get(self.switch).filter(|it| it.home().is_some() && it.pair.is_none())?;
         let source = address_towards(&server.to_string()).ok().filter(|it| !it.is_loopback())?;
-        (source != trunks).then(|| {
+        // The setting is for IPv4, and with IPv6 the route prefers a temporary address.
+        (source != trunks && source.is_ipv4()).then(|| {
             message!(
                 "the route to {0} leaves from {1}, but trunks use {2}: see --trunk-address in \
                  docs/operator/addresses.md",

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use fipple_base::Error;
+use fipple_control::switch::gateway_lists;
 use fipple_control::switch::scripts::{FileSet, PutError, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
 use fipple_protocol::inert;
@@ -14,7 +15,7 @@ use tokio::time::{Instant, sleep};
 use super::{HAS_FILES, HAS_SCRIPT};
 use crate::barriers::Stage;
 use crate::carriers::Carriers;
-use crate::carriers::service::{PROFILE, SETTLE_PAUSE};
+use crate::carriers::service::SETTLE_PAUSE;
 use crate::catalog::Catalog;
 
 /// How often the switch is asked for changes. It reports none of these by itself.
@@ -27,8 +28,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(300);
 const RESERVED_PERCENT: u32 = 10;
 
 /// The switch's variables on which its gateways depend.
-const VARIABLES: &str =
-    "eval ${fipple_resolved}/${fipple_emergency_gateway}/${fipple_second_emergency_gateway}";
+const VARIABLES: &str = "eval ${fipple_resolved}/${fipple_emergency_gateway}/\
+                         ${fipple_second_emergency_gateway}/${fipple_trunk_families}";
 
 /// Prepares each attached switch for emergency calls.
 pub(crate) struct EmergencyService {
@@ -85,7 +86,10 @@ impl EmergencyService {
         if !is_set(api, HAS_SCRIPT).await? {
             return Ok(());
         }
-        let up = api.run(inert!("sofia profile {} gwlist up", PROFILE)).await?;
+        let mut up = String::new();
+        for command in gateway_lists("up") {
+            up += &api.run(command).await?;
+        }
         if up != known.gateways_up
             || known.refreshed.is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL)
         {
