@@ -30,8 +30,8 @@ pub struct Observed {
     /// A managed switch's certificate for encrypted tie lines, as PEM.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) tie_certificate: Option<String>,
-    /// Where a managed switch takes tie lines from those without IPv4.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    /// Where a managed switch takes tie lines from those without IPv4. Writes are patches, so only
+    /// a null removes it.
     pub(crate) ipv6: Option<Ipv6Addr>,
     /// Switches that have had a tie line to it, and can pass on the calls of others.
     pub relays: Vec<String>,
