@@ -44,6 +44,7 @@ def sites(internet):
         )
         register(phone, pbx)
         box = next(one for one in office.rest("GET", "vmboxes") if one["mailbox"] == phone.extension)
+        sites[name].mailbox = f"accounts/{office.id}/vmboxes/{box['id']}"
         flow = {"module": "voicemail", "data": {"id": box["id"]}}
         office.rest("PUT", "callflows", {"numbers": [f"6{phone.extension}"], "flow": flow})
     for one, other in itertools.combinations(OFFICES, 2):
@@ -74,6 +75,10 @@ def has_relayed(sites, pairs):
         wait_for(f"{name} knows the paths", lambda site=site: agrees(site), 60)
 
 
+def messages(site):
+    return site.pbx.rest("GET", f"{site.mailbox}/messages")
+
+
 @contextlib.contextmanager
 def blocked(hub, other):
     """The nodes of a hub and another site cannot reach each other."""
@@ -90,7 +95,9 @@ def works(near, far, exporting):
     """A call, a voicemail, and from each of these sites an export with that call and a backup."""
     exported = exporting[0].pbx.fipple("records --csv").splitlines()
     call(near.phone, far.phone, seconds=5)
+    before = len(messages(near))
     leave_message(far.phone, f"6{near.phone.extension}")
+    wait_for("the message arrives", lambda: len(messages(near)) > before)
     play_message(near.phone, far.phone)
     for pbx in (site.pbx for site in exporting):
         assert set(pbx.fipple("records --csv").splitlines()) - set(exported)
