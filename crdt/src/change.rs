@@ -104,6 +104,9 @@ impl ChangeId {
     /// Marks the change that absorbs it as an erasure. To older releases it is an unknown change.
     pub(crate) const ERASURE: Self = Self([0; 16]);
 
+    /// The same for the marker of a deletion.
+    pub(crate) const DELETION: Self = Self([0xff; 16]);
+
     /// The bytes of the id.
     pub const fn as_bytes(&self) -> &[u8; 16] {
         &self.0

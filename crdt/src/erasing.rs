@@ -59,6 +59,7 @@ impl Store {
                 return Ok(Erasure::NotAcknowledged);
             }
             let wish = Wish {
+                undone: &transaction.traces(&loaded)?,
                 id: document_id(database, document),
                 target,
                 overwritten: &[ChangeId::ERASURE],

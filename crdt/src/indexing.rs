@@ -5,10 +5,13 @@ use std::sync::atomic::Ordering;
 use crate::compat::EARLIER_INDEXES;
 use crate::records::{key, split};
 use crate::transaction::{claim_key, values};
-use crate::{Entry, Error, Index, Scope, Store};
+use crate::{Entry, Error, Index, OnUndelete, Scope, Store};
 
 /// The record with the names of the indexes and orders that all documents are in.
 const INDEXES: &str = "indexed";
+
+/// The name in it that stands for the list of [`Store::undeleted`].
+const UNDELETED: &str = "undeleted";
 
 impl Store {
     /// Whether [`Store::complete_indexes`] has succeeded.
@@ -38,7 +41,8 @@ impl Store {
         let missing = indexes.iter().filter(|index| !known.iter().any(|one| one == index.name));
         let missing: Vec<_> = missing.collect();
         let orders = self.orders.iter().map(|order| order.name);
-        let names: Vec<_> = indexes.iter().map(|index| index.name).chain(orders).collect();
+        let names = indexes.iter().map(|index| index.name).chain(orders);
+        let names: Vec<_> = names.chain([UNDELETED]).collect();
         if earlier.is_none() && *known == names {
             return Ok(());
         }
@@ -77,6 +81,14 @@ impl Store {
                                 transaction.keep_claim(&claims, &document_key, None)?;
                             }
                         }
+                    }
+                }
+                if !known.iter().any(|name| name == UNDELETED)
+                    && (transaction.on_undelete)(database, &fields) != OnUndelete::Ignore
+                {
+                    match transaction.find_undeleted(database, document) {
+                        Ok(()) | Err(Error::DamagedRecord { .. }) => {}
+                        Err(error) => return Err(error),
                     }
                 }
                 transaction.database(database)?;

@@ -44,6 +44,7 @@ mod schema;
 mod store;
 mod sync;
 mod transaction;
+mod undeleting;
 mod write;
 
 #[cfg(test)]
@@ -71,4 +72,5 @@ pub use redb::StorageBackend;
 pub use schema::{Index, Schema, Scope};
 pub use store::Store;
 pub use sync::Received;
+pub use undeleting::{KEPT_FIELD, OnUndelete, UNDELETED_FIELD, UndeleteRule, Undeleted};
 pub use write::{Merged, Origin, Write, Written};

@@ -10,6 +10,7 @@ use crate::document::Document;
 use crate::limits::{
     FORGOTTEN_CHANGES, FORGOTTEN_MS, GENERATION_BYTES, HISTORY_CHANGES, MAX_PAGE_ROWS,
 };
+use crate::merging::is_marker;
 use crate::message::Elsewhere;
 use crate::read::{from_after, last_name};
 use crate::records::{
@@ -200,8 +201,9 @@ impl Transaction<'_> {
             .put_value(&loaded.key(), Forgotten { at_ms: now_ms, changes, sequence })?;
         let fields =
             loaded.document.is_live().then(|| loaded.document.content(self.schema()).fields());
-        if fields != loaded.fields {
-            // A node that had forgotten the old document has recreated it.
+        // A node that had forgotten the old document has recreated it. Or one that never had it has
+        // created it too, which shows as an undone deletion only now that the delete is gone.
+        if fields != loaded.fields || loaded.document.changes().iter().any(is_marker) {
             return self.publish(loaded, &[]);
         }
         self.keep_changes(loaded)?;
@@ -340,6 +342,7 @@ impl Tables<crate::records::WriteTable<'_>> {
             &mut self.claims,
             &mut self.conflicts,
             &mut self.contested,
+            &mut self.undeleted,
             &mut self.forgotten,
             &mut self.outgoing,
         ] {

@@ -9,12 +9,14 @@ use redb::ReadTransaction;
 use serde_json::{Map, Value};
 
 use crate::change::{Change, ChangeId, SignedChange, is_name};
+use crate::document::Document;
 use crate::limits::{HISTORY_CHANGES, MAX_PAGE_ROWS, MAX_READ_BYTES};
-use crate::merging::{History, Merged, Written};
+use crate::merging::{History, Merged, Written, is_marker};
 use crate::operation::{Operation, Path};
 use crate::records::{
     DatabaseState, DocumentState, ReadTable, Records, Tables, bucket_key, key, key_below,
 };
+use crate::schema::values_at;
 use crate::transaction::claim_key;
 use crate::{Entry, Error, Store};
 
@@ -279,7 +281,7 @@ impl Store {
     pub fn history(&self, database: &str, document: &str) -> Result<Vec<PastChange>, Error> {
         let (all, counting) = self.all_changes(database, document)?;
         let history = History::new(&all, self.schema(), self.memory());
-        let past = all.iter().map(|change| {
+        let past = all.iter().filter(|change| !is_marker(change)).map(|change| {
             let merged = history.written(change);
             let (writes, counts) = match merged {
                 Some(writes) => {
@@ -403,6 +405,41 @@ impl Store {
         })
     }
 
+    /// Those of these documents that have a value in one of these fields, in the order of
+    /// [`Store::claimants`]. This is for values that no unique index covers. Their times last until
+    /// a document's history is compacted, and are then that of its last change before.
+    ///
+    /// # Errors
+    /// [`Error::Storage`], [`Error::DamagedStore`], [`Error::DamagedRecord`].
+    pub fn claimants_among(
+        &self,
+        database: &str,
+        documents: &[String],
+        fields: &[&[&str]],
+        value: &str,
+    ) -> Result<Vec<Claimant>, Error> {
+        let mut claimants = Vec::new();
+        for name in documents {
+            let (mut changes, counting) = self.all_changes(database, name)?;
+            changes.retain(|change| counting.contains(&change.id()));
+            let document = Document::new(changes, self.memory().clone());
+            let content = document.content(self.schema());
+            let present = content.fields();
+            let times = fields.iter().filter_map(|path| {
+                let values = values_at(&mut path.iter().copied(), &present);
+                values.iter().any(|own| own == value).then(|| {
+                    let path = [*path, &[value]].concat();
+                    document.written_at_ms(&content, &path).unwrap_or(u64::MAX)
+                })
+            });
+            if let Some(since_ms) = times.min() {
+                let database = database.to_owned();
+                claimants.push(Claimant { database, document: name.clone(), since_ms });
+            }
+        }
+        Ok(earliest_first(claimants))
+    }
+
     /// The unique values that appear in several documents: at most [`MAX_PAGE_ROWS`].
     ///
     /// # Errors
@@ -486,12 +523,16 @@ pub(crate) fn read_claimants<T: redb::ReadableTable<&'static [u8], &'static [u8]
             _ => Err(claims.damaged(&key)),
         }
     });
-    let mut claimants = claimants.collect::<Result<Vec<_>, _>>()?;
+    Ok(earliest_first(claimants.collect::<Result<_, _>>()?))
+}
+
+/// The rule by which a value goes to one document, the same on every node.
+fn earliest_first(mut claimants: Vec<Claimant>) -> Vec<Claimant> {
     claimants.sort_by(|one, other| {
-        let rank = |one: &Claimant| (one.since_ms, one.database.clone(), one.document.clone());
-        rank(one).cmp(&rank(other))
+        let by_name = || (&one.database, &one.document).cmp(&(&other.database, &other.document));
+        one.since_ms.cmp(&other.since_ms).then_with(by_name)
     });
-    Ok(claimants)
+    claimants
 }
 
 /// What a change wrote before automerge merged documents.

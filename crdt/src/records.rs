@@ -347,6 +347,8 @@ tables! {
     /// By database and document: nothing, if people have written different values to a field at the
     /// same time.
     contested,
+    /// By database and document: what is left of its deletions, if an edit has undone them.
+    undeleted,
     /// By database and document: [`Forgotten`].
     forgotten,
     /// By number: what is still to be announced about a write of this store.

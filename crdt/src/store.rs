@@ -19,7 +19,7 @@ use crate::merging::Memory;
 use crate::part::Parts;
 use crate::records::{ReadTable, Tables, key};
 use crate::transaction::{BEGINNING, Transaction};
-use crate::{Announcer, Error, Order, Schema, StorageBackend};
+use crate::{Announcer, Error, OnUndelete, Order, Schema, StorageBackend, UndeleteRule};
 
 /// The format of the store that this program writes, and the newest that it reads.
 const STORE_FORMAT: u32 = 1;
@@ -36,6 +36,7 @@ pub struct Store {
     open_file: OpenFile,
     schema: Schema,
     pub(crate) orders: &'static [Order],
+    pub(crate) on_undelete: UndeleteRule,
     pub(crate) is_indexed: AtomicBool,
     disk: RwLock<Disk>,
     cache: Mutex<Cache>,
@@ -103,6 +104,7 @@ impl Store {
             open_file: Box::new(open_file),
             schema,
             orders: &[],
+            on_undelete: |_, _| OnUndelete::Ignore,
             is_indexed: AtomicBool::new(false),
             disk: RwLock::new(disk),
             cache: Mutex::default(),

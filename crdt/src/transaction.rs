@@ -19,7 +19,7 @@ use crate::records::{
     key_below,
 };
 use crate::schema::{Index, Scope};
-use crate::{Announcer, Entry, Error, Order, Revision, Schema, Store};
+use crate::{Announcer, Entry, Error, Order, Revision, Schema, Store, UndeleteRule};
 
 /// The key of the counter from which databases begin.
 pub(crate) const BEGINNING: &str = "beginning";
@@ -68,6 +68,7 @@ pub(crate) struct Transaction<'a> {
     pub(crate) tables: Tables<WriteTable<'a>>,
     schema: &'a Schema,
     pub(crate) orders: &'static [Order],
+    pub(crate) on_undelete: UndeleteRule,
     /// Whether documents that automerge does not merge yet are written so that it does.
     pub(crate) merges: bool,
     /// What was merged lately.
@@ -110,6 +111,7 @@ impl<'a> Transaction<'a> {
             tables: Tables::write(transaction)?,
             schema: store.schema(),
             orders: store.orders,
+            on_undelete: store.on_undelete,
             merges: store.merges(),
             memory: store.memory().clone(),
             longest: store.longest(),
@@ -195,7 +197,8 @@ impl<'a> Transaction<'a> {
         self.keep_changes(loaded)?;
 
         let (live, content) = (loaded.document.is_live(), loaded.document.content(self.schema));
-        let fields = live.then(|| content.fields());
+        let mut fields = live.then(|| content.fields());
+        self.keep_undeleted(loaded, fields.as_mut())?;
         self.keep_indexes(loaded, &content, fields.as_ref())?;
         if live && content.is_contested() {
             self.tables.contested.put(&loaded.key(), &[])?;

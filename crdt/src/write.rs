@@ -13,7 +13,7 @@ use crate::merging::{self, Wish};
 use crate::operation::Operations;
 use crate::read::read_claimants;
 use crate::transaction::{Loaded, Transaction, claim_key, values};
-use crate::{Edit, Edited, Error, Revision, Signer, Store, Verifier};
+use crate::{Edit, Edited, Error, Revision, Signer, Store, UNDELETED_FIELD, Verifier};
 
 /// A requested write.
 #[derive(Clone, Debug, PartialEq)]
@@ -59,6 +59,8 @@ pub struct Written {
     /// of a very long history takes several changes. This is the first, and the other nodes get
     /// the rest when they next compare their documents.
     pub change: Option<SignedChange>,
+    /// What to send after it, so that the other nodes can tell if the deletion is undone.
+    pub marker: Option<SignedChange>,
 }
 
 /// What became of changes that were merged. Those in neither list were known already, or had been
@@ -224,22 +226,33 @@ impl Transaction<'_> {
             let (database, document) = names();
             return Err(Error::Changed { database, document, revision });
         }
-        let all = self.operations(&loaded, edit, origin.time_ms)?;
         let mut counter = self.next_counter(&loaded)?;
+        let mut marker = None;
         if matches!(edit, Edit::Delete) {
             // It says itself what it comes after.
             counter = counter.min(MAX_COUNTER);
+            if loaded.fields.as_ref().is_some_and(|fields| self.is_watched(&loaded, fields)) {
+                marker = Some(Self::mark(&mut loaded, counter, origin)?);
+                counter = (counter + 1).min(MAX_COUNTER);
+            }
         }
+        let all = self.operations(&loaded, edit, origin.time_ms)?;
         let mut changes = Vec::new();
         for operations in all.into_iter().filter(|operations| operations.len() > 0) {
             changes.push(sign(&loaded, counter, operations, origin)?);
             counter = (counter + 1).min(MAX_COUNTER);
         }
         let Some(signed) = changes.first().map(|first| first.signed.clone()) else {
-            return Ok(Written { revision, change: None });
+            return Ok(Written { revision, change: None, marker: None });
         };
         let before = if self.announcer.is_some() { loaded.fields.clone() } else { None };
         let overwritten = loaded.document.merge(changes);
+        if let Edit::Create(fields) = edit
+            && fields.contains_key(UNDELETED_FIELD)
+            && self.is_watched(&loaded, fields)
+        {
+            marker = Some(Self::mark(&mut loaded, counter, origin)?);
+        }
         self.publish(&mut loaded, &overwritten)?;
         self.announce(&Edited {
             write,
@@ -248,7 +261,7 @@ impl Transaction<'_> {
             before: before.as_ref(),
             after: loaded.fields.as_ref(),
         })?;
-        Ok(Written { revision: loaded.revision, change: Some(signed) })
+        Ok(Written { revision: loaded.revision, change: Some(signed), marker })
     }
 
     /// What an edit has to do to a document, change by change.
@@ -272,9 +285,16 @@ impl Transaction<'_> {
             // What automerge did not write is overwritten, and gone.
             let overwritten =
                 if document.is_merging() { Vec::new() } else { self.overwritten(loaded)? };
-            let overwritten = &overwritten;
-            let wish =
-                Wish { id, target: &target, overwritten, is_new, begins_anew, time_ms, written };
+            let wish = Wish {
+                id,
+                target: &target,
+                overwritten: &overwritten,
+                undone: &self.traces(loaded)?,
+                is_new,
+                begins_anew,
+                time_ms,
+                written,
+            };
             return Ok(vec![merging::operations(document, &wish, self.schema()).map_err(invalid)?]);
         }
         let tree = document.tree();

@@ -10,7 +10,8 @@
 //! So the reader has to stay until a release converts them all.
 //!
 //! In place: the register variants of `Operation` and `Content`, `Document::forget`, and the last
-//! lines of the edit in `write.rs`. `ChangeId::ERASURE` is an unknown change to older releases.
+//! lines of the edit in `write.rs`. `ChangeId::ERASURE` and `ChangeId::DELETION` are unknown
+//! changes to older releases. `find_undeleted` is for stores that 0.3.0 has written.
 
 pub(crate) mod register_edits;
 pub(crate) mod registers;

@@ -76,6 +76,7 @@ pub(super) fn begin(
         known.extend(document.deleted());
         known.extend(absorbed(changes));
         known.remove(&ChangeId::ERASURE);
+        known.remove(&ChangeId::DELETION);
     } else if known.len() > named_changes() {
         // Every member has the changes that absorbed them.
         known = &known - &absorbed(changes);
@@ -84,7 +85,7 @@ pub(super) fn begin(
     if known.len() > MAX_OPERATIONS {
         return Err(NOT_FORGOTTEN);
     }
-    Ok(to_operations(generation, known.into_iter().collect(), &merges))
+    Ok(to_operations(generation, wish.absorbs(known), &merges))
 }
 
 /// When values were written, in Unix milliseconds. For most of them it does not matter. If two

@@ -18,6 +18,7 @@ mod edit;
 mod generation;
 mod history;
 mod late;
+mod marker;
 mod memory;
 pub(crate) mod name;
 mod read;
@@ -34,14 +35,15 @@ use serde_json::{Map, Value};
 
 use self::name::Encoded;
 use self::read::{Ranks, Reader};
-use crate::Schema;
 use crate::change::{Change, ChangeId};
 use crate::document::Document;
 use crate::limits::MAX_OPERATIONS;
 use crate::operation::{Operation, Operations};
 use crate::schema::{identity, text};
+use crate::{KEPT_FIELD, Schema, UNDELETED_FIELD};
 
 pub(crate) use self::history::{History, Written};
+pub(crate) use self::marker::{Trace, is_marker, marker, undone};
 pub(crate) use self::memory::Memory;
 pub(crate) use self::trial::{Tester, Trial};
 
@@ -269,6 +271,8 @@ pub(crate) struct Wish<'a> {
     pub(crate) target: &'a Map<String, Value>,
     /// Changes that others have overwritten here. Some node may still have them.
     pub(crate) overwritten: &'a [ChangeId],
+    /// The deletions of the document that edits have undone.
+    pub(crate) undone: &'a [Trace],
     /// Whether it is a new document.
     pub(crate) is_new: bool,
     /// Whether to start a new generation.
@@ -280,6 +284,16 @@ pub(crate) struct Wish<'a> {
 }
 
 impl Wish<'_> {
+    /// What the write absorbs, given what it has seen. Only a decision ends an undone deletion.
+    fn absorbs(&self, seen: impl IntoIterator<Item = ChangeId>) -> Vec<ChangeId> {
+        let undone: Vec<ChangeId> = self.undone.iter().map(|trace| trace.change).collect();
+        let mut absorbed: Vec<_> = seen.into_iter().filter(|id| !undone.contains(id)).collect();
+        if self.written.is_some_and(|fields| fields.contains_key(KEPT_FIELD)) {
+            absorbed.extend(undone);
+        }
+        absorbed
+    }
+
     /// Whether the request wrote this field, or one that contains it.
     fn writes(&self, path: &[String]) -> bool {
         let Some(written) = self.written else { return false };
@@ -306,6 +320,7 @@ pub(crate) fn operations(
 ) -> Result<Operations, &'static str> {
     let mut target = wish.target.clone();
     without_doubles(&mut target, schema);
+    target.remove(UNDELETED_FIELD);
     catch_unwind(AssertUnwindSafe(|| {
         let merged = document.merged(schema);
         let surplus = wish.begins_anew.then(|| generation::surplus(document.changes())).flatten();
@@ -337,7 +352,7 @@ fn edit_operations(
     decided.iter().for_each(|path| forget(present, path));
     let edit = edit::edit(document, present, wish.time_ms, target).ok()?;
     memory.note_edit(wish.id, merged.changes, edit.as_slice(), merged.document);
-    Some(to_operations(merged.generation, merged.late, edit.as_slice()))
+    Some(to_operations(merged.generation, wish.absorbs(merged.late), edit.as_slice()))
 }
 
 /// Removes a value, so that it is written again.

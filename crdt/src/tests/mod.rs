@@ -13,4 +13,5 @@ mod merging;
 mod outgoing;
 mod parts;
 mod repetition;
+mod undeleting;
 mod uniqueness;

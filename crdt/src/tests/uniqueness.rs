@@ -63,3 +63,25 @@ fn a_node_that_does_not_know_the_time_takes_nothing_away() {
     exchange(&one, &other);
     assert_eq!(one.claimants("number", DATABASE, "1").unwrap()[0].document, "right");
 }
+
+#[test]
+fn a_value_without_an_index_goes_to_the_first_claim_too() {
+    let store = super::merging::merging();
+    let member = Member::new(1);
+    let edits = [
+        ("a", Edit::Create(fields(json!({ "dial_in": [] })))),
+        ("b", Edit::Create(fields(json!({ "dial_in": ["7"] })))),
+        ("a", Edit::Patch(fields(json!({ "member": { "numbers": ["7"] } })))),
+        ("b", Edit::Patch(fields(json!({ "name": "Edited last" })))),
+        ("c", Edit::Create(fields(json!({ "dial_in": ["8"] })))),
+    ];
+    for (time_ms, (document, edit)) in (1_000..).zip(edits) {
+        let origin = Origin { signer: &member, time_ms: Some(time_ms) };
+        store.write(&write(document, edit), origin).unwrap();
+    }
+    let documents = ["a", "b", "c"].map(str::to_owned);
+    let paths: &[&[&str]] = &[&["dial_in"], &["member", "numbers"]];
+    let claimants = store.claimants_among(DATABASE, &documents, paths, "7").unwrap();
+    let claimants = claimants.iter().map(|one| (one.document.as_str(), one.since_ms));
+    assert_eq!(claimants.collect::<Vec<_>>(), [("b", 1_001), ("a", 1_002)]);
+}

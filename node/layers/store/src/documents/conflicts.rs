@@ -1,11 +1,17 @@
-//! Resolves conflicts over unique values, by removing the value from all documents but one.
+//! Values that several documents claim. The first claim wins every lookup, until an operator
+//! removes the value from all documents but one.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use fipple_base::Error;
-use fipple_crdt::{Claimant, Edit, Write};
+use fipple_base::boxed;
+use fipple_crdt::{Claimant, Edit, Entry, Write};
+use fipple_model::Fields;
 use serde_json::{Map, Value};
 
 use super::Documents;
-use super::schema::SCHEMA;
+use super::schema::{SCHEMA, TYPE_INDEX};
 
 /// The fewest digits of a node's ID in a generated name. People type it on a phone.
 const SUFFIX_MIN: usize = 4;
@@ -26,6 +32,83 @@ impl Documents {
         let length =
             others.map(|(other, _)| shared(other.to_string()) + 1).fold(SUFFIX_MIN, usize::max);
         format!("-{}", &id[..length])
+    }
+
+    /// The document that gets a value which is unique in its database: the first to claim it.
+    ///
+    /// # Errors
+    /// As for [`Documents::get`].
+    #[boxed]
+    pub async fn holder(
+        &self,
+        database: &str,
+        index: &str,
+        value: &str,
+    ) -> Result<Option<Arc<Entry>>, Error> {
+        match self.claimants(index, database, value).await?.first() {
+            Some(first) => self.get(&first.database, &first.document).await,
+            None => Ok(None),
+        }
+    }
+
+    /// The documents of a kind by ID, each without the unique values that another one had first.
+    /// Read them this way to look a value up among them.
+    ///
+    /// # Errors
+    /// If the disk cannot be read, or is overloaded.
+    #[boxed]
+    pub async fn without_lost_values(
+        &self,
+        database: &str,
+        kind: &str,
+    ) -> Result<BTreeMap<String, Fields>, Error> {
+        let mut all = BTreeMap::new();
+        let mut claims: BTreeMap<_, usize> = BTreeMap::new();
+        for entry in self.find_all(database, TYPE_INDEX, kind).await? {
+            let fields = entry.fields();
+            for claim in SCHEMA.unique_values(&fields) {
+                *claims.entry(claim).or_default() += 1;
+            }
+            all.insert(entry.document.clone(), fields);
+        }
+        for ((index, value), _) in claims.into_iter().filter(|(_, count)| *count > 1) {
+            let Some(declared) = SCHEMA.indexes.iter().find(|one| one.name == index) else {
+                continue;
+            };
+            for later in self.claimants(index, database, &value).await?.iter().skip(1) {
+                if let Some(fields) = all.get_mut(&later.document) {
+                    remove(fields, declared.path, &value);
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// Sorts documents by when they got a value in one of these fields, the first claim first. This
+    /// is for values that no unique index covers, such as hotdesk IDs.
+    ///
+    /// # Errors
+    /// If the disk cannot be read, or is overloaded.
+    #[boxed]
+    pub async fn by_claim(
+        &self,
+        database: &str,
+        mut documents: Vec<(String, Fields)>,
+        fields: &'static [&'static [&'static str]],
+        value: &str,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        if documents.len() < 2 {
+            return Ok(documents);
+        }
+        let names: Vec<String> = documents.iter().map(|(name, _)| name.clone()).collect();
+        let [database, value] = [database, value].map(str::to_owned);
+        let claimants = self
+            .on_read_thread(move |store| store.claimants_among(&database, &names, fields, &value))
+            .await?;
+        documents.sort_by_key(|(name, _)| {
+            claimants.iter().position(|claimant| claimant.document == *name).unwrap_or(usize::MAX)
+        });
+        Ok(documents)
     }
 
     /// The unique values of a document that do not work, because another one had them first. Each

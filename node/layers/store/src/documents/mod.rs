@@ -37,6 +37,7 @@ mod scope;
 mod secrets;
 mod session_salt;
 mod trust;
+mod undeleting;
 mod updating;
 pub mod voicemail;
 pub mod writing;
@@ -77,6 +78,7 @@ pub use secrets::{HIDDEN, SECRET_FIELDS, needed_keys, newly_sealed, redact, reda
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot, watch};
 use tokio::task::AbortHandle;
 use trust::MemberVerifier;
+pub use undeleting::on_undelete;
 
 /// The size of the test write that a failed disk must accept before documents are written again, in
 /// bytes: enough for a commit of a few writes.
@@ -193,7 +195,7 @@ impl Documents {
             }
             opened => opened?,
         };
-        let store = store.with_orders(recordings::ORDERS);
+        let store = store.with_orders(recordings::ORDERS).with_undelete_rule(on_undelete);
         if let Err(error) = store.complete_indexes() {
             tracing::warn!(%error, "some documents will not be found until the disk takes writes");
         }

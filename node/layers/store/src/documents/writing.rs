@@ -46,8 +46,10 @@ pub(super) async fn write(documents: &Documents, group: Vec<Write>) -> Result<Ou
         }
     }
     let outcomes = outcome.await.map_err(|_| Error::StoreBusy)??;
-    for change in outcomes.iter().flatten().filter_map(|written| written.change.clone()) {
-        documents.push_written(change);
+    for written in outcomes.iter().flatten() {
+        for change in written.change.iter().chain(&written.marker) {
+            documents.push_written(change.clone());
+        }
     }
     Ok(outcomes)
 }
@@ -100,7 +102,7 @@ impl Inner {
             Err(_) if self.host.bugs().has(Planted::AcknowledgesEarly) => {
                 done.into_iter().for_each(|done| {
                     let revision = fipple_crdt::Revision::default();
-                    drop(done.send(Ok(vec![Ok(Written { revision, change: None })])));
+                    drop(done.send(Ok(vec![Ok(Written { revision, change: None, marker: None })])));
                 })
             }
             Err(error) => {
