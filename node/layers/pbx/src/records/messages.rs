@@ -79,7 +79,7 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
     let last_ms = variables.recorded_ms();
     let privacy = Privacy::of_channel(|name| Some(variables.named(name)));
     // A party that was called can be transferred to a mailbox too.
-    let (name, number) = record.party();
+    let (name, number) = known_as(record);
     let (caller_id_name, caller_id_number) = privacy.shown(name.to_owned(), number.to_owned());
     let shown = &Record { caller_id_name, caller_id_number, ..record.clone() };
     let messages = cdr.numbered_variables(MESSAGE);
@@ -94,10 +94,28 @@ pub(super) fn read(content: &str, record: &Record) -> Vec<Recorded> {
         let parties: Vec<_> = parties.split(' ').filter_map(Speaker::read).collect();
         // The switch deletes the file of a bridge that has ended before any audio.
         let file = variables.has_discarded_recording().then(|| path.to_owned());
-        let write = call(record, (step, path), &parties, last_ms)?;
+        let write = call(&with_extension(record), (step, path), &parties, last_ms)?;
         Some(Recorded { write, file, is_voicemail: false, told_ms: 0 })
     });
     messages.chain(calls).collect()
+}
+
+/// The name and number of a leg's own party. A phone goes by its extension, not its SIP username.
+fn known_as(record: &Record) -> (&str, &str) {
+    let (name, username) = record.party();
+    let number = record.party_number();
+    (if name == username { number } else { name }, number)
+}
+
+/// The record with that name and number as its caller's, if the leg's party is the caller.
+fn with_extension(record: &Record) -> Record {
+    let mut shown = record.clone();
+    if !record.is_outbound() {
+        let (name, number) = known_as(record);
+        name.clone_into(&mut shown.caller_id_name);
+        number.clone_into(&mut shown.caller_id_number);
+    }
+    shown
 }
 
 /// The document for the recording of a call. The second folder is the account.

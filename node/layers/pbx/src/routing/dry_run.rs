@@ -88,7 +88,7 @@ impl Router {
     pub async fn rules_at(&self, call: Trial<'_>, run: &DryRun) -> Result<Vec<RulePreview>, Error> {
         let account = self.account(call.account).await?;
         let mut facts = Facts {
-            caller_number: call.caller_number.to_owned(),
+            caller_number: self.trial_caller(&account, call).await,
             device: call.device.map(str::to_owned),
             ..Facts::default()
         };
@@ -105,6 +105,11 @@ impl Router {
             && self.run_from(&account, first, call).await?.end == End::Waits)
     }
 
+    async fn trial_caller(&self, account: &Account, call: Trial<'_>) -> String {
+        let device = call.device.unwrap_or_default();
+        self.as_extension(account, device, call.caller_number.to_owned()).await
+    }
+
     pub(super) async fn run_from(
         &self,
         account: &Account,
@@ -116,7 +121,7 @@ impl Router {
             call: "dry-run".to_owned(),
             step: 1,
             now_ms: self.host.clock.unix_ms(),
-            caller_number: call.caller_number.to_owned(),
+            caller_number: self.trial_caller(account, call).await,
             device: call.device.map(str::to_owned),
             context: PHONE_CONTEXT.to_owned(),
             // Without a folder, a step that records a message or a fax would hang up.

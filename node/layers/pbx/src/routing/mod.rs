@@ -38,6 +38,7 @@ pub use dry_run::{DryRun, End, Trial};
 pub(crate) use expiry::Expiry;
 use expiry::Starts;
 use fipple_base::Error;
+use fipple_base::boxed;
 use fipple_callflow::application::LIMITED;
 use fipple_callflow::application::Request;
 use fipple_callflow::engine::{
@@ -52,7 +53,7 @@ use fipple_crdt::Error::{Storage, WritesRefused};
 use fipple_model::{Device, Party};
 use fipple_protocol::NodeId;
 use fipple_protocol::call::{DecidedStep, Origin, StepExtras};
-use fipple_protocol::inert::{plain_name, plain_value};
+use fipple_protocol::inert::{Inert, plain_name, plain_value};
 use fipple_protocol::peer::Refusal;
 use fipple_store::documents::{Documents, PerAccount, database_of};
 pub use placing::{Staged, note_attempt, was_attempted};
@@ -360,6 +361,7 @@ impl Router {
     ) -> Result<Facts, Error> {
         let channel = &call.channel;
         let (number, caller_name) = self.caller(call, &program.account).await?;
+        let number = self.as_extension(&program.account, &call.origin.device, number).await;
         let uses_variables = uses_variables(program, cursor);
         // A transfer starts a new route, which does not say whether the caller was normalized.
         let may_have_forms = !call.origin.actor.is_empty()
@@ -448,6 +450,25 @@ impl Router {
         // Without a name, the switch would send the one in the leg's swapped caller profile.
         let name = party.remove("name").map_or_else(|| number.clone(), |name| plain_name(&name));
         Ok((number, name))
+    }
+
+    /// The extension of a phone that calls under its SIP username, which depends on the node that
+    /// has created it. Any other number stays, such as one that a PBX behind the phone has chosen.
+    #[boxed]
+    async fn as_extension(&self, account: &Account, device: &str, number: String) -> String {
+        let database = database_of(&account.id);
+        // This must not fail a call that needs no documents.
+        let read = async |id: &str| match id {
+            "" => None,
+            id => Some(self.documents.get(&database, id).await.ok()??.fields()),
+        };
+        let Some(device) = read(device).await else { return number };
+        if Device::new("", &device).sip_username() != Some(number.as_str()) {
+            return number;
+        }
+        let user = read(user_of(&device)).await;
+        let extension = Party::of(&device, user.as_ref(), &account.fields).extension();
+        extension.map_or(number, |extension| Inert::number(extension).into())
     }
 
     /// The folder for fipple's recordings on the call's switch.

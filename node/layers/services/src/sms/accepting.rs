@@ -116,9 +116,10 @@ impl Sms {
     /// Stores a message that a phone has written as failed, which tells the phone.
     pub(super) async fn refuse(&self, draft: &Draft, why: &Refused) -> Result<Message, Error> {
         let device = self.fields(&draft.account, &draft.device).await?;
+        let user = self.fields(&draft.account, fipple_callflow::user_of(&device)).await?;
+        let sender = Party::of(&device, Some(&user), fipple_model::no_fields());
         let mut message = self.message_of(draft);
-        message.from =
-            Device::new(&draft.device, &device).sip_username().unwrap_or_default().to_owned();
+        message.from = sender.extension().unwrap_or_default().to_owned();
         message.body = message.body.chars().take(BODY_MAX_BYTES).collect();
         message.direction = Direction::Outbound;
         message.end(State::Failed, why.to_string());
