@@ -50,7 +50,7 @@ pub(crate) fn captured<'a>(pattern: &Regex, number: &'a str) -> Option<&'a str> 
 
 impl Routing {
     /// Takes the account's country or else its time zone, such as `US` or `America/Chicago`, and
-    /// its callflows.
+    /// its callflows, without the numbers that they have lost to an earlier claim.
     pub fn new<'a>(
         place: &str,
         callflows: impl IntoIterator<Item = (&'a str, &'a Fields)>,
@@ -64,8 +64,7 @@ impl Routing {
         for (id, fields) in callflows {
             for number in Callflow(fields).numbers() {
                 let number = normalized_in(number, routing.home);
-                // If two callflows have one number, the one with the lower ID takes it, on every
-                // node.
+                // Two spellings of one number are separate claims. Every node takes the lower ID.
                 let taker = routing.numbers.entry(number).or_insert_with(|| id.to_owned());
                 if id < taker.as_str() {
                     id.clone_into(taker);

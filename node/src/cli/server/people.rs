@@ -192,7 +192,9 @@ impl Who {
                 code: "unknown_person".to_owned(),
                 message: format!("there is no {person:?}. To list all:  fipple people {account:?}"),
             }),
-            _ => Err(Error::Usage(format!("several people are {person:?}: name the extension"))),
+            _ => Err(Error::Usage(format!(
+                "several people are {person:?}: give their extension, name or ID instead"
+            ))),
         }
     }
 }

@@ -75,8 +75,8 @@ impl Accounts {
         name: &str,
     ) -> Result<Option<String>, Error> {
         let (database, name) = (database_of(account), name.to_lowercase());
-        let found = self.documents().find(&database, "plain_username", &name, None, 1).await?;
-        Ok(found.into_iter().next())
+        let user = self.documents().holder(&database, "plain_username", &name).await?;
+        Ok(user.map(|user| user.document.clone()))
     }
 
     /// Returns false if the user cannot get one.

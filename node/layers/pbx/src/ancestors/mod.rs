@@ -101,9 +101,9 @@ impl Chains {
         };
         let limits = self.fields(id, Limits::ID).await?.unwrap_or_default();
         let alarm = self.fields(id, FraudAlarm::ID).await?.unwrap_or_default();
-        let found = self.documents.find_all(&database, "number", "no_match").await?;
-        let mut found = found.iter().map(|entry| entry.fields());
-        let callflow = found.find(|fields| Document(fields).kind() == "callflow");
+        let callflow = self.documents.holder(&database, "number", "no_match").await?;
+        let callflow = callflow.map(|entry| entry.fields());
+        let callflow = callflow.filter(|fields| Document(fields).kind() == "callflow");
         Ok(Some(Level {
             is_deleted: false,
             account: only(account, &["enabled", "call_restriction"]),

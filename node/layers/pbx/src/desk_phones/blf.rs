@@ -68,7 +68,7 @@ impl Extensions {
     }
 
     pub(crate) async fn read(documents: &Documents, database: &str) -> Result<Self, Error> {
-        let callflows = all(documents, database, "callflow").await?;
+        let callflows = documents.without_lost_values(database, "callflow").await?;
         let users = all(documents, database, "user").await?;
         let devices = all(documents, database, "device").await?;
         let rings: BTreeSet<_> = callflows

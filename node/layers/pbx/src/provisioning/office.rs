@@ -38,8 +38,8 @@ impl Office {
                 }
             }
         }
-        let callflows = documents.find_all(database, TYPE_INDEX, "callflow").await?;
-        let callflows: Vec<_> = callflows.iter().map(|entry| entry.fields()).collect();
+        let callflows = documents.without_lost_values(database, "callflow").await?;
+        let callflows: Vec<_> = callflows.into_values().collect();
         let extensions = Extensions::read(documents, database).await?;
         let mut book = book(&callflows);
         book.extend(contacts::directory(documents, database).await?);

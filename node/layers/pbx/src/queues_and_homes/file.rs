@@ -71,7 +71,9 @@ impl AccountFileSynchronizer {
             let roster = |facts: &Facts| Roster::of(&account, &queues, &agents, facts);
             let roster = self.router.settle(&account, &mut facts, roster).await?;
             lines.extend(roster.lines);
-            lines.extend(queue_numbers(&account, &self.all(id, "callflow").await?));
+            let callflows =
+                self.documents.without_lost_values(&database_of(id), "callflow").await?;
+            lines.extend(queue_numbers(&account, &callflows));
             has_permits = roster.has_permits;
         }
         if lines.iter().any(|line| line.starts_with("breakout ")) {

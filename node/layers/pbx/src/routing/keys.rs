@@ -91,11 +91,9 @@ impl Router {
         id: &str,
         is_on: bool,
     ) -> Result<Option<Value>, Error> {
-        let all =
-            self.documents.find_all(&database_of(&account.id), TYPE_INDEX, "callflow").await?;
-        let all: Vec<_> = all.iter().map(|entry| entry.fields()).collect();
+        let all = self.documents.without_lost_values(&database_of(&account.id), "callflow").await?;
         let switches = |step: Step<'_>| switches_rule(step, id, is_on);
-        let dialable = all.iter().map(Callflow).filter(|it| !it.numbers().is_blank());
+        let dialable = all.values().map(Callflow).filter(|it| !it.numbers().is_blank());
         let paths = dialable.filter_map(|it| path_to(it.first_step()?, &switches));
         let path = paths.min_by_key(|path| (path.len(), path[0].data().action() != "toggle"));
         Ok(path.and_then(|mut path| path.pop()).map(|first| first.0.clone().into()))

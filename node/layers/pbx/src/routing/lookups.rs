@@ -8,7 +8,7 @@ use fipple_callflow::engine::{Account, Facts, Fields, Wanted};
 use fipple_callflow::{Privacy, has_conference_number, user_of};
 use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::Feature;
-use fipple_model::{Audio, Device, Document, Mailbox, Media, Trunk, User};
+use fipple_model::{Audio, Document, Mailbox, Media, Trunk, User};
 use fipple_rates::{Money, Rate, Tariff};
 use fipple_store::documents::{TYPE_INDEX, database_of};
 use serde_json::Value;
@@ -28,6 +28,10 @@ pub(super) const BEFORE_RINGING_WAIT: Duration = Duration::from_millis(500);
 /// How long a step waits for a new recording to be collected. One that takes longer is unlikely to
 /// move just as it is opened.
 const COLLECTION_WAIT: Duration = Duration::from_secs(2);
+
+/// The fields with the numbers that select a conference.
+const CONFERENCE_NUMBERS: &[&[&str]] =
+    &[&["conference_numbers"], &["member", "numbers"], &["moderator", "numbers"]];
 
 impl Router {
     /// A document. Applications play a recording at once, which is when a node moves its file.
@@ -163,13 +167,11 @@ impl Router {
             Wanted::DevicesOf(user) => {
                 self.all(&database, "device", |fields| user_of(fields) == user).await?
             }
-            Wanted::Login(name) => {
-                let logs_in = |one: &Fields| Device::new("", one).sip_username() == Some(name);
-                self.all(&database, "device", logs_in).await?
-            }
+            Wanted::Login(name) => self.holder(&database, "sip_username", name).await?,
             Wanted::Hotdesk(number) => {
                 let logs_in = |one: &Fields| User::new("", one).hotdesk().login() == Some(number);
-                self.all(&database, "user", logs_in).await?
+                let users = self.all(&database, "user", logs_in).await?;
+                self.documents.by_claim(&database, users, &[&["hotdesk", "id"]], number).await?
             }
             Wanted::Listed(directory) => {
                 let is_listed =
@@ -186,11 +188,11 @@ impl Router {
                 self.all(&database, "vmbox", is_shared).await?
             }
             Wanted::Conference(number) => {
-                self.all(&database, "conference", |one| has_conference_number(one, number)).await?
+                let has_number = |one: &Fields| has_conference_number(one, number);
+                let rooms = self.all(&database, "conference", has_number).await?;
+                self.documents.by_claim(&database, rooms, CONFERENCE_NUMBERS, number).await?
             }
-            Wanted::Mailbox(number) => {
-                self.all(&database, "vmbox", |one| Mailbox::new("", one).number() == number).await?
-            }
+            Wanted::Mailbox(number) => self.holder(&database, "mailbox", number).await?,
             Wanted::MessagesOf(mailbox) => {
                 let found = self.documents.messages_in(&database, mailbox).await?;
                 found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect()
@@ -246,6 +248,17 @@ impl Router {
         let Some(id) = id else { return Ok(Vec::new()) };
         let entry = self.documents.get(database, id).await?;
         Ok(Vec::from_iter(entry.map(|entry| (id.clone(), entry.fields()))))
+    }
+
+    /// The document that has a unique value.
+    async fn holder(
+        &self,
+        database: &str,
+        index: &str,
+        value: &str,
+    ) -> Result<Vec<(String, Fields)>, Error> {
+        let entry = self.documents.holder(database, index, value).await?;
+        Ok(Vec::from_iter(entry.map(|entry| (entry.document.clone(), entry.fields()))))
     }
 
     /// The documents of a kind that fit.

@@ -13,7 +13,7 @@ use fipple_callflow::engine::{Account, Compiler, Fields, Program};
 use fipple_callflow::{Routing, Selected};
 use fipple_cluster::net::Locked;
 use fipple_control::calls::SwitchStore;
-use fipple_store::documents::{TYPE_INDEX, database_of};
+use fipple_store::documents::database_of;
 use ring::digest;
 
 use super::Router;
@@ -139,9 +139,8 @@ impl Router {
     }
 
     async fn routing(&self, account: &str, place: &str) -> Result<Arc<Routing>, Error> {
-        let found = self.documents.find_all(&database_of(account), TYPE_INDEX, "callflow").await?;
-        let callflows: Vec<_> = found.iter().map(|one| (&*one.document, one.fields())).collect();
-        Ok(Arc::new(Routing::new(place, callflows.iter().map(|(id, fields)| (*id, fields)))))
+        let all = self.documents.without_lost_values(&database_of(account), "callflow").await?;
+        Ok(Arc::new(Routing::new(place, all.iter().map(|(id, fields)| (id.as_str(), fields)))))
     }
 
     /// Compiles a callflow with everything that it leads to.

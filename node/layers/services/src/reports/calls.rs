@@ -193,8 +193,8 @@ async fn named(request: &AccountRequest, mut calls: Vec<Call>) -> Result<Vec<Cal
             leg.number = party.presence_id().or(device.sip_username()).unwrap_or("").to_owned();
             leg.name = party.display_name();
         }
-        let callflows = documents.find_entries(&database, "number", &call.dialled, None, 1).await?;
-        let name = callflows.first().map(|entry| Callflow(&entry.fields()).name().to_owned());
+        let callflow = documents.holder(&database, "number", &call.dialled).await?;
+        let name = callflow.map(|entry| Callflow(&entry.fields()).name().to_owned());
         call.dialled_name = name.unwrap_or_default();
     }
     Ok(calls)

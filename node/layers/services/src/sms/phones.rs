@@ -32,8 +32,8 @@ impl Sms {
         number: &str,
     ) -> Result<Option<Vec<(String, Fields)>>, Error> {
         let (documents, database) = (&self.outbox.documents, database_of(account));
-        let callflow = documents.find(&database, "number", number, None, 1).await?.pop();
-        let callflow = self.fields(account, &callflow.unwrap_or_default()).await?;
+        let callflow = documents.holder(&database, "number", number).await?;
+        let callflow = callflow.map(|entry| entry.fields()).unwrap_or_default();
         let step = Callflow(&callflow).first_step().unwrap_or_default();
         let mut wanted: Vec<String> =
             step.sms_recipient_ids().into_iter().map(Into::into).collect();
@@ -42,7 +42,8 @@ impl Sms {
             wanted.extend(Group(&group).members().keys().map(str::to_owned));
         }
         if wanted.is_empty() {
-            wanted = documents.find(&database, "sip_username", number, None, 1).await?;
+            let device = documents.holder(&database, "sip_username", number).await?;
+            wanted.extend(device.map(|entry| entry.document.clone()));
         }
         if wanted.is_empty() {
             return Ok((self.owner_of(number).await?.as_deref() == Some(account)).then(Vec::new));

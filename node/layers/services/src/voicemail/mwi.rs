@@ -19,9 +19,7 @@ use fipple_model::{Account, Document, Folder, Mailbox, Message};
 use fipple_pbx::directory::{Directory, Subscriber, device_of_registration};
 use fipple_protocol::esl::{Event, names};
 use fipple_protocol::inert;
-use fipple_store::documents::{
-    ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, TYPE_INDEX, database_of,
-};
+use fipple_store::documents::{ACCOUNT_DATABASE, Documents, MAILBOX_INDEX, database_of};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
@@ -403,13 +401,11 @@ impl Lamps {
     ) -> Result<Option<(usize, usize)>, Error> {
         let (documents, database) = (&self.documents, database_of(account));
         let mut counts = None;
-        let mailboxes = documents.find_all(&database, TYPE_INDEX, "vmbox");
-        for mailbox in mailboxes.await? {
-            let (id, fields) = (&mailbox.document, mailbox.fields());
-            if !is_wanted(Mailbox::new(id, &fields)) {
+        for (id, fields) in &documents.without_lost_values(&database, "vmbox").await? {
+            if !is_wanted(Mailbox::new(id, fields)) {
                 continue;
             }
-            for user in Mailbox::new(id, &fields).member_ids() {
+            for user in Mailbox::new(id, fields).member_ids() {
                 let mut members = self.members.locked();
                 if members.len() < MEMBERS_MAX {
                     members.insert((id.clone(), user.to_owned()));

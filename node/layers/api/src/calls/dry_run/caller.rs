@@ -39,20 +39,23 @@ impl Caller {
         from: &str,
     ) -> Result<Self, Failure> {
         let number = normalized(from, &state.accounts.country(account).await?);
-        let devices = found(state, account, TYPE_INDEX, "device").await?;
-        let users = found(state, account, TYPE_INDEX, "user").await?;
-        let callflows = found(state, account, "number", &number).await?;
+        let devices = all(state, account, "device").await?;
+        let users = all(state, account, "user").await?;
+        let database = database_of(account);
+        let callflow = state.documents.holder(&database, "number", &number).await?;
+        let callflow = callflow.map(|entry| entry.fields());
+        let login = state.documents.holder(&database, "sip_username", from).await?;
         let mut devices: Vec<_> = devices.iter().map(|(id, one)| Device::new(id, one)).collect();
         devices.sort_by_key(|device| device.id.starts_with(BROWSER_DEVICE));
         let is_named = |fields: &Fields| name_of(fields).to_lowercase() == from.to_lowercase();
-        let rung = callflows.iter().filter_map(|(_, one)| Callflow(one).first_step());
+        let rung = callflow.iter().filter_map(|one| Callflow(one).first_step());
         let mut ids: Vec<_> = rung.map(|step| step.data().id()).chain([from]).collect();
         ids.extend(users.iter().filter(|(_, user)| is_named(user)).map(|(id, _)| id.as_str()));
         let is_meant = |device: &&Device<'_>| {
             ids.iter().any(|id| device.id == *id || device.user_id() == Some(id))
                 || is_named(device.fields)
         };
-        let by_login = devices.iter().find(|device| device.sip_username() == Some(from));
+        let by_login = login.and_then(|login| devices.iter().find(|one| one.id == login.document));
         let (device, caller_number) = match by_login.or_else(|| devices.iter().find(is_meant)) {
             Some(device) => (Some(device.id), device.sip_username().unwrap_or_default()),
             None if number.starts_with('+') => (None, number.as_str()),
@@ -65,13 +68,8 @@ impl Caller {
     }
 }
 
-async fn found(
-    state: &ApiState,
-    account: &str,
-    index: &str,
-    value: &str,
-) -> Result<Vec<(String, Fields)>, Error> {
-    let found = state.documents.find_all(&database_of(account), index, value).await?;
+async fn all(state: &ApiState, account: &str, kind: &str) -> Result<Vec<(String, Fields)>, Error> {
+    let found = state.documents.find_all(&database_of(account), TYPE_INDEX, kind).await?;
     Ok(found.iter().map(|entry| (entry.document.clone(), entry.fields())).collect())
 }
 

@@ -112,6 +112,11 @@ impl Accounts {
             of_successor.extend(theirs.chain(new).map(id_of));
         }
         for number in owned(&office.callflows, person.id).flat_map(|it| Callflow(it.1).numbers()) {
+            // If two sites have assigned a number, references stay with whoever keeps it.
+            let mut others = office.callflows.iter().filter(|(id, _)| !leaving.contains_key(*id));
+            if others.any(|(_, other)| Callflow(other).has_number(number)) {
+                continue;
+            }
             let (_, number) = numbering.split(number);
             // A successor gets the DIDs themselves.
             if successor.is_none() || !is_outside(&number) {

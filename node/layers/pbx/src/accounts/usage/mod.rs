@@ -8,7 +8,7 @@ mod dangling;
 mod importing;
 mod renumbering;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use fipple_base::Error;
 use fipple_base::boxed;
@@ -115,11 +115,10 @@ impl Accounts {
     #[boxed]
     pub(super) async fn numbering(&self, account: &str) -> Result<Numbering, Error> {
         let own = self.account(account).await?.map(|entry| entry.fields()).unwrap_or_default();
-        let mut documents = BTreeMap::new();
-        for kind in [CALLFLOW, FORMER_EXTENSION] {
-            self.each(account, kind, |id, it| _ = documents.insert(id.to_owned(), it.clone()))
-                .await?;
-        }
+        let store = self.documents();
+        let database = database_of(account);
+        let mut documents = store.without_lost_values(&database, CALLFLOW).await?;
+        documents.extend(store.without_lost_values(&database, FORMER_EXTENSION).await?);
         let trunks = trunks_of(self.documents(), Account::new(account, &own)).await?;
         Ok(Numbering::new(country(&own), documents, trunks))
     }
