@@ -66,6 +66,7 @@ const buttons = () => ({
   mailbox_filling: { text: t`Show them`, href: "/messages" },
   mailbox_unattended: { text: t`Show them`, href: "/messages" },
   conflicts: { text: t`Decide`, href: "/machines" },
+  undone_deletion: { text: t`Decide`, href: "/people" },
   username_conflict: { text: t`Show them`, href: "/phones" },
   phones_unreachable: { text: t`Show them`, href: "/phones" },
   no_audio: { text: t`All calls`, href: "/calls" },

@@ -3,14 +3,13 @@ import { ask } from "../api.js";
 import { conditionOf } from "../findings.js";
 import { useMachines } from "../lists.js";
 import { BranchOffices } from "../parts/branch.js";
+import { Conflicts } from "../parts/conflicts.js";
 import { Failover, summaryOf, useFailover } from "../parts/failover.js";
 import { Refused, useAction } from "../parts/form.js";
 import { AddMachine, AddSwitch, RemoveSwitch } from "../parts/join.js";
 import { Confirm, Waiting } from "../parts/layers.js";
 import { Standby } from "../parts/pair.js";
 import { pathsOf } from "../parts/paths.js";
-import { accounts } from "../session.js";
-import { useData } from "../store.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
 
@@ -47,7 +46,7 @@ export function Machines() {
       </header>
       ${adding === "machine" && html`<${AddMachine} close=${() => setAdding("")} />`}
       ${adding === "switch" && html`<${AddSwitch} close=${() => setAdding("")} />`}
-      <${Conflicts} />${zones.map(zone)}
+      <${Conflicts} path="/v2/cluster/conflicts" />${zones.map(zone)}
       ${machines && html`<${Failover} machines=${machines} />`}
     </div>`;
 }
@@ -114,32 +113,4 @@ function SwitchRow({ row, members }) {
       ${row.pair && html`<${Standby} row=${row} members=${members} />`}
       ${isRemovable && html`<${RemoveSwitch} name=${name} />`}
     </li>`;
-}
-
-/** Numbers and names that two sites have given away while they were cut off from each other. */
-function Conflicts() {
-  const [conflicts = [], { run, refusal }] = [useData("/v2/cluster/conflicts", 15), useAction()];
-  const keep = ({ index, value }, { database, document }) =>
-    ask("POST", "/v2/cluster/conflicts", { index, value, database, document });
-  return html`
-    ${conflicts.map(
-      (conflict) => html`
-      <section class="card" key=${conflict.index + conflict.value}>
-        <header><h2>${t`${conflict.value} was given away twice. Who keeps it?`}</h2></header>
-        <div class="buttons">
-          ${conflict.documents.map(
-            (one) => html`<${Claimant} ...${one} choose=${() => run(() => keep(conflict, one))} />`,
-          )}
-        </div>
-      </section>`,
-    )}
-    <${Refused} refusal=${refusal} />`;
-}
-
-/** @param {{ database: string, document: string, choose: () => void }} properties */
-function Claimant({ database, document, choose }) {
-  const fields = useData(`/v2/databases/${database}/documents/${encodeURIComponent(document)}`);
-  const office = accounts.find(({ id }) => database === `account.${id}`)?.name ?? database;
-  const name = fields?.name ?? fields?.last_name ?? document;
-  return html`<button onClick=${choose}>${name} (${office})</button>`;
 }

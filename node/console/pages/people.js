@@ -3,11 +3,12 @@ import { ask } from "../api.js";
 import { pathOf } from "../documents.js";
 import { connectionOf } from "../findings.js";
 import { nameOf, useLiveCalls, usePeople, usePhoneStates } from "../lists.js";
+import { Conflicts } from "../parts/conflicts.js";
 import { Icon } from "../parts/icon.js";
 import { Waiting } from "../parts/layers.js";
 import { Listing } from "../parts/listing.js";
 import { formatNumber } from "../phone-numbers.js";
-import { session } from "../session.js";
+import { below, session } from "../session.js";
 import { softphoneOf } from "../softphone.js";
 import { html, useState } from "../ui.js";
 import { t } from "../words.js";
@@ -90,6 +91,7 @@ export function People({ id }) {
             <${Icon} name="plus" size="16" />${t`Add a person`}
           </a>
         </header>
+        <${Conflicts} path=${below("conflicts")} />
         <div role="status">${removed && !id && html`<${Removed} person=${removed} />`}</div>
         ${
           people.length

@@ -20,6 +20,9 @@ view! {
         created: Option<u64> = "pvt_created";
         /// When it was last changed, in Gregorian seconds.
         modified: Option<u64> = "pvt_modified";
+        /// Whether a concurrent edit has undone its deletion, and no admin has decided yet. Only
+        /// users, devices, API keys and operators can be.
+        is_undeleted: bool = "pvt_undeleted";
     }
 
     /// A document in a dump of Kazoo's CouchDB.

@@ -44,6 +44,11 @@ document, both changes stay.
 Passwords, keys and PINs (except a conference's) are encrypted. Reading a document shows "(secret)"
 instead. If you write "(secret)" back, the secret stays as it is."#;
 
+const RESOLVE_HELP: &str = "Examples:
+  fipple docs resolve number 100 account.1 reception    the other documents lose the number
+  fipple docs resolve deletion keep account.1 ada       the edit stands
+  fipple docs resolve deletion delete account.1 ada     the deletion stands";
+
 #[derive(Subcommand)]
 pub(super) enum Docs {
     /// List the databases, or the documents of one
@@ -141,19 +146,19 @@ pub(super) enum Docs {
         /// The database
         database: String,
     },
-    /// List values that must be unique but are in several documents, and fields to which people
-    /// have written different values at the same time
+    /// List values that must be unique but are in several documents, deletions that an edit has
+    /// undone, and fields to which people have written different values at the same time
     Conflicts,
-    /// Decide which document keeps such a value. The others lose it
-    #[command(after_help = "Example:\n  fipple docs resolve number 100 account.1 reception")]
+    /// Decide which document keeps such a value, or whether such a deletion stands
+    #[command(after_help = RESOLVE_HELP)]
     Resolve {
         /// The kind of value, as listed by `fipple docs conflicts`
         kind: String,
-        /// The value
+        /// The value. For a deletion, `keep` or `delete`
         value: String,
-        /// The database of the document that keeps it
+        /// The database of the document
         database: String,
-        /// The document that keeps it
+        /// The document that keeps the value, or whose deletion was undone
         document: String,
     },
     /// Switch to the newest storage formats: automerge for documents, and files for audio. All
@@ -343,6 +348,12 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
             }
             let ResolvedConflict { taken_from } = read(&resolved)?;
             let losers: Vec<_> = taken_from.into_iter().map(|[_, document]| document).collect();
+            if kind == Conflict::DELETION {
+                return print(&match losers[..] {
+                    [] => format!("{document} stays"),
+                    _ => format!("Deleted again: {}", losers.join(", ")),
+                });
+            }
             print(&format!(
                 "{document} keeps the {kind} {value}. Removed from: {}",
                 or_dash(Some(losers.join(", ")))
@@ -524,13 +535,34 @@ fn shortened(value: &str) -> String {
     if cut.len() < value.len() { cut + "..." } else { cut }
 }
 
+fn print_undone_deletions(deletions: &[Conflict]) -> Result<(), Error> {
+    if deletions.is_empty() {
+        return Ok(());
+    }
+    let mut table = Table::new(["NAME", "DATABASE", "DOCUMENT", "WITH"]);
+    for deletion in deletions {
+        let Some((head, owned)) = deletion.documents.split_first() else { continue };
+        let owned: Vec<_> = owned.iter().map(|one| one.document.as_str()).collect();
+        let name = cell(&deletion.value);
+        table.row([name, head.database.clone(), head.document.clone(), owned.join(", ")]);
+    }
+    print(&format!(
+        "\nDeletions that an edit has undone. Decide each with\n\
+         `fipple docs resolve deletion keep|delete DATABASE DOCUMENT`:\n{}",
+        table.render()
+    ))
+}
+
 async fn conflicts(client: &Client, json: bool) -> Result<(), Error> {
     let conflicts = client.get("/v2/cluster/conflicts").await?;
     if json {
         return print_json(&conflicts);
     }
+    let (deletions, values): (Vec<_>, Vec<_>) = read::<Vec<Conflict>>(&conflicts)?
+        .into_iter()
+        .partition(|conflict| conflict.index == Conflict::DELETION);
     let mut table = Table::new(["KIND", "VALUE", "USED BY", "ALSO IN"]);
-    for conflict in read::<Vec<Conflict>>(&conflicts)? {
+    for conflict in values {
         let documents = conflict.documents.iter();
         let mut names = documents.map(|one| format!("{} {}", one.database, one.document));
         let first = or_dash(names.next());
@@ -542,6 +574,7 @@ async fn conflicts(client: &Client, json: bool) -> Result<(), Error> {
         ]);
     }
     print(&table.render())?;
+    print_undone_deletions(&deletions)?;
     let contested: Vec<ContestedDocument> =
         read(&client.get("/v2/cluster/contested-fields").await?)?;
     let mut table = Table::new(["DATABASE", "DOCUMENT", "FIELD", "USED", "ALSO WRITTEN"]);

@@ -123,6 +123,11 @@ impl Class {
         matches!(self, Self::Premium | Self::Satellite)
     }
 
+    /// Whether such calls can cost the account money.
+    pub(crate) fn is_chargeable(self) -> bool {
+        !matches!(self, Self::Emergency | Self::Internal | Self::TollFree)
+    }
+
     /// Whether thieves earn money with such calls.
     pub(crate) fn attracts_fraud(self) -> bool {
         self.is_expensive() || self == Self::International

@@ -44,6 +44,8 @@ pub enum Reason {
     Deleted(Holder),
     /// So are those of an account that this node does not have.
     Unreadable(Holder),
+    /// It was deleted, and a concurrent edit has brought it back.
+    Undeleted(Holder),
     /// It is suspended.
     Disabled(Holder),
     /// Its `call_restriction` denies the class with this name.
@@ -83,6 +85,9 @@ impl Reason {
         match self {
             Self::Deleted(_) => message!("{0} has been deleted", holder),
             Self::Unreadable(_) => message!("the settings of {0} are unavailable", holder),
+            Self::Undeleted(_) => {
+                message!("{0} was deleted at one site, and awaits an admin's decision", holder)
+            }
             Self::Disabled(_) => message!("{0} is disabled", holder),
             Self::Restricted(_, class) => message!("{0} calls are barred for {1}", class, holder),
             Self::NotAllowed(_, class) => {
@@ -113,7 +118,13 @@ impl Reason {
     pub fn with_arguments() -> impl Iterator<Item = Self> {
         let own = ["device", "user", "account"].map(|kind| Holder::new(kind, ""));
         own.into_iter().chain([Holder::of("account", "parent", "")]).flat_map(|holder| {
-            let plain = [Self::Deleted, Self::Unreadable, Self::Disabled, Self::FraudAlarm];
+            let plain = [
+                Self::Deleted,
+                Self::Unreadable,
+                Self::Undeleted,
+                Self::Disabled,
+                Self::FraudAlarm,
+            ];
             let mut all = Vec::from(plain.map(|reason| reason(holder.clone())));
             for class in Class::ALL {
                 let names = [class.name(), class.name_in_kazoo()];
@@ -131,6 +142,7 @@ impl Reason {
             Self::AutomaticEmergency | Self::ApplicationEmergency => "automatic_emergency",
             Self::Deleted(_) => "deleted",
             Self::Unreadable(_) => "unreadable",
+            Self::Undeleted(_) => "undone_deletion",
             Self::Disabled(_) => "disabled",
             Self::Restricted(..) => "restricted",
             Self::NotAllowed(..) => "not_allowed",
@@ -180,6 +192,7 @@ impl Reason {
         match self {
             Self::Deleted(holder)
             | Self::Unreadable(holder)
+            | Self::Undeleted(holder)
             | Self::Disabled(holder)
             | Self::Restricted(holder, _)
             | Self::NotAllowed(holder, _)

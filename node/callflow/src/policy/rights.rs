@@ -1,7 +1,7 @@
 //! Suspension, restrictions, fraud alarms and limits along the account tree. Any denial wins, so a
 //! sub-account can never do more than its parent.
 
-use fipple_model::{Account, Device, Fields, FraudAlarm, Limits, Party, Settings, Stop};
+use fipple_model::{Account, Device, Document, Fields, FraudAlarm, Limits, Party, Settings, Stop};
 
 use super::{CallLimit, Holder, Reason};
 use crate::number::Class;
@@ -75,6 +75,14 @@ pub fn check(chain: &Chain<'_>, party: &Party<'_>, class: Class) -> Result<(), R
     if let (Some(user), None) = (party.device.and_then(Device::user_id), party.user) {
         return Err(Reason::Deleted(Holder::new("user", user)));
     }
+    if class.is_chargeable() {
+        if let Some(user) = party.user.filter(|user| Document(user.fields).is_undeleted()) {
+            return Err(Reason::Undeleted(Holder::new("user", user.id)));
+        }
+        if let Some(device) = party.device.filter(|own| Document(own.fields).is_undeleted()) {
+            return Err(Reason::Undeleted(Holder::new("device", device.id)));
+        }
+    }
     // A callflow's copy of the account dates from the start of the call.
     let party = Party { account: chain.account(), ..*party };
     let holder = |level: Settings<'_>| Holder::of(level.kind, level.id, party.account.id);
@@ -91,7 +99,7 @@ pub fn check(chain: &Chain<'_>, party: &Party<'_>, class: Class) -> Result<(), R
         return Err(Reason::NotAllowed(holder(party.account.settings()), class));
     }
     let stops = |level: &&Level<'_>| match level.alarm.and_then(FraudAlarm::stops) {
-        Some(Stop::All) => !matches!(class, Class::Internal | Class::TollFree),
+        Some(Stop::All) => class.is_chargeable(),
         Some(Stop::Abroad) => class.attracts_fraud(),
         None => false,
     };

@@ -12,18 +12,18 @@ pub struct DatabaseName(pub String);
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Deleted;
 
-/// Says which document keeps a value that several documents have.
+/// Says which document keeps a value that several have, or decides an undone deletion.
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Resolution {
-    /// The index in which the value must be unique.
+    /// The index in which the value must be unique, or `deletion`.
     pub index: String,
-    /// The value.
+    /// The value. For a deletion, `keep` or `delete`.
     pub value: String,
     /// The database of `document`.
     pub database: String,
-    /// The document that keeps the value.
+    /// The document that keeps the value, or whose deletion was undone.
     pub document: String,
 }
 

@@ -93,16 +93,22 @@ pub struct ContestedField {
     pub values: Vec<Value>,
 }
 
-/// A value that must be unique but is in several documents.
+/// A value that must be unique but is in several documents, or a deletion that an edit has undone.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Conflict {
-    /// The kind of value, such as `number`.
+    /// The kind of value, such as `number`; or `deletion`.
     pub index: String,
-    /// The value.
+    /// The value, or the name of what was deleted.
     pub value: String,
-    /// The documents with this value. Only the first one uses it.
+    /// The documents with this value. Only the first one uses it. For a deletion, the document
+    /// that has come back, and then those that it owns.
     pub documents: Vec<Claimant>,
+}
+
+impl Conflict {
+    /// The `index` of a deletion that an edit has undone.
+    pub const DELETION: &'static str = "deletion";
 }
 
 /// A document in a conflict.
@@ -113,7 +119,7 @@ pub struct Claimant {
     pub database: String,
     /// Its name in the database.
     pub document: String,
-    /// When it got the value; null if the node that wrote it did not know the time.
+    /// When it got the value, or was deleted; null if the time is unknown.
     pub since_ms: Option<u64>,
 }
 
@@ -121,6 +127,6 @@ pub struct Claimant {
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ResolvedConflict {
-    /// The database and name of each document that has lost the value.
+    /// The database and name of each document that has lost the value, or was deleted.
     pub taken_from: Vec<[String; 2]>,
 }

@@ -6,6 +6,7 @@ mod browsers;
 mod carriers;
 mod code_sheet;
 mod colleagues;
+mod conflicts;
 mod customers;
 mod did_blocks;
 mod example;
@@ -28,6 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
         logins::routes(),
         operators::routes(),
         people::routes(),
+        conflicts::routes(),
         colleagues::routes(),
         blocked_callers::routes(),
         customers::routes(),

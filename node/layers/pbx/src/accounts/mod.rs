@@ -68,6 +68,7 @@ mod star_codes;
 mod token;
 mod tree;
 pub mod types;
+pub mod undone_deletions;
 mod usage;
 mod validation;
 #[cfg(feature = "server")]

@@ -43,6 +43,9 @@ pub(super) struct Operator {
     /// Until when the IDs of sessions that have ended are refused, in Unix seconds.
     #[serde(default)]
     ended: BTreeMap<String, u64>,
+    /// Whether a concurrent edit has undone their removal. They cannot log in then.
+    #[serde(default, rename = "pvt_undeleted")]
+    is_undeleted: bool,
 }
 
 impl OperatorSession {
@@ -130,7 +133,8 @@ impl Accounts {
         name: &str,
         goes_on: Option<&OperatorSession>,
     ) -> Result<String, Error> {
-        let operator = self.operator(name).await?.ok_or(Rejection::WrongCredentials)?;
+        let operator = self.operator(name).await?.filter(|operator| !operator.is_undeleted);
+        let operator = operator.ok_or(Rejection::WrongCredentials)?;
         let session = OperatorSession {
             name: operator_name(name)?,
             expires_s: self.now_ms()? / 1_000 + SESSION_SECONDS,
@@ -154,6 +158,7 @@ impl Accounts {
         let keys = self.keys(OPERATORS_DATABASE).await?;
         let is_valid = keys.iter().any(|key| hmac::verify(key, &signed, &code).is_ok())
             && self.is_running(session.expires_s)?
+            && !operator.is_undeleted
             && !operator.ended.contains_key(&session.id);
         Ok(is_valid.then_some(session))
     }

@@ -99,6 +99,7 @@ impl Subject {
     fn may_log_in(&self) -> bool {
         let principal = Principal(&self.0);
         principal.allows_logins()
+            && !Document(&self.0).is_undeleted()
             && principal.prints().next().is_some()
             && [USER, API_KEY].contains(&Document(&self.0).kind())
     }

@@ -48,6 +48,7 @@ mod trunk_faults;
 #[cfg(feature = "server")]
 mod trunk_tls;
 mod trunks;
+mod undone_deletions;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
@@ -307,6 +308,7 @@ impl Notices {
         findings.extend(self.about_deliveries().await?);
         findings.extend(self.about_branches().await);
         findings.extend(self.about_collisions().await?);
+        findings.extend(self.about_undone_deletions().await?);
         findings.extend(self.about_outbound_calls());
         findings.extend(self.about_references());
         findings.extend(self.about_sound().await?);
