@@ -2,12 +2,13 @@
 
 import contextlib
 import itertools
+import time
 from types import SimpleNamespace
 
 import pytest
 
 from network.lab import notices
-from network.lab.calls import call, leave_message, play_message
+from network.lab.calls import call, dialing, leave_message, play_message
 from network.lab.internet import Router
 from network.lab.links import CLEAR, LOSSY, THIN
 from network.lab.office import Office
@@ -91,14 +92,24 @@ def blocked(hub, other):
         hub.pbx.host.sh("nft delete table inet wall")
 
 
-def works(near, far, exporting):
+def play_and_repeat(owner, caller):
+    """On a slow link, a new message can take longer than the 12 s that a caller waits for audio."""
+    with dialing(owner, "*97") as hear:
+        wait_for("the mailbox answers", owner.is_talking)
+        for pause_s, digit in [(6, "1"), (18, "2")]:
+            time.sleep(pause_s)
+            owner.do("sndcode", digit)
+        hear(caller)
+
+
+def works(near, far, exporting, play=play_message):
     """A call, a voicemail, and from each of these sites an export with that call and a backup."""
     exported = exporting[0].pbx.fipple("records --csv").splitlines()
     call(near.phone, far.phone, seconds=5)
     before = len(messages(near))
     leave_message(far.phone, f"6{near.phone.extension}")
     wait_for("the message arrives", lambda: len(messages(near)) > before)
-    play_message(near.phone, far.phone)
+    play(near.phone, far.phone)
     for pbx in (site.pbx for site in exporting):
         assert set(pbx.fipple("records --csv").splitlines()) - set(exported)
         pbx.sh("rm -f backup.jsonl; fipple backup backup.jsonl; fipple backup verify backup.jsonl")
@@ -132,7 +143,7 @@ def test_everything_works_over_a_slow_link_with_one_path_blocked(internet, sites
     try:
         with blocked(sites[hub], north):
             has_relayed(sites, {*BETWEEN_OFFICES, (hub, "north")})
-            works(north, sites["south"], [north, sites[hub]])
+            works(north, sites["south"], [north, sites[hub]], play_and_repeat)
     finally:
         uplink.shape(CLEAR)
     has_relayed(sites, BETWEEN_OFFICES)

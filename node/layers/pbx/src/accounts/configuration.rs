@@ -4,6 +4,7 @@
 //! leaves everything else as it is.
 
 use fipple_callflow::schema::Writer;
+use fipple_crdt::{KEPT_FIELD, UNDELETED_FIELD};
 use fipple_model::{Document, Fields, Media, TimeRule, User};
 use fipple_store::documents::BROWSER_DEVICE;
 use serde_json::Value;
@@ -32,6 +33,9 @@ const STATE: [(&str, &[&str]); 10] = [
     ("webhook", &["last_problem", "lost_events", "pvt_failures"]),
 ];
 
+/// The same for every type. An old file must not decide an undone deletion.
+const COMMON_STATE: [&str; 3] = ["pvt_modified", KEPT_FIELD, UNDELETED_FIELD];
+
 /// Whether a document is configuration. One of an unknown type is not, so no import deletes it.
 pub(super) fn is_configuration(id: &str, fields: &Fields) -> bool {
     match Document(fields).kind() {
@@ -46,7 +50,7 @@ pub(super) fn is_configuration(id: &str, fields: &Fields) -> bool {
 
 fn state_of(fields: &Fields) -> Vec<&'static str> {
     let own = STATE.iter().filter(|(kind, _)| *kind == Document(fields).kind());
-    own.flat_map(|(_, paths)| paths.iter().copied()).chain(["pvt_modified"]).collect()
+    own.flat_map(|(_, paths)| paths.iter().copied()).chain(COMMON_STATE).collect()
 }
 
 /// The configuration in a line of [`super::Accounts::export`], if it has any.
