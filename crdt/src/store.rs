@@ -353,11 +353,16 @@ pub(crate) fn guard<T>(work: impl FnOnce() -> Result<T, Error>) -> Result<T, Err
 fn open_database(file: impl StorageBackend) -> Result<Database, Error> {
     guard(|| {
         let database = Builder::new().set_cache_size(CACHE_BYTES).create_with_backend(file)?;
+        let is_new = database.begin_read()?.list_tables()?.next().is_none();
         let transaction = begin_write(&database)?;
         let tables = Tables::write(&transaction)?;
         match tables.store.get_value::<u32>(&key(&["format"]))? {
             Some(found) if found > STORE_FORMAT => {
                 return Err(Error::UnsupportedFormat { found, supported: STORE_FORMAT });
+            }
+            // The format is written with the first tables, so these have been mixed up.
+            None if !is_new => {
+                return Err(Error::DamagedStore { detail: "it has lost its format".to_owned() });
             }
             // An older program has not made all tables.
             Some(_) if Tables::read(&database.begin_read()?).is_ok() => {}
