@@ -44,7 +44,8 @@ def sites(internet):
             pbx=pbx, ip=router.ip, router=router, phone=phone, neighbor=neighbor
         )
         register(phone, pbx)
-        box = next(one for one in office.rest("GET", "vmboxes") if one["mailbox"] == phone.extension)
+        boxes = office.rest("GET", "vmboxes")
+        box = next(one for one in boxes if one["mailbox"] == phone.extension)
         sites[name].mailbox = f"accounts/{office.id}/vmboxes/{box['id']}"
         flow = {"module": "voicemail", "data": {"id": box["id"]}}
         office.rest("PUT", "callflows", {"numbers": [f"6{phone.extension}"], "flow": flow})

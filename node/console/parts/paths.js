@@ -17,7 +17,8 @@ export function pathsOf(node, members) {
     byRelays.set(names(via), [...(byRelays.get(names(via)) ?? []), to]);
   }
   for (const [relays, ends] of byRelays) {
-    lines.push(t`Reaches ${names(ends)} through ${relays || t`a relay`}`);
+    const through = relays || t`a relay`;
+    lines.push(t`Reaches ${names(ends)} through ${through}`);
   }
 
   const blocked = paths.filter(({ state }) => state === "blocked").map(({ to }) => to);

@@ -16,9 +16,9 @@ use crate::registry::Role;
 
 /// Where others reach a node, and where those of its site do. The latter needs no uplink.
 ///
-/// `listen` is where its socket is bound, and `lan` its address on the network of its default route.
-/// An edge without an advertised address is assumed to be behind a NAT. A full member that listens
-/// on all addresses learns its own from a peer.
+/// `listen` is where its socket is bound, and `lan` its address on its default route's network. An
+/// edge without an advertised address is assumed to be behind a NAT. A full member that listens on
+/// all addresses learns its own from a peer.
 pub(crate) fn whereabouts(
     node: NodeId,
     role: Role,

@@ -1,4 +1,4 @@
-//! Finds connections on which nothing is acknowledged. Probes miss those if the peer answers others.
+//! Finds connections on which nothing is acknowledged. Probes miss that if the peer answers others.
 
 use std::collections::BTreeMap;
 

@@ -10,6 +10,7 @@ use fipple_cluster::net::process::open_log;
 use fipple_control::switch::connection::{Connection, EventSink, Traffic};
 use fipple_control::switch::files::SCRIPTS;
 use fipple_control::switch::scripts::{self, Reply, Script};
+use fipple_control::switch::sofia::is_profile_missing;
 use fipple_control::switch::{Fallback, SwitchConfig, script_errors};
 use fipple_protocol::{Inert, inert};
 use fipple_services::managed::folder::{Folder, Machine};
@@ -163,7 +164,7 @@ impl Control {
             // Unlike `sofia status`, this neither lists gateways nor counts registrations.
             let command = inert!("sofia profile {} gwlist down", listener.profile.name());
             let answer = self.0.api(&command).await.ok()?;
-            if !answer.starts_with("Invalid Profile") && !answer.contains("Command not found") {
+            if !is_profile_missing(&answer) && !answer.contains("Command not found") {
                 running.push(*listener);
             }
         }

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use super::families::{Family, IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use super::scripts::Script;
 use super::service::{SwitchApi, SwitchService};
+use super::sofia::is_profile_missing;
 
 /// Where the switch stores why a gateway is down: `hash select/fipple_gateway/NAME`. FreeSWITCH
 /// itself reports the reason only once, in an event.
@@ -53,7 +54,7 @@ pub fn gateway_lists(state: &str) -> [Inert; 2] {
 
 /// The names in the answer to one of these. A profile that is not running has none.
 pub fn gateway_names(answer: &str) -> impl Iterator<Item = &str> {
-    let is_error = answer.starts_with('-') || answer.starts_with("Invalid Profile");
+    let is_error = answer.starts_with('-') || is_profile_missing(answer);
     (if is_error { "" } else { answer }).split_whitespace()
 }
 

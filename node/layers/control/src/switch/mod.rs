@@ -40,6 +40,7 @@ pub mod scripts;
 pub mod service;
 pub(crate) mod sessions;
 pub mod shown;
+pub mod sofia;
 mod step_check;
 pub(crate) mod stored;
 pub mod takeover;

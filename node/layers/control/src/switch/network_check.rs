@@ -10,6 +10,7 @@ use fipple_protocol::peer::Refusal;
 use super::check::{Checked, Verdict};
 use super::connection::Connection;
 use super::mend::Managed;
+use super::sofia::is_profile_missing;
 use super::{SwitchConfig, mend};
 
 /// FreeSWITCH waits five seconds for a STUN server, and much longer for DNS.
@@ -40,7 +41,7 @@ pub(super) async fn network(
     let (mut findings, mut addresses) = (Vec::new(), None);
     for (profile, peers) in [("internal", "phones"), ("external", "carriers")] {
         let status = connection.api(inert!("sofia xmlstatus profile {}", profile)).await?;
-        if status.starts_with("Invalid Profile") {
+        if is_profile_missing(&status) {
             let detail = format!(
                 "{profile} is not running, so {peers} cannot connect. The switch's log says why"
             );

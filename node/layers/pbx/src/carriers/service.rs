@@ -13,6 +13,7 @@ use fipple_callflow::gateway_name;
 use fipple_control::switch::families::{IPV6_TRUNK_PROFILE, TRUNK_PROFILE};
 use fipple_control::switch::scripts::{FileSet, Reply, Script, SwitchFiles};
 use fipple_control::switch::service::{SwitchApi, SwitchService};
+use fipple_control::switch::sofia::is_profile_missing;
 use fipple_control::switch::{EMERGENCY_GATEWAYS, LIFELINE, PROBE, gateway_lists, gateway_names};
 use fipple_model::Trunk;
 use fipple_protocol::peer::Refusal;
@@ -618,7 +619,7 @@ where
     async fn wait_for_ipv6_profile(&self) -> Result<(), Error> {
         for _ in 0..PROFILE_LOOKS {
             let [_, list] = gateway_lists("down");
-            if !self.run(list).await?.starts_with("Invalid Profile") {
+            if !is_profile_missing(&self.run(list).await?) {
                 break;
             }
             sleep(GONE_PAUSE).await;

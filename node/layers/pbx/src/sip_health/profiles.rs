@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use fipple_control::switch::service::SwitchApi;
+use fipple_control::switch::sofia::is_profile_missing;
 use fipple_protocol::peer::Refusal;
 use fipple_protocol::{Inert, inert};
 use tokio::sync::watch;
@@ -44,7 +45,7 @@ enum State {
 
 /// Interprets the reply to `sofia status profile NAME`.
 fn state(reply: &str) -> State {
-    if reply.starts_with("Invalid Profile") {
+    if is_profile_missing(reply) {
         State::Down
     } else if reply.starts_with('-') && reply.contains("Command not found") {
         State::SofiaMissing
