@@ -63,6 +63,25 @@ def test_the_first_holder_of_an_extension_gets_its_calls(machines: Machines) -> 
     assert head.ask("GET", f"{path}/users/{desk}")["call_forward"].items() >= forward.items()
 
 
+def test_only_a_field_that_both_have_written_is_left_to_decide(machines: Machines) -> None:
+    head, shop, path = office(machines)
+    [desk] = [one["id"] for one in head.run("people", "Office")]
+    share(head, path)
+
+    def change(node: Node, email: str) -> None:
+        time.sleep(1)  # The times of the two edits differ too.
+        node.run("person", "change", "Office", "101", "--email", email)
+
+    apart(head, lambda: change(head, "a@office.example"), shop, lambda: change(shop, "b@x.example"))
+    eventually("they merge", lambda: "email" in head.cli("docs", "conflicts").stdout)
+    *_, advice, _, row = head.cli("docs", "conflicts").stdout.splitlines()
+    assert "docs put DATABASE DOCUMENT --merge" in advice
+    database, document, field, used, _ = row.split()
+    assert (document, field) == (desk, "email")
+    head.run("docs", "put", database, document, "--merge", f'{{"email": {used}}}')
+    assert desk not in head.cli("docs", "conflicts").stdout
+
+
 def test_admins_decide_about_removals_that_an_edit_has_undone(machines: Machines) -> None:
     head, shop, path = office(machines)
 

@@ -7,8 +7,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use fipple_api::data::documents::API_CHANGES_WAIT_MAX_SECONDS;
 use fipple_rest::operator::{
-    ChangedDocument, Conflict, ContestedDocument, DatabaseCopy, Document, DocumentChange,
-    FieldWrite, ResolvedConflict,
+    ChangedDocument, Conflict, DatabaseCopy, Document, DocumentChange, FieldWrite, ResolvedConflict,
 };
 use fipple_rest::{Envelope, read};
 use fipple_store::documents::CLUSTER_DATABASE;
@@ -17,9 +16,9 @@ use serde_json::{Value, json};
 
 use super::client::{Client, segment};
 use super::existing::{Existing, IfMissing};
-use super::files;
 use super::output::{print, print_json, print_on};
 use super::table::{Table, cell, moment, or_dash};
+use super::{conflicts, files};
 use crate::Error;
 
 /// How long it waits for a copy of a database: 100,000 documents over a slow link.
@@ -334,7 +333,7 @@ async fn carry_out(client: &Client, command: Docs, json: bool) -> Result<(), Err
                  pull again"
             ))
         }
-        Docs::Conflicts => conflicts(client, json).await,
+        Docs::Conflicts => conflicts::list(client, json).await,
         Docs::Resolve { kind, value, database, document } => {
             let asked = json!({
                 "index": kind,
@@ -524,76 +523,15 @@ async fn watch(
 /// How much of a change's ID the history shows: enough to tell the changes of a document apart.
 const SHOWN_ID: usize = 8;
 
-fn field_name(path: &[String]) -> String {
+pub(super) fn field_name(path: &[String]) -> String {
     path.iter().map(|key| cell(key)).collect::<Vec<_>>().join(".")
 }
 
 /// The start of a value. --json prints all of it.
-fn shortened(value: &str) -> String {
+pub(super) fn shortened(value: &str) -> String {
     const SHOWN: usize = 60;
     let cut: String = value.chars().take(SHOWN).collect();
     if cut.len() < value.len() { cut + "..." } else { cut }
-}
-
-fn print_undone_deletions(deletions: &[Conflict]) -> Result<(), Error> {
-    if deletions.is_empty() {
-        return Ok(());
-    }
-    let mut table = Table::new(["NAME", "DATABASE", "DOCUMENT", "WITH"]);
-    for deletion in deletions {
-        let Some((head, owned)) = deletion.documents.split_first() else { continue };
-        let owned: Vec<_> = owned.iter().map(|one| one.document.as_str()).collect();
-        let name = cell(&deletion.value);
-        table.row([name, head.database.clone(), head.document.clone(), owned.join(", ")]);
-    }
-    print(&format!(
-        "\nDeletions that an edit has undone. Decide each with\n\
-         `fipple docs resolve deletion keep|delete DATABASE DOCUMENT`:\n{}",
-        table.render()
-    ))
-}
-
-async fn conflicts(client: &Client, json: bool) -> Result<(), Error> {
-    let conflicts = client.get("/v2/cluster/conflicts").await?;
-    if json {
-        return print_json(&conflicts);
-    }
-    let (deletions, values): (Vec<_>, Vec<_>) = read::<Vec<Conflict>>(&conflicts)?
-        .into_iter()
-        .partition(|conflict| conflict.index == Conflict::DELETION);
-    let mut table = Table::new(["KIND", "VALUE", "USED BY", "ALSO IN"]);
-    for conflict in values {
-        let documents = conflict.documents.iter();
-        let mut names = documents.map(|one| format!("{} {}", one.database, one.document));
-        let first = or_dash(names.next());
-        table.row([
-            conflict.index,
-            cell(&conflict.value),
-            first,
-            names.collect::<Vec<_>>().join(", "),
-        ]);
-    }
-    print(&table.render())?;
-    print_undone_deletions(&deletions)?;
-    let contested: Vec<ContestedDocument> =
-        read(&client.get("/v2/cluster/contested-fields").await?)?;
-    let mut table = Table::new(["DATABASE", "DOCUMENT", "FIELD", "USED", "ALSO WRITTEN"]);
-    for one in &contested {
-        for field in &one.fields {
-            let path = field_name(&field.path);
-            let mut values: Vec<_> = field.values.iter().map(Value::to_string).collect();
-            let used = or_dash(values.pop());
-            let (database, document) = (one.database.clone(), one.document.clone());
-            table.row([database, document, path, shortened(&used), values.join(", ")]);
-        }
-    }
-    if contested.is_empty() {
-        return Ok(());
-    }
-    print(&format!(
-        "\nFields with conflicting edits. To resolve one, write it again:\n{}",
-        table.render()
-    ))
 }
 
 #[cfg(test)]

@@ -20,6 +20,7 @@ mod check;
 mod clock;
 mod compat;
 mod config_file;
+mod conflicts;
 mod copies;
 mod daemon;
 #[cfg(feature = "demo")]

@@ -271,9 +271,12 @@ impl Documents {
     /// As for [`Documents::get`].
     pub async fn contested(&self) -> Result<Vec<Contested>, Error> {
         let mut contested = self.on_store_thread(Store::contested).await?;
-        for (path, values) in contested.iter_mut().flat_map(|one| &mut one.fields) {
-            secrets::hide_all(path, values);
+        for one in &mut contested {
+            // Every edit of an account's document writes its time, so nobody has to decide that.
+            one.fields.retain(|(path, _)| *path != ["pvt_modified"]);
+            one.fields.iter_mut().for_each(|(path, values)| secrets::hide_all(path, values));
         }
+        contested.retain(|one| !one.fields.is_empty());
         Ok(contested)
     }
 
