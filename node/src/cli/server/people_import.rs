@@ -8,15 +8,17 @@ use fipple_pbx::accounts::people::is_duplicate;
 use fipple_rest::account::{ImportedExtension, PeopleImport, Person};
 use fipple_rest::read;
 use serde_json::json;
+use tokio::sync::watch;
 use tokio::time::sleep;
 
-use super::spreadsheets::{Spreadsheet, check, described, show_progress};
+use super::spreadsheets::{Spreadsheet, check, described};
 use crate::Error;
 use crate::cli::client::Client;
 use crate::cli::existing::{Existing, IfMissing};
 use crate::cli::lookup::find_account;
 use crate::cli::output::{agrees, print, print_json};
 use crate::cli::table::{Table, cell};
+use crate::cli::terminal::progress::with_count;
 
 /// How often the task is asked how far it is.
 const POLL: Duration = Duration::from_millis(250);
@@ -114,16 +116,19 @@ fn listed(extensions: &[ImportedExtension]) -> String {
 
 /// Waits until the task has ended or stopped. Returns how many people it has added.
 async fn follow(client: &Client, path: &str, people: usize) -> Result<u64, Error> {
-    loop {
-        let answer = client.get(path).await?;
-        let task = Task(Document::of(&answer).0);
-        if task.status() != TaskStatus::Executing {
-            show_progress("\n");
-            return Ok(task.succeeded());
+    let (done, counts) = watch::channel(0);
+    let polling = async {
+        loop {
+            let answer = client.get(path).await?;
+            let task = Task(Document::of(&answer).0);
+            if task.status() != TaskStatus::Executing {
+                return Ok(task.succeeded());
+            }
+            done.send_replace(task.succeeded() + task.failed());
+            sleep(POLL).await;
         }
-        show_progress(&format!("\r{} of {people}", task.succeeded() + task.failed()));
-        sleep(POLL).await;
-    }
+    };
+    with_count(|| format!("{} of {people} people", *counts.borrow()), polling).await
 }
 
 /// The rows that have failed, and why.

@@ -41,7 +41,9 @@ impl Spreadsheet {
                 FILE_MAX_BYTES >> 20
             )));
         }
-        show_progress(&format!("Reading {}…\n", self.file.display()));
+        if std::io::stderr().is_terminal() {
+            eprintln!("Reading {}…", self.file.display());
+        }
         Ok(file.into())
     }
 
@@ -53,13 +55,6 @@ impl Spreadsheet {
         let [sheets, columns] =
             [json!(self.sheet), json!(columns)].map(|it| segment(&it.to_string()));
         Ok(format!("sheets={sheets}&columns={columns}"))
-    }
-}
-
-/// Writes to a terminal only.
-pub(super) fn show_progress(text: &str) {
-    if std::io::stderr().is_terminal() {
-        eprint!("{text}");
     }
 }
 

@@ -15,24 +15,67 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 /// Runs a command that copies data, and reports on standard error how far it is.
 pub(crate) async fn with_progress<T>(client: &Client, command: impl Future<Output = T>) -> T {
+    let reports = async {
+        let at_start = client.peer_transfer_bytes().await;
+        let mut pace = Pace::new();
+        loop {
+            let elapsed = pace.next().await;
+            let totals = client.peer_transfer_bytes().await.zip(at_start);
+            let with_peers = totals.map_or(0, |(now, before)| now.saturating_sub(before));
+            eprintln!("{}", line(elapsed, client.copied_bytes(), with_peers));
+        }
+    };
+    beside(reports, command).await
+}
+
+/// The same for a command that counts what it has done.
+#[cfg(feature = "server")]
+pub(crate) async fn with_count<T>(
+    count: impl Fn() -> String,
+    command: impl Future<Output = T>,
+) -> T {
+    let reports = async {
+        let mut pace = Pace::new();
+        loop {
+            let elapsed = pace.next().await;
+            eprintln!("{} {}", minutes(elapsed), count());
+        }
+    };
+    beside(reports, command).await
+}
+
+async fn beside<T>(
+    reports: impl Future<Output = Infallible>,
+    command: impl Future<Output = T>,
+) -> T {
     tokio::select! {
         biased;
-        never = Box::pin(report(client)) => match never {},
+        never = Box::pin(reports) => match never {},
         done = command => done,
     }
 }
 
-async fn report(client: &Client) -> Infallible {
-    let began = Instant::now();
-    let at_start = client.peer_transfer_bytes().await;
-    let mut pause = FIRST_PAUSE;
-    loop {
-        sleep(pause).await;
-        pause = PAUSE_MAX.min(2 * pause);
-        let totals = client.peer_transfer_bytes().await.zip(at_start);
-        let with_peers = totals.map_or(0, |(now, before)| now.saturating_sub(before));
-        eprintln!("{}", line(began.elapsed(), client.copied_bytes(), with_peers));
+/// When the next report is due.
+struct Pace {
+    began: Instant,
+    pause: Duration,
+}
+
+impl Pace {
+    fn new() -> Self {
+        Self { began: Instant::now(), pause: FIRST_PAUSE }
     }
+
+    /// Waits, and returns the time since the command began.
+    async fn next(&mut self) -> Duration {
+        sleep(self.pause).await;
+        self.pause = PAUSE_MAX.min(2 * self.pause);
+        self.began.elapsed()
+    }
+}
+
+fn minutes(elapsed: Duration) -> String {
+    format!("{}:{:02}", elapsed.as_secs() / 60, elapsed.as_secs() % 60)
 }
 
 fn line(elapsed: Duration, copied_bytes: u64, peer_bytes: u64) -> String {
@@ -50,7 +93,7 @@ fn line(elapsed: Duration, copied_bytes: u64, peer_bytes: u64) -> String {
     if parts.is_empty() {
         parts.push("still working".to_owned());
     }
-    format!("{}:{:02} {}", seconds / 60, seconds % 60, parts.join(", "))
+    format!("{} {}", minutes(elapsed), parts.join(", "))
 }
 
 #[cfg(test)]
