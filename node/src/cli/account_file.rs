@@ -194,7 +194,11 @@ impl AccountFile {
             }
             let document: Value = match serde_json::from_str(&line) {
                 Ok(document) => document,
-                Err(error) => return Ok(Some(format!("line {number}: {error}"))),
+                Err(error) => {
+                    // The parser was given only this line.
+                    let error = error.to_string().replace(" at line 1 column", " at column");
+                    return Ok(Some(format!("line {number}: {error}")));
+                }
             };
             let outline: Outline = read(&document).unwrap_or_default();
             if self.config_only {
