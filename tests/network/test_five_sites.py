@@ -160,6 +160,8 @@ def test_a_site_that_is_cut_off_keeps_its_calls_and_says_what_is_missing(sites):
         for pbx in (east.pbx, sites["north"].pbx):
             assert "--partial" in pbx.fipple("records --csv", check=False)
             assert "incomplete" in pbx.fipple("backup cut.jsonl", check=False)
+            export = "export Office cut-office.jsonl --config-only"
+            assert "may be incomplete" in pbx.fipple(export, check=False)
     finally:
         east.router.heal()
     has_relayed(sites, BETWEEN_OFFICES)

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use fipple_pbx::accounts::export_format::MissingAudio;
+use fipple_rest::operator::Member;
+use fipple_rest::read;
 use serde_json::json;
 
 use super::account_file::AccountFile;
@@ -11,7 +13,7 @@ use super::client::{Client, segment};
 use super::files::Saving;
 use super::lookup::find_account;
 use super::output::{print, print_json};
-use super::table::counted;
+use super::table::{cell, counted};
 use super::terminal::progress::with_progress;
 use crate::Error;
 
@@ -59,12 +61,14 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
     }
     let is_output = saving.is_output();
     saving.finish()?;
+    let unanswered = members_down(client).await?;
     if json && !is_output {
         print_json(&json!({
             "documents": saved.count,
             "audio_files": saved.audio_files,
             "missing_audio": saved.missing_audio,
             "left_out": saved.left_out,
+            "unanswered": unanswered,
             "file": file,
         }))?;
     } else if !is_output {
@@ -73,12 +77,25 @@ pub(super) async fn export(client: &Client, export: Export, json: bool) -> Resul
         print(&format!("saved {documents} and {audio} to {}", file.display()))?;
     }
     name_left_out(&saved);
+    if !unanswered.is_empty() {
+        eprintln!(
+            "warning: the file may be incomplete. It lacks any changes and messages that only \
+             these nodes have, which do not answer: {}",
+            cell(&unanswered.join(", "))
+        );
+    }
     match named(&saved.missing_audio) {
         Some(missing) if !no_audio => Err(Error::io(format!("export {missing}"))(
             std::io::Error::other("no node that answered has it. The file has everything else"),
         )),
         _ => Ok(()),
     }
+}
+
+/// They may be cut off rather than dead, and still be taking changes.
+async fn members_down(client: &Client) -> Result<Vec<String>, Error> {
+    let members: Vec<Member> = read(&client.get("/v2/cluster/members").await?)?;
+    Ok(members.into_iter().filter(Member::is_down).map(|member| member.name).collect())
 }
 
 /// It would ignore a flag that this binary has.
