@@ -13,6 +13,7 @@ mod copies;
 mod disk;
 mod engine;
 mod error;
+mod experience;
 mod explain;
 mod faults;
 mod filing;
@@ -49,6 +50,7 @@ pub use clock::EPOCH;
 pub use engine::{NODES_MAX, SWITCHES_MAX};
 pub use engine::{NodeState, Observer, Place, Purpose, RestAnswer, RestRequest, Seen, World};
 pub use error::Error;
+pub use experience::{Attempt, CallOutcome, CallerTally, Experience, FaultTally, Log, Message};
 pub use explain::Explanation;
 pub use fipple_emulator::Time;
 pub use liveness::{

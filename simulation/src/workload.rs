@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::agenda::Agenda;
 use crate::engine::{Purpose, RestAnswer, RestRequest, World, write_own_document};
+use crate::experience;
 use crate::flows::{DESK, FLOWS, PARKED};
 use crate::history;
 use crate::office::{People, PhoneCall};
@@ -181,10 +182,7 @@ impl Workload {
             Step::new(Duration::from_millis(1_000), Act::Presses("12#".into())),
         ];
         let patience = patience(&mut self.draw, self.settings.patience_s);
-        let Some(Ok(uuid)) = world.act(switch, |switch, now| switch.inbound_call(now, &call))
-        else {
-            return;
-        };
+        let Some(uuid) = experience::dial(world, switch, &call) else { return };
         self.calls += 1;
         let now = world.now();
         self.agenda.add(now + patience, Deed::HangUp { switch, uuid: uuid.to_string() });

@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use crate::channel::Uuid;
 use crate::fence::{CommandRun, EpochChange, StepRun, StepVerdict};
 use crate::ledger::HungUpBy;
+use crate::login::{Reply, RequestId};
 use crate::switch::ConnectionId;
 
 /// Entries of the journal that nobody has taken: what happens between two looks at it, by far.
@@ -31,6 +32,17 @@ pub enum Entry {
         /// Whose command it was.
         connection: ConnectionId,
     },
+    /// A phone sent a REGISTER or an INVITE; before its credentials are checked.
+    Requested {
+        /// Which request.
+        request: RequestId,
+        /// The phone's SIP user.
+        user: String,
+        /// The number that it dials; `None` if it registers.
+        number: Option<String>,
+    },
+    /// A phone got the result of its request: 408 if the switch died first.
+    Replied(Reply),
     /// A leg came to be.
     Created {
         /// Which.

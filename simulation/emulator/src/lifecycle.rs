@@ -275,7 +275,7 @@ impl Switch {
         self.unheard.clear();
         self.jobs.clear();
         self.directory.restart();
-        self.logins.restart();
+        self.forget_logins();
         self.hash = Default::default();
         self.limits = Default::default();
         self.conferences = Default::default();

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::channel::Uuid;
 use crate::config::{DirectoryUser, InboundCall};
+use crate::journal::Entry;
 use crate::registrar::Phone;
 use crate::switch::{Output, Switch};
 use crate::time::Time;
@@ -31,13 +32,6 @@ pub struct Reply {
 pub(crate) struct Logins {
     waiting: BTreeMap<RequestId, Login>,
     last: u64,
-}
-
-impl Logins {
-    /// Forgets what is under way, as the end of the process does.
-    pub(crate) fn restart(&mut self) {
-        self.waiting.clear();
-    }
 }
 
 #[derive(Debug)]
@@ -113,6 +107,11 @@ impl Switch {
         phone.call_id = self.call_id(&phone);
         let (nonce, cnonce) = (self.random.uuid(), self.random.uuid());
         let called = call.as_ref().map(|call| call.destination_number.as_str());
+        self.ledger.journal.add(|| Entry::Requested {
+            request: id,
+            user: phone.user.clone(),
+            number: called.map(str::to_owned),
+        });
         let (method, uri) = match called {
             Some(number) => ("INVITE", format!("sip:{number}@{}", phone.domain)),
             None => ("REGISTER", format!("sip:{}", phone.domain)),
@@ -173,7 +172,16 @@ impl Switch {
                 Err(_) => (503, None),
             },
         };
-        self.bus.want(Output::Reply(Reply { request, status, call }));
+        let reply = Reply { request, status, call };
+        self.ledger.journal.add(|| Entry::Replied(reply.clone()));
+        self.bus.want(Output::Reply(reply));
+    }
+
+    /// Forgets the requests that are under way, as the end of the process does. They time out.
+    pub(crate) fn forget_logins(&mut self) {
+        for request in std::mem::take(&mut self.logins.waiting).into_keys() {
+            self.ledger.journal.add(|| Entry::Replied(Reply { request, status: 408, call: None }));
+        }
     }
 }
 

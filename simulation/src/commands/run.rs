@@ -82,11 +82,12 @@ fn describe(report: &Report) -> String {
         seed, trace_sha256, trace_lines, simulated_s, faults, calls, applications, ..
     } = report;
     let archive = report.archive.as_ref().map(ToString::to_string).unwrap_or_default();
-    let rules = &report.rules;
+    let Report { callers, rules, .. } = report;
     let result = if report.violation.is_some() { "FAILED" } else { "passed" };
     format!(
         "seed {seed} {result}: {simulated_s:.1} simulated seconds, {faults} faults, {calls} calls, \
          {applications} applications\n\
+         \n{callers}\n\
          REST requests that succeeded: {} of {} commands, {} of {} listings, {} of {} writes\n\
          {rules}{archive}trace {trace_sha256} ({trace_lines} lines)\n",
         report.commands.done,

@@ -17,6 +17,7 @@ use super::{
     cluster_documents, documents, phone,
 };
 use crate::engine::{Purpose, RestAnswer, RestRequest, World};
+use crate::experience;
 use crate::scenario::Scenario;
 
 /// How often they look whether something is left to do.
@@ -309,7 +310,7 @@ impl People {
         ];
         let call = InboundCall { script, ..InboundCall::new(caller, number) };
         let now = world.now();
-        let request = world.act(switch, |switch, now| switch.call_from(now, &phone(caller), call));
+        let request = experience::dial_from(world, switch, &phone(caller), call);
         let asked = Asked { phone: caller, at: now, number: Some(number) };
         self.asked.extend(request.map(|request| ((switch, request), asked)));
     }
