@@ -20,6 +20,7 @@ use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation
 use crate::clock;
 use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, Purpose, RestRequest, World};
 use crate::error::Error;
+use crate::experience::{self, Experience};
 use crate::explain::Explanation;
 use crate::faults::Faults;
 use crate::filing::{FILED_DATABASE, Filing};
@@ -54,6 +55,9 @@ pub struct Report {
     pub simulated_s: f64,
     /// The first thing that did not hold, where the run ended.
     pub violation: Option<Violation>,
+    /// What callers experienced.
+    #[serde(default)]
+    pub callers: Experience,
     /// What led to the violation: lines, each with its label.
     #[serde(default)]
     pub story: Vec<(String, String)>,
@@ -142,6 +146,7 @@ fn play(
     panics::watch();
     let mut world = build(seed, scenario, trace)?;
     history::start(world.node_ids());
+    experience::start();
     let (mut checks, mut beliefs) = (Checks::new(scenario), Beliefs::default());
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
@@ -588,6 +593,7 @@ fn report(
         trace_lines,
         simulated_s: world.now().0 as f64 / 1e6,
         violation: checks.violation().cloned(),
+        callers: experience::finish(world.now()).experience(|it| Place::Switch(it).to_string()),
         story: Vec::new(),
         situations: checks.reached.names(),
         scripts: checks.reached.scripts.iter().cloned().collect(),

@@ -12,6 +12,7 @@ use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases;
 use crate::engine::{Place, Seen};
+use crate::experience;
 use crate::office::MAILBOX_FOLDER;
 use crate::scenario::Fault;
 
@@ -111,6 +112,13 @@ impl Checker for MessagesAreStoredOnce {
             let missing = wrong.as_ref().filter(|(_, stored)| stored.len() < 2);
             let excuse = missing.and_then(|_| self.excuse(message, rest));
             cases::count(self.invariant(), excuse);
+            if excuse != Some("run ended") {
+                experience::count_message(experience::Message {
+                    switch: Some(*switch),
+                    left: message.ended,
+                    is_lost: missing.is_some(),
+                });
+            }
             if let (Some((node, stored)), None) = (wrong, excuse) {
                 let switch = Place::Switch(*switch);
                 return Err(Finding::new(format!(

@@ -47,6 +47,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cases;
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
+use crate::experience;
 use crate::history::{self, Event, Kind, Switches};
 use crate::office::RefusedCall;
 use crate::scenario::{Fault, Scenario};
@@ -261,6 +262,7 @@ impl Checks {
     }
 
     pub(crate) fn faulted(&mut self, world: &World, fault: &Fault, begins: bool) {
+        experience::faulted(world.now(), fault, begins);
         let mut control = self.control.borrow_mut();
         control.faulted(world.now(), fault, begins);
         control.looked(world);

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use fipple_emulator::Config;
-use fipple_simulation::{Cases, Error, Report, Tally, situations};
+use fipple_simulation::{Cases, Error, Experience, Report, Tally, situations};
 
 use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
 use super::play::{PlayArguments, up_to};
@@ -56,6 +56,7 @@ struct Summary {
     simulated_s: f64,
     calls: u64,
     faults: usize,
+    callers: Experience,
     /// How many seeds have reached each situation.
     situations: BTreeMap<String, u64>,
     /// How many seeds have run each script.
@@ -125,6 +126,7 @@ impl Summary {
         self.simulated_s += report.simulated_s;
         self.calls += report.calls;
         self.faults += report.faults;
+        self.callers += &report.callers;
         self.rules += &report.rules;
         if let Some(tally) = &report.archive {
             *self.archive.get_or_insert_default() += tally;
@@ -171,8 +173,9 @@ fn describe(summary: &Summary, json: bool) -> String {
     let never = section("never happened", unreached)
         + &section("scripts that never ran", unused.map(|(name, _)| name.clone()));
     format!(
-        "{rules}{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
+        "{}\n{rules}{never}{simulated_s:.0} simulated seconds, {calls} calls, {faults} faults\n\
          {archive}{unplayed}{passed} passed, {} failed\n",
+        summary.callers,
         failed + unplayable
     )
 }

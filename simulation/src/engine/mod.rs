@@ -37,6 +37,7 @@ use self::switch_host::SwitchHost;
 use crate::clock;
 use crate::disk::MemoryDisk;
 use crate::error::Error;
+use crate::experience;
 use crate::history;
 use crate::network::{Fabric, HostId, HostNetwork, LinkQuality, Rewrite, UdpTraffic};
 use crate::trace::Trace;
@@ -622,6 +623,7 @@ impl World {
         }
         self.now = until;
         clock::set_world(until);
+        experience::stepped(self);
     }
 
     fn run_node(&mut self, node: usize, until: Time) {
@@ -643,6 +645,7 @@ impl World {
                 };
                 let state = host.switch();
                 let seen = Seen { at, switch, written_at, state, host, addresses, node_ids };
+                experience::happened(&seen, &entry);
                 observer.happened(&seen, &entry);
             }
         };
