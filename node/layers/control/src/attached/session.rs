@@ -193,10 +193,11 @@ impl<'a> Session<'a> {
     }
 
     /// Whether the node on the switch's machine should serve it instead of this one. Otherwise, the
-    /// death of either machine would disturb its calls.
+    /// death of either machine would disturb its calls. An edge yields to a full member likewise.
     fn yields_to_home(&mut self, view: &SwitchMembers<'_>) -> bool {
         let since = self.home_ready_since.unwrap_or_else(Instant::now);
-        self.home_ready_since = view.is_home_ready().then_some(since);
+        self.home_ready_since =
+            (view.is_home_ready() || view.is_full_member_ready()).then_some(since);
         self.home_ready_since.is_some()
             && (self.serving.is_none() || since.elapsed() >= HANDBACK_DELAY)
             && !self.supervisor.switch.host.bugs().has(Planted::NeverHandsBack)
@@ -308,6 +309,9 @@ impl<'a> Session<'a> {
             Why::LetGo if view.steps_back() => "detached: this node cannot store".to_owned(),
             Why::LetGo if view.is_home_ready() => {
                 "detached: the node on the switch's machine is back".to_owned()
+            }
+            Why::LetGo if view.is_full_member_ready() => {
+                "detached: a full member reaches the switch".to_owned()
             }
             Why::LetGo => "detached: this node is stopping or draining".to_owned(),
             Why::GaveUp => match &self.loss {

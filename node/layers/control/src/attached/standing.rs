@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_cluster::{Member, MemberState, Members, SwitchFact, SwitchLink, prefer_storing};
+use fipple_cluster::{Member, MemberState, Members, Role, SwitchFact, SwitchLink, prefer_storing};
 use fipple_protocol::NodeId;
 use fipple_protocol::gate::{Cluster, Intent, Standing};
 use fipple_protocol::ownership::{self, Candidate};
@@ -50,7 +50,31 @@ impl SwitchMembers<'_> {
         let others = successors(self.switch, &self.members).map(|member| member.id);
         let mut all: Vec<_> = others.chain(own).collect();
         prefer_storing(&mut all, |node| peers.can_store(*node));
+        // An edge may lack the accounts of the switch's phones. It could neither copy their
+        // credentials to the switch, nor raise their emergency alerts.
+        if all.iter().any(|node| self.is_local_full_member(*node)) {
+            all.retain(|node| !self.is_edge(*node));
+        }
         all
+    }
+
+    fn is_edge(&self, node: NodeId) -> bool {
+        self.members.all.get(&node).is_some_and(|member| member.role == Role::Edge)
+    }
+
+    /// Whether a node is a full member in the switch's zone, and needs no keeper to reach it.
+    fn is_local_full_member(&self, node: NodeId) -> bool {
+        self.members.all.get(&node).is_some_and(|member| {
+            member.role != Role::Edge
+                && member.zone == self.switch.config.zone
+                && member.has_switch(&self.switch.config.name)
+        })
+    }
+
+    /// Whether this node is an edge, and a full member at the switch's site can serve it.
+    pub(super) fn is_full_member_ready(&self) -> bool {
+        self.is_edge(self.switch.peers.local())
+            && self.contenders().into_iter().any(|node| self.is_local_full_member(node))
     }
 
     /// Whether this node cannot store, and one that can reaches the switch.
