@@ -73,7 +73,12 @@ local function record(name)
   for index = 3, 8 do
     words[index] = word(argv[index])
   end
-  local line, phone, waiting = table.concat(words, " "), words[4] .. " " .. words[5] .. " ", 0
+  local account, device, callback = words[4], words[5], words[6]
+  if words[8] == "real" and device ~= "-" and callback ~= "-" then
+    local remember = { "fipple_callback.lua remember", account, device, callback }
+    api:execute("lua", table.concat(remember, " "))
+  end
+  local line, phone, waiting = table.concat(words, " "), account .. " " .. device .. " ", 0
   for _, other in in_memory() do
     waiting = waiting + (other:find(phone, 1, true) and 1 or 0)
   end

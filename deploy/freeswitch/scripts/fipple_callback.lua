@@ -1,5 +1,10 @@
--- Lets a PSAP's callback into a switch that is full or overloaded.
+-- Lets a PSAP's callback into a switch that is full or overloaded, and says which phone it is for.
 --
+--   API: lua fipple_callback.lua remember <account> <device> <callback number>
+--          That phone has dialed an emergency number. New calls then have fipple_after_emergency.
+--   API: lua fipple_callback.lua callers <account>
+--          Answers +OK, then a line for each such phone of the last hour:
+--          <device> <callback number> <milliseconds since it dialed>.
 --   luarun fipple_callback.lua expect <number>
 --          An emergency call has gone out with this caller ID.
 --   API: lua fipple_callback.lua admit <uuid>
@@ -111,7 +116,59 @@ local function admit(key, new)
   return prefix ~= nil
 end
 
-if argv[1] == "expect" then
+-- The phones that have dialed within the window. The others are forgotten.
+local function recent_callers(Common)
+  local all = api:execute("hash_dump", "db fipple_callers")
+  local callers = {}
+  for key, tick, number in all:gmatch("D/fipple_callers_([^/\n]+)/(%d+) (%S+)") do
+    local age_ms = Common.ms_since(tick)
+    if age_ms < WINDOW_SECONDS * 1000 then
+      local device, account = key:match("^(.*)%*(.*)$")
+      callers[#callers + 1] = { account = account, device = device, number = number, ms = age_ms }
+    else
+      Common.hash("delete_ifmatch", "fipple_callers", key, tick .. " " .. number)
+    end
+  end
+  return callers
+end
+
+local function remember(Common, account, device, number)
+  recent_callers(Common)
+  local entry = ("%d %s"):format(Common.tick(), number)
+  Common.hash("insert", "fipple_callers", device .. "*" .. account, entry)
+  api:execute("global_setvar", "fipple_after_emergency=true")
+end
+
+local function list_callers(Common, account)
+  local callers = recent_callers(Common)
+  if not callers[1] then
+    api:execute("global_setvar", "fipple_after_emergency=")
+    -- A phone may have dialed meanwhile.
+    callers = recent_callers(Common)
+    if callers[1] then
+      api:execute("global_setvar", "fipple_after_emergency=true")
+    end
+  end
+  local lines = { "+OK\n" }
+  for _, caller in ipairs(callers) do
+    if caller.account == account then
+      lines[#lines + 1] = ("%s %s %.0f\n"):format(caller.device, caller.number, caller.ms)
+    end
+  end
+  return table.concat(lines)
+end
+
+-- Only on demand: `admit` runs for each call that an overloaded switch refuses.
+local function load_common()
+  return dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
+end
+
+if argv[1] == "remember" and argv[4] then
+  remember(load_common(), argv[2], argv[3], argv[4])
+  stream:write("+OK\n")
+elseif argv[1] == "callers" and argv[2] then
+  stream:write(list_callers(load_common(), argv[2]))
+elseif argv[1] == "expect" then
   local key = key_of(argv[2] or "")
   return key and expect(key)
 elseif argv[1] == "admit" and argv[2] then

@@ -53,6 +53,11 @@ pub struct Origin {
     #[n(4)]
     #[cbor(default)]
     pub actor: String,
+    /// Whether a phone of the call's switch has recently dialed an emergency number, so that this
+    /// may be a dispatcher. Nodes and dialplans of earlier releases never say so.
+    #[n(5)]
+    #[cbor(default)]
+    pub is_after_emergency: bool,
 }
 
 /// Where a call is in its callflow: the last step that is done, as its channel stores it.
@@ -122,9 +127,10 @@ mod tests {
         let text = minicbor::to_vec(&earlier).unwrap();
         let present: Origin = minicbor::decode(&text).unwrap();
         assert_eq!(present, Origin { account: "a".into(), device: "d".into(), ..present.clone() });
-        assert!(present.actor.is_empty());
+        assert!(present.actor.is_empty() && !present.is_after_emergency);
 
-        let text = minicbor::to_vec(Origin { actor: "d2".into(), ..present }).unwrap();
+        let later = Origin { actor: "d2".into(), is_after_emergency: true, ..present };
+        let text = minicbor::to_vec(later).unwrap();
         assert_eq!(minicbor::decode::<Earlier>(&text).unwrap(), earlier);
     }
 }

@@ -2,8 +2,15 @@
 //!
 //! Each such phone has one document, because the callback may arrive at any switch and node. It is
 //! not the device's own: changing that would evict the phone from the switch's cache.
+//!
+//! A fault can delay that document. So the switch that sent the call remembers the phone too, for
+//! the callbacks that it receives itself.
 
 use fipple_base::Error;
+use fipple_callflow::engine::Account;
+use fipple_callflow::number::normalized;
+use fipple_control::calls::AccountCall;
+use fipple_control::switch::scripts::{Link, Script};
 use fipple_crdt::{Edit, Write};
 use fipple_model::Fields;
 use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
@@ -33,6 +40,31 @@ impl EmergencyCaller {
         Ok(found.iter().filter_map(|it| serde_json::from_value(it.fields().into()).ok()).collect())
     }
 
+    /// The account's callers that a call's own switch knows. Most calls need not ask it.
+    pub(crate) async fn at_switch(
+        call: &AccountCall<'_>,
+        account: &Account,
+        now_ms: u64,
+    ) -> Result<Vec<Self>, Error> {
+        if !call.origin.is_after_emergency {
+            return Ok(Vec::new());
+        }
+        let question = Script::CALLBACK.verb("callers").arg(account.id.as_str()).line();
+        let answer = call.switch.api(question).await?;
+        let lines = Script::CALLBACK.lines(&answer).into_iter().flatten();
+        Ok(lines.filter_map(|line| Self::read(line, &account.country, now_ms)).collect())
+    }
+
+    /// Reads a line of `fipple_callback.lua callers`.
+    fn read(line: &str, country: &str, now_ms: u64) -> Option<Self> {
+        let mut words = line.split(' ');
+        Some(Self {
+            device_id: words.next()?.to_owned(),
+            callback_number: normalized(words.next()?, country),
+            called_at_ms: now_ms.saturating_sub(words.next()?.parse().ok()?),
+        })
+    }
+
     /// The switch's clock may be ahead of this node's.
     pub(crate) fn is_recent(&self, now_ms: u64) -> bool {
         now_ms.abs_diff(self.called_at_ms) < WINDOW_MS
@@ -43,6 +75,10 @@ impl EmergencyCaller {
         let mut fields: Fields = json!(self).as_object().cloned().unwrap_or_default();
         fields.insert(TYPE_INDEX.to_owned(), KIND.into());
         let edit = match documents.get(&database, &id).await? {
+            // An alert that has to wait is raised again.
+            Some(stored) if stored.fields().get("called_at_ms") == fields.get("called_at_ms") => {
+                return Ok(());
+            }
             Some(_) => Edit::Patch(fields),
             None => Edit::Create(fields),
         };
@@ -52,6 +88,16 @@ impl EmergencyCaller {
 
 #[cfg(test)]
 mod tests {
+    use super::EmergencyCaller;
+
+    #[test]
+    fn a_switch_names_a_caller_by_age_and_in_any_number_format() {
+        let caller = EmergencyCaller::read("dock 3125550200 4000", "US", 10_000).unwrap();
+        assert_eq!(caller.device_id, "dock");
+        assert_eq!((&*caller.callback_number, caller.called_at_ms), ("+13125550200", 6_000));
+        assert!(EmergencyCaller::read("dock 3125550200", "US", 10_000).is_none());
+    }
+
     #[test]
     fn constants_match_the_shared_vectors() {
         crate::vectors::assert_constant("callback", "WINDOW_SECONDS", super::WINDOW_MS / 1_000);

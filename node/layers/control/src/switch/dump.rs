@@ -54,6 +54,7 @@ pub(crate) const HEADERS: &[&str] = &[
     "variable_fipple_carrier",
     "variable_fipple_realm",
     "variable_fipple_actor",
+    "variable_fipple_after_emergency",
 ];
 
 /// A description of a channel: an event, or a `uuid_dump`.

@@ -65,8 +65,10 @@ impl Router {
         let e164 = e164.filter(|it| *it != normalized(raw, &account.country));
         let callers: Vec<_> = e164.as_deref().into_iter().chain([raw]).collect();
         let numbers = (did.as_str(), default.as_deref());
-        let Some(selection) =
-            self.inbound_selection(&account, &callers, numbers, Some(call)).await?
+        let device = self.awaiting_callback(&account, &did, Some(call)).await?;
+        let Some(selection) = self
+            .inbound_selection(&account, &callers, numbers, device.as_deref(), Some(call))
+            .await?
         else {
             let mut steps = hang_up(&Cursor::start("blocked", route), "CALL_REJECTED");
             steps[0].extras.variables.push(("fipple_account".to_owned(), account.id));
@@ -78,8 +80,7 @@ impl Router {
         let headers = sender.as_ref().and_then(|sender| sender.allowed_headers.clone());
         let headers = headers.map(|list| (fipple_callflow::ALLOWED_HEADERS.to_owned(), list));
         let vetted = (call.origin.realm == UNAPPROVED).then(|| (VETTED.into(), "true".into()));
-        let is_callback = self.awaiting_callback(&account, &did).await.is_some();
-        let callback = is_callback.then(|| (CALLBACK_VARIABLE.into(), "true".into()));
+        let callback = device.map(|_| (CALLBACK_VARIABLE.into(), "true".into()));
         let of_trunk: Vec<_> = headers.into_iter().chain(vetted).chain(callback).collect();
         let mut variables = Vec::new();
         if did != call.channel.destination_number {

@@ -70,8 +70,10 @@ impl Router {
         let first = match call.device {
             Some(_) => Some(self.selection(&account, call.number, true).await?),
             None => {
-                self.inbound_selection(&account, &[call.caller_number], (call.number, None), None)
-                    .await?
+                let device = self.awaiting_callback(&account, call.number, None).await?;
+                let callers = [call.caller_number];
+                let dialed = (call.number, None);
+                self.inbound_selection(&account, &callers, dialed, device.as_deref(), None).await?
             }
         };
         let Some(first) = first else {

@@ -17,15 +17,16 @@ const CALLBACK_RING_SECONDS: u64 = 30;
 
 impl Router {
     /// What an outside caller reaches; none if the caller is blacklisted in any of these forms.
+    /// `device` is the one [`Self::awaiting_callback`].
     pub(super) async fn inbound_selection(
         &self,
         account: &Account,
         callers: &[&str],
         (dialed, default): (&str, Option<&str>),
+        device: Option<&str>,
         call: Option<&AccountCall<'_>>,
     ) -> Result<Option<Selection>, Error> {
         let is_blocked = self.is_blocked(account, callers, call).await?;
-        let device = self.awaiting_callback(account, dialed).await;
         // Dispatchers often withhold their number, so no blacklist stops a callback.
         if is_blocked && device.is_none() {
             return Ok(None);
@@ -48,19 +49,29 @@ impl Router {
         Ok(Some(selection))
     }
 
-    /// The device that last gave this number to a dispatcher. No call fails for want of an answer.
+    /// The device that last gave this number to a dispatcher. No call fails for want of a document.
+    ///
+    /// # Errors
+    /// If the call's switch may know one, and cannot be reached.
     pub(super) async fn awaiting_callback(
         &self,
         account: &Account,
         dialed: &str,
-    ) -> Option<String> {
+        call: Option<&AccountCall<'_>>,
+    ) -> Result<Option<String>, Error> {
+        let now_ms = self.host.clock.unix_ms();
+        let at_switch = match call {
+            Some(call) => EmergencyCaller::at_switch(call, account, now_ms).await?,
+            None => Vec::new(),
+        };
         let read = async { Ok(EmergencyCaller::all(&self.documents, &account.id).await?.into()) };
-        let all = self.emergency_callers.get(&self.documents, &account.id, read).await.ok()?;
-        let waiting = all.iter().filter(|it| {
-            it.is_recent(self.host.clock.unix_ms())
-                && forms(dialed, &[&account.country]).contains(&it.callback_number)
+        let stored = self.emergency_callers.get(&self.documents, &account.id, read).await;
+        let stored = stored.unwrap_or_default();
+        let waiting = stored.iter().chain(&at_switch).filter(|caller| {
+            caller.is_recent(now_ms)
+                && forms(dialed, &[&account.country]).contains(&caller.callback_number)
         });
-        waiting.max_by_key(|it| it.called_at_ms).map(|it| it.device_id.clone())
+        Ok(waiting.max_by_key(|caller| caller.called_at_ms).map(|caller| caller.device_id.clone()))
     }
 
     /// Whether a carrier's call to this number arrives in this account.

@@ -49,6 +49,7 @@ pub struct Script(&'static str);
 impl Script {
     pub const ALERT: Self = Self("fipple_alert");
     pub const BREAKOUT: Self = Self("fipple_breakout");
+    pub const CALLBACK: Self = Self("fipple_callback");
     pub const CARRIERS: Self = Self("fipple_carriers");
     pub const COPIES: Self = Self("fipple_copies");
     pub const CREDIT: Self = Self("fipple_credit");

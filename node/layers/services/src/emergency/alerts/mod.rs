@@ -125,8 +125,8 @@ impl Alerts {
         let is_new = self.unstored.locked().insert(id.clone(), alert.clone()).is_none();
         if is_new {
             self.events.publish(EMERGENCY_CALL, &account, &id, json!(alert));
-            self.expect_callback(&office, &alert).await;
         }
+        self.expect_callback(&office, &alert).await;
         let entry = |kind, id: String, content: Value| {
             let content = content.as_object().cloned().unwrap_or_default();
             Entry::new(&account, kind, id, self.log.now_ms(), content)
