@@ -100,6 +100,8 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::CrashedScript
         | PlantedBug::RefusedCallback
         | PlantedBug::MisroutedCallback
+        | PlantedBug::DroppedPhoneCopy
+        | PlantedBug::UnusablePhoneCopy
         | PlantedBug::NoRelay
         | PlantedBug::EjectedWaiters
         | PlantedBug::ForgottenPosition => {}
@@ -252,6 +254,14 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
         PlantedBug::MisroutedCallback => {
             ("fipple_alert.lua", r#"variable("fipple_device", "fipple_actor")"#, "'-'")
         }
+        PlantedBug::DroppedPhoneCopy => {
+            ("fipple_phones.lua", "os.rename(new_path, path)", "os.remove(new_path)")
+        }
+        PlantedBug::UnusablePhoneCopy => (
+            "fipple_phones.lua",
+            "Common.from_hex(hex)",
+            r#"Common.from_hex(hex):gsub("a1%-hash", "a2-hash")"#,
+        ),
         PlantedBug::NoRelay => ("fipple_ties.lua", "may_relay and peer.relays", "false"),
         _ => return None,
     })
@@ -459,6 +469,8 @@ mod tests {
             PlantedBug::CrashedScript,
             PlantedBug::RefusedCallback,
             PlantedBug::MisroutedCallback,
+            PlantedBug::DroppedPhoneCopy,
+            PlantedBug::UnusablePhoneCopy,
             PlantedBug::NoRelay,
             PlantedBug::EjectedWaiters,
         ] {

@@ -178,7 +178,6 @@ fn play(
             workload.forget_writes(node);
         }
         workload.act(&mut world, &mut people);
-        people.take_refused().iter().for_each(|call| checks.refused(call));
         if let Err(what) = texts.act(&mut world, people.is_set_up()) {
             checks.violated(texts::RULE, world.now(), what);
         }

@@ -38,6 +38,8 @@ pub enum Entry {
         request: RequestId,
         /// The phone's SIP user.
         user: String,
+        /// Its SIP domain.
+        realm: String,
         /// The number that it dials; `None` if it registers.
         number: Option<String>,
     },

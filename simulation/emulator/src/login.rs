@@ -110,6 +110,7 @@ impl Switch {
         self.ledger.journal.add(|| Entry::Requested {
             request: id,
             user: phone.user.clone(),
+            realm: phone.domain.clone(),
             number: called.map(str::to_owned),
         });
         let (method, uri) = match called {

@@ -220,6 +220,11 @@ impl Switch {
         }
     }
 
+    /// Whether a phone is registered with this login.
+    pub fn is_registered(&self, user: &str) -> bool {
+        self.registrations.iter().any(|registration| registration.phone.user == user)
+    }
+
     /// A phone takes its registration back.
     pub fn unregister(&mut self, now: Time, phone: &Phone) {
         self.advance(now);

@@ -13,11 +13,12 @@ use fipple_emulator::ledger::{CallRecord, HungUpBy};
 use fipple_protocol::call::{parse_step_application, parse_step_uuid};
 
 use super::control::SharedControl;
-use super::{Checker, Finding, Rest, Verdict, directory};
+use super::directory::{self, Requests};
+use super::{Checker, Finding, Rest, Verdict};
 use crate::cases;
 use crate::engine::{Place, Seen};
 use crate::flows::{has_fallen_back, steps_by_number};
-use crate::office::{EMERGENCY, EXTENSIONS, FEATURE_CODES, RefusedCall};
+use crate::office::{EMERGENCY, EXTENSIONS, FEATURE_CODES, REALM};
 
 pub(super) struct CallsAreServed {
     control: SharedControl,
@@ -28,9 +29,9 @@ pub(super) struct CallsAreServed {
     crashed: BTreeSet<String>,
     /// Calls of phones that somebody has answered.
     connected: BTreeSet<String>,
-    /// Calls that rang a phone while an edge without the account had left the switch with no copy
-    /// of the directory, and when.
-    without_copy: BTreeMap<String, Time>,
+    requests: Requests,
+    /// Calls that rang a phone which could not ring, and why.
+    unrung: BTreeMap<String, &'static str>,
 }
 
 /// How long after the last fault every switch has a node, all nodes have met, and takeovers are
@@ -45,28 +46,22 @@ impl Checker for CallsAreServed {
         "calls are served"
     }
 
-    fn refused(&mut self, call: &RefusedCall) -> Verdict {
-        if call.number == EMERGENCY {
-            return Ok(());
-        }
-        directory::judge_refusal(&self.control.borrow(), self.invariant(), call)
-    }
-
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
+        if let Some(request) = self.requests.follow(seen, entry)
+            && request.is_refused()
+            && request.number.as_ref().is_some_and(|number| number != EMERGENCY)
+        {
+            return request.judge_refusal(&self.control.borrow(), self.invariant());
+        }
         match entry {
             Entry::Answered { uuid } => {
                 // The legs that a call dials name it.
                 let call = seen.state.channel_variable(uuid, "fipple_call");
                 self.connected.extend(call.map(str::to_owned));
             }
-            Entry::Started { uuid, application, .. }
-                if application == "bridge" && !seen.state.has_copies_of_phones() =>
-            {
-                let control = self.control.borrow();
-                let mut holders = control.holders(seen.switch, (Time(0), seen.at));
-                if holders.any(|node| control.edges_without_office.contains(&node)) {
-                    self.without_copy.insert(uuid.to_string(), seen.at);
-                }
+            Entry::Started { uuid, application, argument, .. } if application == "bridge" => {
+                let reason = called_phones(argument).find_map(|it| self.why_unrung(seen, it));
+                self.unrung.extend(reason.map(|reason| (uuid.to_string(), reason)));
             }
             Entry::Ended { uuid } => {
                 let Some(call) = seen.state.ledger().call(uuid) else { return Ok(()) };
@@ -95,8 +90,8 @@ impl Checker for CallsAreServed {
 
 impl CallsAreServed {
     pub(super) fn new(control: SharedControl) -> Self {
-        let (crashed, connected, without_copy) = Default::default();
-        Self { control, flows: steps_by_number(), crashed, connected, without_copy }
+        let (crashed, connected, requests, unrung) = Default::default();
+        Self { control, flows: steps_by_number(), crashed, connected, requests, unrung }
     }
 
     fn judge(&self, switch: usize, call: &CallRecord, is_over: bool, now: Time) -> Verdict {
@@ -112,8 +107,8 @@ impl CallsAreServed {
         };
         let excuse = if self.crashed.contains(&*call.uuid) {
             Some("recovered")
-        } else if self.had_no_directory(switch, call) {
-            Some("no directory")
+        } else if let Some(reason) = self.unrung.get(&*call.uuid) {
+            Some(*reason)
         } else if let [ran @ .., (_, "hangup", "NORMAL_TEMPORARY_FAILURE")] = &steps_of(call)[..] {
             // A feature code must not confirm a change that the owner cannot store.
             let is_full = FEATURE_CODES.contains(&&*call.destination)
@@ -127,14 +122,22 @@ impl CallsAreServed {
         excuse.map(drop).ok_or_else(|| Finding::new(finding()))
     }
 
-    /// Whether the switch could not look up a phone for this call: it had no copy, and none of the
-    /// nodes that it asks was in reach.
-    fn had_no_directory(&self, switch: usize, call: &CallRecord) -> bool {
-        let rang = self.without_copy.get(&*call.uuid);
-        rang.is_some_and(|at| {
-            directory::was_unreachable(&self.control.borrow(), switch, (*at, *at))
-        })
+    /// Why a phone cannot ring now. "Phones can register" judges both reasons.
+    fn why_unrung(&self, seen: &Seen<'_>, phone: &str) -> Option<&'static str> {
+        if !seen.state.is_registered(phone) {
+            Some("phone not registered")
+        } else if seen.state.has_copy_of(phone) {
+            None
+        } else {
+            directory::why_unknown(&self.control.borrow(), seen.switch, (seen.at, seen.at))
+        }
     }
+}
+
+/// The office's phones in a dial string.
+fn called_phones(dial_string: &str) -> impl Iterator<Item = &str> {
+    let addresses = dial_string.split("user/").filter_map(|rest| rest.split_once('@'));
+    addresses.filter(|(_, rest)| rest.starts_with(REALM)).map(|(phone, _)| phone)
 }
 
 /// Why a call need not have reached the end of its flow.

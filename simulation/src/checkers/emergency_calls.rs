@@ -1,4 +1,5 @@
 //! A call to the emergency service goes to the gateway at once, whatever has become of the nodes.
+//! Only a switch that cannot know the phone may refuse it. The office's gateway always works.
 
 use std::collections::BTreeMap;
 
@@ -7,23 +8,25 @@ use fipple_emulator::journal::Entry;
 use fipple_emulator::ledger::{CallRecord, HungUpBy};
 
 use super::control::SharedControl;
-use super::{Checker, Finding, Verdict, directory};
+use super::directory::Requests;
+use super::{Checker, Finding, Verdict};
 use crate::cases;
 use crate::engine::{Place, Seen, World};
-use crate::office::{EMERGENCY, RefusedCall};
+use crate::office::EMERGENCY;
 
 /// How long the gateway may take to answer, in microseconds: emulated ones take 0.2 s.
 const ANSWERED_WITHIN_US: u64 = 1_000_000;
 
 pub(super) struct EmergencyCalls {
     control: SharedControl,
+    requests: Requests,
     /// Calls that nobody has answered, and since when they wait.
     waiting: BTreeMap<(usize, String), Time>,
 }
 
 impl EmergencyCalls {
     pub(super) fn new(control: SharedControl) -> Self {
-        Self { control, waiting: BTreeMap::new() }
+        Self { control, requests: Requests::default(), waiting: BTreeMap::new() }
     }
 }
 
@@ -32,14 +35,13 @@ impl Checker for EmergencyCalls {
         "emergency calls get through"
     }
 
-    fn refused(&mut self, call: &RefusedCall) -> Verdict {
-        if call.number != EMERGENCY {
-            return Ok(());
-        }
-        directory::judge_refusal(&self.control.borrow(), self.invariant(), call)
-    }
-
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
+        if let Some(request) = self.requests.follow(seen, entry)
+            && request.is_refused()
+            && request.number.as_deref() == Some(EMERGENCY)
+        {
+            return request.judge_refusal(&self.control.borrow(), self.invariant());
+        }
         match entry {
             Entry::Created { uuid, outbound: false } => {
                 let call = seen.state.ledger().call(uuid);

@@ -26,6 +26,7 @@ mod nodes_stay_up;
 mod one_controller;
 mod one_home;
 mod outages;
+mod phones_register;
 mod programs_hear_of_calls;
 mod records_have_copies;
 mod replicas_converge;
@@ -49,13 +50,13 @@ use crate::cases;
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::experience;
 use crate::history::{self, Event, Kind, Switches};
-use crate::office::RefusedCall;
 use crate::scenario::{Fault, Scenario};
 use crate::situations::Reached;
 use control::{Control, SharedControl};
 use silences::Silences;
 
 pub(crate) use gates::gate_holder;
+pub(crate) use phones_register::RULE as PHONES_REGISTER;
 
 /// Verifies one rule.
 pub(crate) trait Checker {
@@ -64,11 +65,6 @@ pub(crate) trait Checker {
 
     /// Something happened at a switch.
     fn happened(&mut self, _seen: &Seen<'_>, _entry: &Entry) -> Verdict {
-        Ok(())
-    }
-
-    /// A switch rejected a registered phone's call.
-    fn refused(&mut self, _call: &RefusedCall) -> Verdict {
         Ok(())
     }
 
@@ -113,6 +109,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(changes_count_once::ChangesCountOnce::default()),
         Box::new(messages_are_stored_once::MessagesAreStoredOnce::new(control.clone())),
         Box::new(emergency_calls::EmergencyCalls::new(control.clone())),
+        Box::new(phones_register::PhonesRegister::new(control.clone())),
         Box::new(programs_hear_of_calls::ProgramsHearOfCalls::new(control.clone())),
         Box::new(somebody_pays::SomebodyPays),
         Box::new(forwards_end::ForwardsEnd::default()),
@@ -267,10 +264,6 @@ impl Checks {
         control.faulted(world.now(), fault, begins);
         control.looked(world);
         self.reached.faulted(world);
-    }
-
-    pub(crate) fn refused(&mut self, call: &RefusedCall) {
-        self.each(call.period.1, |checker| checker.refused(call));
     }
 
     pub(crate) fn answered(&mut self, answer: &RestAnswer) {

@@ -101,6 +101,16 @@ impl Log {
             tally,
         });
         experience.faults = [no_fault].into_iter().chain(faults).collect();
+        let refused = self.attempts.iter().filter(|attempt| attempt.is_refused_emergency());
+        experience.refused_emergencies = refused
+            .map(|Attempt { switch, caller, number, began, cause, .. }| {
+                let (at_s, site) = (began.0 as f64 / 1e6, site_of(*switch));
+                let cause = if cause.is_empty() { "no answer" } else { cause };
+                format!(
+                    "At {at_s:.1} s, phone {caller} at {site} could not reach {number}: {cause}"
+                )
+            })
+            .collect();
         experience
     }
 }
@@ -139,6 +149,8 @@ mod tests {
         assert_eq!((experience.total.attempted, experience.total.busy), (3, 3));
         assert_eq!(experience.sites["fs1"].emergency_refused, 0);
         assert_eq!(experience.sites["fs2"].emergency_refused, 1);
+        let refused = "At 40.0 s, phone 201 at fs2 could not reach 911: SIP 403";
+        assert_eq!(experience.refused_emergencies, [refused]);
         let [undisturbed, killed] = &experience.faults[..] else { panic!("{experience:?}") };
         assert_eq!((undisturbed.tally.attempted, undisturbed.tally.messages_lost), (2, 0));
         assert_eq!((killed.tally.attempted, killed.tally.messages_lost), (1, 1));

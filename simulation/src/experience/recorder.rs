@@ -59,7 +59,7 @@ pub(super) struct Recorder {
 impl Recorder {
     pub(super) fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) {
         match entry {
-            Entry::Requested { request, user, number: Some(number) } => {
+            Entry::Requested { request, user, number: Some(number), .. } => {
                 let mut attempt = Attempt::of_phone(seen.switch, seen.at, user, number);
                 attempt.request = Some(*request);
                 self.inviting.insert((seen.switch, *request), Caller::new(attempt));

@@ -117,6 +117,9 @@ pub struct Experience {
     pub sites: BTreeMap<String, CallerTally>,
     /// Those that have met no fault, and then those of each fault. A call can meet several.
     pub faults: Vec<FaultTally>,
+    /// Each refused emergency call of one run, in words. A sum has only their number.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refused_emergencies: Vec<String>,
 }
 
 /// Adds another run. Its faults are summed by kind.
@@ -158,7 +161,7 @@ impl fmt::Display for Experience {
             let cells = cells.iter().zip(&widths).map(|(cell, width)| format!("{cell:>width$}  "));
             writeln!(f, "{}", (cells.collect::<String>() + label).trim_end())?;
         }
-        Ok(())
+        self.refused_emergencies.iter().try_for_each(|call| writeln!(f, "{call}"))
     }
 }
 
@@ -177,6 +180,7 @@ mod tests {
             total: tally.clone(),
             sites: [("fs1".to_owned(), tally.clone())].into(),
             faults: vec![row("no fault", CallerTally::default()), row(fault, tally)],
+            ..Experience::default()
         }
     }
 

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::phone;
 use crate::engine::World;
+use crate::experience;
 
 /// The gateway of the office's carrier.
 pub(crate) const GATEWAY: &str = "office-telco-1";
@@ -137,12 +138,12 @@ impl Customers {
         }
     }
 
-    /// Does what is due. `ready` are the switches at which all phones are registered.
-    pub(super) fn act(&mut self, world: &mut World, ready: &[usize]) {
+    /// Does what is due. `switches` are those of the office, once it is open.
+    pub(super) fn act(&mut self, world: &mut World, switches: &[usize]) {
         let Some(interval) = self.interval else { return };
         if world.now() >= self.next_call {
             self.next_call = world.now() + interval;
-            if let Some(switch) = self.draw.choose(ready).copied() {
+            if let Some(switch) = self.draw.choose(switches).copied() {
                 self.call(world, switch);
             }
         }
@@ -155,8 +156,7 @@ impl Customers {
         let extension = *self.draw.choose(&CALLED).unwrap_or(&CALLED[0]);
         let script = vec![Step::new(self.patience, Act::HangsUp)];
         let call = InboundCall { script, ..carrier_call("+491701111111", extension) };
-        let taken = world.act(switch, |switch, now| switch.inbound_call(now, &call));
-        if let Some(Ok(customer)) = taken
+        if let Some(customer) = experience::dial(world, switch, &call)
             && extension == "418"
         {
             let customer = customer.to_string();

@@ -14,15 +14,16 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 use crate::engine::CLIENT_ADDRESS;
+use crate::scenario::Scenario;
 
 pub(crate) use customers::{ABROAD, CIRCLE, GATEWAY};
 pub(crate) use episodes::Episodes;
-pub(crate) use people::{People, PhoneCall, RefusedCall};
+pub(crate) use people::{People, PhoneCall};
 
 /// The database of the account, whose own document has the rest of this name.
 pub(crate) const OFFICE_DATABASE: &str = "account.office";
 
-const REALM: &str = "office.example";
+pub(crate) const REALM: &str = "office.example";
 const PASSWORD: &str = "simulated";
 
 /// A phone that is answered, and hangs up after a while.
@@ -136,6 +137,14 @@ pub(crate) const EXTENSIONS: [Extension; 7] = [
         steps: MENU_STEPS,
     },
 ];
+
+/// The switches at which the office has phones. An edge's own switch has only the accounts that the
+/// edge keeps.
+fn switches(scenario: &Scenario) -> Vec<usize> {
+    let is_at_edge = |it| scenario.managed.contains(&it) && scenario.edges.contains(&it);
+    let has_office = |switch: &usize| scenario.edges_keep_office || !is_at_edge(switch + 1);
+    (0..scenario.switches).filter(has_office).collect()
+}
 
 /// The document about a phone.
 pub(crate) fn device_of(phone: &str) -> String {

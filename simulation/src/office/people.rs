@@ -6,7 +6,7 @@ use std::time::Duration;
 use fipple::documents::CLUSTER_DATABASE;
 use fipple_determinism::Stream;
 use fipple_emulator::far_end::{Act, Step};
-use fipple_emulator::{InboundCall, RequestId, Switch, Time};
+use fipple_emulator::{InboundCall, RequestId, Time};
 use serde_json::{Value, json};
 
 use super::customers::{self, Customers};
@@ -16,6 +16,8 @@ use super::{
     CALLED, CALLERS, EMERGENCY, EXTENSIONS, Extension, OFFICE_DATABASE, QUIET, TOGGLE,
     cluster_documents, documents, phone,
 };
+use crate::cases;
+use crate::checkers::PHONES_REGISTER;
 use crate::engine::{Purpose, RestAnswer, RestRequest, World};
 use crate::experience;
 use crate::scenario::Scenario;
@@ -25,6 +27,16 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How long a phone waits for the answer to a request before it sends another.
 const PHONE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How often one of a switch's phones refreshes its registration. Real ones each do so every few
+/// minutes, which is longer than a run.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How long people wait for their new phones to work everywhere, before they call regardless.
+const OPENING: Duration = Duration::from_secs(5);
+
+/// By when the office is open if nothing fails.
+const OPEN_BY: Time = Time(15_000_000);
 
 /// How many of a million calls are for help.
 const EMERGENCY_PPM: u32 = 30_000;
@@ -36,17 +48,6 @@ const CHANGES_END_BEFORE: Duration = Duration::from_secs(25);
 pub(crate) struct PhoneCall {
     pub(crate) switch: usize,
     pub(crate) uuid: String,
-}
-
-/// A registered phone's INVITE that a switch has rejected.
-pub(crate) struct RefusedCall {
-    pub(crate) switch: usize,
-    pub(crate) phone: &'static str,
-    pub(crate) number: &'static str,
-    pub(crate) status: u16,
-    pub(crate) period: (Time, Time),
-    /// Whether the switch has its offline copy of the directory.
-    pub(crate) has_copy: bool,
 }
 
 /// Everybody in the office.
@@ -62,14 +63,17 @@ pub(crate) struct People {
     cluster_documents: Vec<(String, Value)>,
     /// Full members, which keep the documents.
     nodes: Vec<usize>,
-    /// Every full member has the documents.
-    is_ready: bool,
-    switches: BTreeMap<usize, Registered>,
+    /// Since when every full member has the documents.
+    set_up_at: Option<Time>,
+    /// From then on people call, whatever becomes of their phones.
+    is_open: bool,
+    /// The switches at which the office has phones.
+    switches: Vec<usize>,
+    registered: BTreeMap<usize, Registered>,
     /// Requests of phones that have not been answered.
     asked: BTreeMap<(usize, RequestId), Asked>,
     quiet: std::slice::Iter<'static, &'static str>,
     last_change: Time,
-    refused: Vec<RefusedCall>,
     customers: Customers,
     /// The phones that register at each switch.
     phones: Vec<Vec<&'static str>>,
@@ -84,6 +88,8 @@ pub(crate) struct People {
 struct Registered {
     core_uuid: String,
     phones: BTreeSet<&'static str>,
+    next_refresh: Time,
+    refreshes: usize,
 }
 
 /// What a phone has asked for.
@@ -120,12 +126,13 @@ impl People {
             documents,
             cluster_documents,
             nodes,
-            is_ready: false,
-            switches: BTreeMap::new(),
+            set_up_at: None,
+            is_open: false,
+            switches: super::switches(scenario),
+            registered: BTreeMap::new(),
             asked: BTreeMap::new(),
             quiet: QUIET.iter(),
             last_change: Time(end.0.saturating_sub(CHANGES_END_BEFORE.as_micros() as u64)),
-            refused: Vec::new(),
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
             phones,
             episodes,
@@ -135,30 +142,39 @@ impl People {
 
     /// Whether every full member has the documents of the office.
     pub(crate) fn is_set_up(&self) -> bool {
-        self.is_ready
-    }
-
-    /// The calls that switches have refused since the last time.
-    pub(crate) fn take_refused(&mut self) -> Vec<RefusedCall> {
-        std::mem::take(&mut self.refused)
+        self.set_up_at.is_some()
     }
 
     /// Does what is due. Returns the calls that switches have taken.
     pub(crate) fn act(&mut self, world: &mut World) -> Vec<PhoneCall> {
         if world.now() >= self.next_look {
             self.next_look = world.now() + LOOK_INTERVAL;
-            if self.is_ready {
-                (0..world.switch_count()).for_each(|switch| self.register(world, switch));
+            if self.is_set_up() {
+                self.switches.clone().into_iter().for_each(|switch| self.register(world, switch));
             } else {
                 self.set_up(world);
             }
-            let ready = (0..world.switch_count()).filter(|switch| self.are_there(world, *switch));
-            let ready: Vec<usize> = ready.collect();
-            self.customers.act(world, &ready);
-            self.episodes.iter_mut().for_each(|episodes| episodes.begin(world, &ready));
-            self.ties.iter_mut().for_each(|ties| ties.begin(world, &ready));
+            let mut ready = self.switches.clone();
+            ready.retain(|switch| self.are_there(world, *switch));
+            self.is_open |= self.may_open(world, &ready);
+            let open: &[usize] = if self.is_open { &self.switches } else { &[] };
+            self.customers.act(world, open);
+            self.episodes.iter_mut().for_each(|episodes| episodes.begin(world, open, &ready));
+            self.ties.iter_mut().for_each(|ties| ties.begin(world, open, &ready));
         }
         self.hear(world)
+    }
+
+    /// Whether the phones are installed everywhere, or have had the time for it.
+    fn may_open(&self, world: &World, ready: &[usize]) -> bool {
+        let is_installed = |number: &usize| {
+            let has_copy =
+                |phone: &&str| world.switch(*number).is_some_and(|it| it.has_copy_of(phone));
+            ready.contains(number) && self.phones[*number].iter().all(has_copy)
+        };
+        self.set_up_at.is_some_and(|set_up_at| {
+            world.now() >= set_up_at + OPENING || self.switches.iter().all(is_installed)
+        })
     }
 
     /// Writes the documents by REST: the account's own first.
@@ -170,7 +186,8 @@ impl People {
                 let found = node.documents().list(OFFICE_DATABASE, None, usize::MAX).await;
                 found.is_ok_and(|found| found.len() >= count)
             };
-            self.is_ready = self.nodes.iter().all(|node| world.ask(*node, has_all) == Some(true));
+            let is_done = self.nodes.iter().all(|node| world.ask(*node, has_all) == Some(true));
+            self.set_up_at = is_done.then_some(now);
             return;
         }
         let has_account = !self.unwritten.contains_key(&0);
@@ -212,20 +229,26 @@ impl People {
     /// Has the phones registered that others call.
     fn register(&mut self, world: &mut World, switch: usize) {
         let Some(state) = world.switch(switch) else { return };
-        let here = self.switches.entry(switch).or_default();
+        let here = self.registered.entry(switch).or_default();
         if here.core_uuid != state.core_uuid() {
             // The switch has restarted, so requests to its old process will get no answer.
             *here = Registered { core_uuid: state.core_uuid().to_owned(), ..Registered::default() };
             self.asked.retain(|(of, _), _| *of != switch);
         }
         let now = world.now();
+        let mut refreshed = None;
+        if now >= here.next_refresh {
+            here.next_refresh = now + REFRESH_INTERVAL;
+            here.refreshes += 1;
+            refreshed = Some(CALLERS[here.refreshes % CALLERS.len()]);
+        }
         for name in self.phones[switch].iter().copied() {
-            let here = self.switches.entry(switch).or_default();
+            let here = self.registered.entry(switch).or_default();
             let is_asking = self.asked.iter().any(|((of, _), asked)| {
                 (*of, asked.phone, asked.number) == (switch, name, None)
                     && now < asked.at + PHONE_TIMEOUT
             });
-            if !here.phones.contains(name) && !is_asking {
+            if (!here.phones.contains(name) || refreshed == Some(name)) && !is_asking {
                 let request = world.act(switch, |switch, now| switch.log_in(now, &phone(name)));
                 let asked = Asked { phone: name, at: now, number: None };
                 self.asked.extend(request.map(|request| ((switch, request), asked)));
@@ -247,18 +270,11 @@ impl People {
                     (Some(uuid), _) => {
                         taken.push(PhoneCall { switch, uuid: uuid.to_string() });
                     }
-                    (None, Some(number)) => self.refused.push(RefusedCall {
-                        switch,
-                        phone: asked.phone,
-                        number,
-                        status: reply.status,
-                        period: (asked.at, world.now()),
-                        has_copy: world.switch(switch).is_some_and(Switch::has_copies_of_phones),
-                    }),
                     (None, None) if reply.status == 200 => {
-                        self.switches.entry(switch).or_default().phones.insert(asked.phone);
+                        self.registered.entry(switch).or_default().phones.insert(asked.phone);
                     }
-                    (None, None) => {}
+                    // The checkers judge refusals. A phone registers again at the next look.
+                    (None, _) => {}
                 }
             }
         }
@@ -269,13 +285,19 @@ impl People {
     fn are_there(&self, world: &World, switch: usize) -> bool {
         let core_uuid = world.switch(switch).map(|switch| switch.core_uuid().to_owned());
         let here =
-            self.switches.get(&switch).filter(|here| Some(&here.core_uuid) == core_uuid.as_ref());
+            self.registered.get(&switch).filter(|here| Some(&here.core_uuid) == core_uuid.as_ref());
         here.is_some_and(|here| here.phones.len() >= self.phones[switch].len())
     }
 
-    /// Somebody calls from a phone at this switch. `false` if the phones there are not ready yet.
+    /// Somebody calls from a phone at this switch. `false` if there is nobody to do so.
     pub(crate) fn call(&mut self, world: &mut World, switch: usize) -> bool {
-        if !self.are_there(world, switch) {
+        if !self.switches.contains(&switch) {
+            return false;
+        }
+        if !self.is_open {
+            if world.now() > OPEN_BY {
+                cases::excused(PHONES_REGISTER, "office not set up");
+            }
             return false;
         }
         let caller = *self.draw.choose(&CALLERS).unwrap_or(&CALLERS[0]);

@@ -10,6 +10,7 @@ use serde_json::json;
 use super::{CALLERS, DESK, device_of};
 use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
+use crate::experience::{self, Message};
 use crate::history::{self, Event, Kind};
 use crate::scenario::Scenario;
 
@@ -28,8 +29,7 @@ pub(crate) struct Texts {
     draw: Stream,
     /// Full members.
     nodes: Vec<usize>,
-    /// The switches at which the office's phones can register. An edge's own switch has only the
-    /// accounts that the edge keeps.
+    /// The switches at which the office's phones can register.
     switches: Vec<usize>,
     interval: Option<Duration>,
     next: Time,
@@ -40,6 +40,8 @@ pub(crate) struct Texts {
     spooled: BTreeMap<String, (usize, String, String)>,
     /// The messages that a node has accepted, and when.
     accepted: BTreeMap<String, Time>,
+    /// Where and when each message was written.
+    written: BTreeMap<String, Message>,
     /// The runs of switches that have delivered each message.
     delivered: BTreeMap<String, Vec<String>>,
 }
@@ -47,18 +49,17 @@ pub(crate) struct Texts {
 impl Texts {
     pub(crate) fn new(scenario: &Scenario, seed: u64, nodes: Vec<usize>) -> Self {
         let pause_us = 100_000_000_u64.checked_div(scenario.workload.texts_per_100_s);
-        let is_at_edge = |it| scenario.managed.contains(&it) && scenario.edges.contains(&it);
-        let has_office = |switch: &usize| scenario.edges_keep_office || !is_at_edge(switch + 1);
         Self {
             draw: Stream::new(seed, "texts"),
             nodes,
-            switches: (0..scenario.switches).filter(has_office).collect(),
+            switches: super::switches(scenario),
             interval: pause_us.map(Duration::from_micros),
             next: Time(0),
             end: Time(scenario.disturbed_s * 1_000_000),
             count: 0,
             spooled: BTreeMap::new(),
             accepted: BTreeMap::new(),
+            written: BTreeMap::new(),
             delivered: BTreeMap::new(),
         }
     }
@@ -98,6 +99,8 @@ impl Texts {
         });
         if let Some(spooled) = spooled {
             note(Place::Switch(number), "written", &body, "a phone writes");
+            let message = Message { switch: Some(number), left: world.now(), is_lost: false };
+            self.written.insert(body.clone(), message);
             self.spooled.insert(body, spooled);
         }
     }
@@ -138,12 +141,21 @@ impl Texts {
         if let (Purpose::Text(body), Ok((201, _))) = (&answer.purpose, &answer.outcome) {
             note(Place::Node(answer.node), "written", body, "REST accepts");
             self.accepted.insert(body.clone(), answer.at);
+            let message = Message { switch: None, left: answer.at, is_lost: false };
+            self.written.insert(body.clone(), message);
         }
     }
 
     /// # Errors
     /// If a message has not arrived by the end of the run.
     pub(crate) fn at_rest(&self, now: Time) -> Result<(), String> {
+        for (body, message) in &self.written {
+            let is_missing = !self.delivered.contains_key(body);
+            let exists = self.accepted.contains_key(body) || self.spooled.contains_key(body);
+            if !(is_missing && exists && now < self.end + DELIVERY) {
+                experience::count_message(Message { is_lost: is_missing, ..*message });
+            }
+        }
         for body in self.accepted.keys().chain(self.spooled.keys()) {
             let is_missing = !self.delivered.contains_key(body);
             let is_early = is_missing && now < self.end + DELIVERY;

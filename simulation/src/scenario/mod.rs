@@ -335,6 +335,10 @@ pub enum PlantedBug {
     RefusedCallback,
     /// A switch does not tell nodes which phone has made an emergency call
     MisroutedCallback,
+    /// A switch confirms the copy of its phones, but does not keep it
+    DroppedPhoneCopy,
+    /// A switch refuses to register phones that it knows only from its copy
+    UnusablePhoneCopy,
     /// A switch never sends a call through a third one
     NoRelay,
     /// The requests of the first node to an application lack the caller's digits

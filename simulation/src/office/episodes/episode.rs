@@ -36,8 +36,6 @@ pub(super) enum Outcome {
     Passed,
     Excused(&'static str),
     Failed(String),
-    /// All went well, but at another phone than [`Plot::rerouted`] names.
-    Misrouted(String),
 }
 
 pub(super) struct Episode {
@@ -110,7 +108,7 @@ impl Episode {
             && leg.destination != phone
         {
             let (party, other) = (self.cast[role].label(), &leg.destination);
-            return Some(Outcome::Misrouted(format!("{party} is {other} instead of {phone}")));
+            return Some(Outcome::Failed(format!("{party} is {other} instead of {phone}")));
         }
         Some(self.excuse.map_or(Outcome::Passed, Outcome::Excused))
     }

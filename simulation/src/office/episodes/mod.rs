@@ -13,7 +13,6 @@ mod plot;
 mod queue;
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::time::Duration;
 
 use fipple_determinism::Stream;
@@ -68,9 +67,6 @@ const RECOVERED_STAY: Duration = Duration::from_secs(10);
 /// How long phones ring, in seconds: longer than any episode, whatever it has to wait for.
 const RING_S: u64 = 600;
 
-/// How long after a fault nodes may still lack each other's writes: they meet again within 30 s.
-const CATCH_UP_MS: u64 = 30_000;
-
 pub(super) fn phones_at(switch: usize) -> impl Iterator<Item = &'static str> {
     THEMES.iter().filter(move |it| it.is_at(switch)).flat_map(|it| it.phones).copied()
 }
@@ -114,8 +110,6 @@ fn feature_code(code: &str, module: &str, data: &Value) -> (String, Value) {
 #[derive(Default)]
 struct Stage {
     episode: Option<Episode>,
-    /// When the episode began, by the world's clock.
-    began: Time,
     /// The legs that died with the switch, and since when each has been back.
     crashed: BTreeMap<Uuid, Option<Time>>,
 }
@@ -157,9 +151,6 @@ pub(crate) struct Episodes {
     next_tick: Time,
     /// By switch and index in [`THEMES`].
     stages: BTreeMap<(usize, usize), Stage>,
-    /// When a fault may keep a node from knowing of an emergency call, in milliseconds.
-    disturbed_ms: Vec<Range<u64>>,
-    has_edge_without_office: bool,
     calls: u64,
 }
 
@@ -175,33 +166,34 @@ impl Episodes {
             last_episode: Time(0) + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S),
             next_tick: Time(0),
             stages: BTreeMap::new(),
-            disturbed_ms: scenario
-                .faults
-                .iter()
-                .map(|it| it.at_ms..it.at_ms + it.for_ms + CATCH_UP_MS)
-                .collect(),
-            has_edge_without_office: !scenario.edges.is_empty() && !scenario.edges_keep_office,
             calls: 0,
         })
     }
 
-    /// Begins an episode if one is due. `ready` are the switches with all phones registered.
-    pub(super) fn begin(&mut self, world: &World, ready: &[usize]) {
+    /// Begins an episode if one is due. Of the office's `switches`, the `ready` ones have all their
+    /// phones registered.
+    pub(super) fn begin(&mut self, world: &World, switches: &[usize], ready: &[usize]) {
         if !(self.next_episode..self.last_episode).contains(&world.now()) {
             return;
         }
-        // With copies, phones must be able to call and ring whichever nodes fail.
-        let ready = ready.iter().filter(|at| {
-            world.switch(**at).is_some_and(|it| phones_at(**at).all(|phone| it.has_copy_of(phone)))
-        });
-        let all = ready.flat_map(|switch| (0..THEMES.len()).map(|it| (*switch, it)));
+        let all = switches.iter().flat_map(|switch| (0..THEMES.len()).map(|it| (*switch, it)));
         let free: Vec<_> = all.filter(|it| self.is_free(*it)).collect();
         let Some(&(number, theme)) = self.draw.choose(&free) else { return };
-        let Some(switch) = world.switch(number) else { return };
-        let mut plot = Plot::default();
-        (THEMES[theme].plot)(&mut plot, &mut self.draw);
-        let stage = self.stages.entry((number, theme)).or_default();
-        (stage.episode, stage.began) = (Some(Episode::new(plot, switch)), world.now());
+        let rule = THEMES[theme].rule;
+        match world.switch(number) {
+            None => cases::excused(rule, "switch crashed"),
+            Some(_) if !ready.contains(&number) => cases::excused(rule, "phone not registered"),
+            // With copies, phones must be able to call and ring whichever nodes fail.
+            Some(switch) if !phones_at(number).all(|phone| switch.has_copy_of(phone)) => {
+                cases::excused(rule, "phone not copied yet");
+            }
+            Some(switch) => {
+                let mut plot = Plot::default();
+                (THEMES[theme].plot)(&mut plot, &mut self.draw);
+                let stage = self.stages.entry((number, theme)).or_default();
+                stage.episode = Some(Episode::new(plot, switch));
+            }
+        }
         let pause = Duration::from_micros(self.draw.in_range(0..=2 * self.mean_interval_us));
         self.next_episode = world.now() + pause;
     }
@@ -231,17 +223,10 @@ impl Episodes {
             let Some(outcome) = outcome.flatten() else { continue };
             self.calls += stage.episode.take().map_or(0, |episode| episode.calls);
             let rule = THEMES[theme].rule;
-            let (from_ms, to_ms) = (stage.began.0 / 1_000, world.now().0 / 1_000);
-            let was_disturbed =
-                self.disturbed_ms.iter().any(|it| it.start <= to_ms && from_ms < it.end);
             match outcome {
                 Outcome::Passed => cases::judged(rule),
                 Outcome::Excused(reason) => cases::excused(rule, reason),
-                Outcome::Misrouted(_) if was_disturbed => cases::excused(rule, "alert delayed"),
-                Outcome::Misrouted(_) if self.has_edge_without_office => {
-                    cases::excused(rule, "edge lacks the account")
-                }
-                Outcome::Misrouted(what) | Outcome::Failed(what) => {
+                Outcome::Failed(what) => {
                     cases::judged(rule);
                     return Err((rule, format!("on {}, {what}", Place::Switch(number))));
                 }

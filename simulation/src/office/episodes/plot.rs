@@ -49,7 +49,7 @@ pub(super) struct Plot {
     pub(super) names: Vec<&'static str>,
     /// Whether it depends on the switch's scheduler, which follows the wall clock.
     pub(super) needs_scheduler: bool,
-    /// A role, and the phone that has it if the call's owner knows of an earlier call in the plot.
+    /// A role, and the phone that must have it because of an earlier call in the plot.
     pub(super) rerouted: Option<(Role, &'static str)>,
 }
 

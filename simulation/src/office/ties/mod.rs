@@ -16,6 +16,7 @@ use super::episodes::extension_of;
 use super::{device, device_of};
 use crate::cases;
 use crate::engine::{Place, World};
+use crate::experience;
 use crate::flows::FALLBACK_REACHED;
 use crate::scenario::Scenario;
 use sip::{Dialogs, Leg};
@@ -82,12 +83,15 @@ impl Ties {
         })
     }
 
-    /// Makes a call if one is due. `ready` are the switches with all phones registered.
-    pub(super) fn begin(&mut self, world: &mut World, ready: &[usize]) {
-        let pairs = ready.iter().flat_map(|from| ready.iter().map(|to| (*from, *to)));
+    /// Makes a call if one is due. Of the office's `switches`, the `ready` ones have all their
+    /// phones registered.
+    pub(super) fn begin(&mut self, world: &mut World, switches: &[usize], ready: &[usize]) {
+        let pairs = switches.iter().flat_map(|from| switches.iter().map(|to| (*from, *to)));
         let pairs: Vec<_> = pairs.filter(|(from, to)| from != to).collect();
         let (mut links, began) = (pairs.clone(), world.now());
-        links.retain(|(from, to)| world.are_switches_linked(*from, *to));
+        links.retain(|(from, to)| {
+            ready.contains(from) && ready.contains(to) && world.are_switches_linked(*from, *to)
+        });
         if links != self.links {
             (self.links, self.changed) = (links, began);
         }
@@ -95,9 +99,12 @@ impl Ties {
             && let Some(&(from, to)) = self.draw.choose(&pairs)
         {
             let call = carrier_call("+491702222222", PHONES[to]);
-            if let Some(Ok(uuid)) = world.act(from, |switch, now| switch.inbound_call(now, &call)) {
-                self.waiting.push(Call { caller: (from, uuid), to, began });
-                self.calls += 1;
+            match experience::dial(world, from, &call) {
+                Some(uuid) => {
+                    self.waiting.push(Call { caller: (from, uuid), to, began });
+                    self.calls += 1;
+                }
+                None => cases::excused(RULE, "switch crashed"),
             }
             let pause_us = self.draw.in_range(0..=2 * self.mean_interval_us);
             self.next_call = began + Duration::from_micros(pause_us);
