@@ -13,6 +13,7 @@ use super::server::{DIGITS_PER_ANSWER, QUESTIONS, Request};
 use super::{DID, GATEWAY};
 use crate::cases;
 use crate::engine::World;
+use crate::experience;
 use crate::flows::has_fallen_back;
 
 pub(super) const RULE: &str = "no digit is lost";
@@ -76,7 +77,7 @@ impl Survey {
             variables: vec![("sip_gateway".into(), GATEWAY.into())],
             ..InboundCall::new("+13125550111", DID)
         };
-        if let Some(Ok(uuid)) = world.act(switch, |switch, now| switch.inbound_call(now, &call)) {
+        if let Some(uuid) = experience::dial(world, switch, &call) {
             self.calls += 1;
             self.callers.insert(uuid.to_string(), Caller { switch, ..Caller::default() });
         }

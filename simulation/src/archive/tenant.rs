@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use super::items::{Items, Kind, Name, samples_of};
 use super::reading::Row;
 use crate::engine::{Api, Pending, World};
+use crate::experience;
 use crate::scenario::Scenario;
 
 pub(super) const ACCOUNT: &str = "/v2/accounts/archive";
@@ -107,7 +108,7 @@ impl Tenant {
         let script = vec![Step::new(lasts, Act::HangsUp)];
         let call = InboundCall { script, ..InboundCall::new(PHONE, NUMBER) };
         let phone = Phone::new(PHONE, REALM).with_password(PASSWORD);
-        world.act(switch, |switch, now| switch.call_from(now, &phone, call));
+        experience::dial_from(world, switch, &phone, call);
     }
 }
 

@@ -12,6 +12,7 @@ use fipple_emulator::{InboundCall, Time};
 use serde_json::{Value, json};
 
 use crate::engine::World;
+use crate::experience;
 
 pub(super) const ACCOUNT: &str = "shop";
 pub(super) const DATABASE: &str = "account.shop";
@@ -131,5 +132,5 @@ pub(super) fn call(world: &mut World, draw: &mut Stream, last_call: Time) {
     let script = vec![Step::new(lasts, Act::HangsUp)];
     let call = InboundCall { script, ..InboundCall::new(PHONE, number) };
     let phone = Phone::new(PHONE, REALM).with_password("simulated");
-    world.act(switch, |switch, now| switch.call_from(now, &phone, call));
+    experience::dial_from(world, switch, &phone, call);
 }

@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 
 use crate::cases;
 use crate::engine::{CLIENT_ADDRESS, Purpose, RestRequest, World};
+use crate::experience;
 use crate::scenario::Scenario;
 use leg::Leg;
 use program::{FRAMES, RELAY_PORT, Starts};
@@ -116,7 +117,7 @@ impl Callers {
             // A caller whom the fallback keeps gives up.
             let script = vec![Step::new(Duration::from_secs(40), Act::HangsUp)];
             let call = InboundCall { script, ..InboundCall::new(PHONE, NUMBER) };
-            world.act(switch, |switch, now| switch.call_from(now, &phone, call));
+            experience::dial_from(world, switch, &phone, call);
         }
         self.carry(world).and_then(|()| self.check(world)).map_err(|what| (RULE, what))
     }
