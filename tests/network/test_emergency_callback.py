@@ -93,6 +93,17 @@ def test_the_caller_rings_first_and_then_the_callflow(site):
     site.dock.script = answers()
 
 
+def test_the_switch_knows_the_caller_for_an_hour_if_no_node_does(site):
+    device = site.pbx.json("emergency calls Shop")[0]["device_id"]
+    # As if the node that stored it had been cut off.
+    site.pbx.rest("DELETE", f"databases/account.{site.shop}/documents/emergency_caller_{device}")
+    calls_back(site, site.dock)
+    an_hour_ago = (int(site.pbx.api("uptime ms")) - 3_600_000) % 2**32
+    site.pbx.api(f"hash insert/fipple_callers/{device}*{site.shop}/{an_hour_ago} {CALLBACK}")
+    calls_back(site, site.front)
+    assert "true" not in site.pbx.api("global_getvar fipple_after_emergency")
+
+
 def test_a_suspended_caller_is_called_back(site, request):
     request.addfinalizer(lambda: site.change(site.shop, enabled=True))
     suspend = f"""docs put account.{site.shop} {site.shop} --merge '{{"enabled": false}}' 2>&1"""
