@@ -107,8 +107,6 @@ impl CallsAreServed {
         };
         let excuse = if self.crashed.contains(&*call.uuid) {
             Some("recovered")
-        } else if let Some(reason) = self.unrung.get(&*call.uuid) {
-            Some(*reason)
         } else if let [ran @ .., (_, "hangup", "NORMAL_TEMPORARY_FAILURE")] = &steps_of(call)[..] {
             // A feature code must not confirm a change that the owner cannot store.
             let is_full = FEATURE_CODES.contains(&&*call.destination)
@@ -117,6 +115,7 @@ impl CallsAreServed {
         } else {
             cut_short(call, is_over).filter(|_| begins_with(&flow, &steps_of(call)))
         };
+        let excuse = excuse.or_else(|| self.unrung.get(&*call.uuid).copied());
         cases::count(self.invariant(), excuse);
         let finding = || format!("call {} on {}: {what}", call.uuid, Place::Switch(switch));
         excuse.map(drop).ok_or_else(|| Finding::new(finding()))
@@ -136,7 +135,7 @@ impl CallsAreServed {
 
 /// The office's phones in a dial string.
 fn called_phones(dial_string: &str) -> impl Iterator<Item = &str> {
-    let addresses = dial_string.split("user/").filter_map(|rest| rest.split_once('@'));
+    let addresses = dial_string.split("user/").skip(1).filter_map(|rest| rest.split_once('@'));
     addresses.filter(|(_, rest)| rest.starts_with(REALM)).map(|(phone, _)| phone)
 }
 
@@ -257,6 +256,12 @@ mod tests {
         }
         let other_sound = [flow[0], ("playback", "goodbye.wav"), flow[2]];
         assert!(check(&other_sound, &call(&all)).is_err());
+    }
+
+    #[test]
+    fn only_the_legs_of_a_dial_string_are_called_phones() {
+        let legs = "{from=201@office.example}user/302@office.example,[a=b]user/301@office.example";
+        assert_eq!(called_phones(legs).collect::<Vec<_>>(), ["302", "301"]);
     }
 
     #[test]
