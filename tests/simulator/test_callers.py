@@ -120,4 +120,4 @@ def test_phones_ring_although_an_edge_without_the_account_attached_first(play):
 def test_a_callback_rings_the_caller_although_no_node_has_the_alert(play):
     report = play(UNRAISED_ALERTS, "run", "--json")
     assert not report["violation"]
-    assert report["rules"][CALLBACKS]["judged"] > 1
+    assert report["rules"][CALLBACKS]["judged"] > 3
