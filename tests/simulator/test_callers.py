@@ -102,11 +102,18 @@ def test_a_switch_with_its_copy_refuses_no_phone(play):
     assert calls["emergency_attempted"] > 0 == calls["emergency_refused"]
 
 
-@pytest.mark.parametrize("bug", ["dropped-phone-copy", "unusable-phone-copy"])
-def test_a_bad_copy_of_the_phones_is_found(play, bug):
-    idle = SURVIVING_SITE.replace("phone_calls_percent = 100", "phone_calls_percent = 1")
-    violation = play(idle, "run", "--json", "--plant", bug)["violation"]
+def test_a_missing_copy_is_found_before_a_phone_needs_it(play):
+    calm = "nodes = 1\nswitches = 1\ndisturbed_s = 30\nquiet_s = 10\n"
+    violation = play(calm, "run", "--json", "--plant", "dropped-phone-copy")["violation"]
     assert violation["invariant"] == "phones can register"
+    assert "no copy of phone" in violation["what"]
+
+
+def test_a_refusal_despite_the_copy_is_found(play):
+    idle = SURVIVING_SITE.replace("calls_per_100_s = 150", "calls_per_100_s = 0")
+    violation = play(idle, "run", "--json", "--plant", "unusable-phone-copy")["violation"]
+    assert violation["invariant"] == "phones can register"
+    assert "although it has the phone's credentials" in violation["what"]
 
 
 def test_phones_ring_although_an_edge_without_the_account_attached_first(play):
