@@ -87,6 +87,10 @@ impl Checker for MessagesAreStoredOnce {
             }
             Entry::Ended { uuid } => {
                 for name in seen.state.ledger().call(uuid).into_iter().flat_map(messages) {
+                    // A call that was recovered ends twice.
+                    if self.left.iter().any(|message| message.name == name) {
+                        continue;
+                    }
                     let (call, switch, ended) = (uuid.to_string(), seen.switch, seen.at);
                     self.left.push(Message { name, call, switch, ended });
                 }
