@@ -11,7 +11,7 @@ use fipple_callflow::engine::Account;
 use fipple_callflow::number::normalized;
 use fipple_control::calls::AccountCall;
 use fipple_control::switch::scripts::{Link, Script};
-use fipple_crdt::{Edit, Write};
+use fipple_crdt::{Edit, Entry, Write};
 use fipple_model::Fields;
 use fipple_store::documents::{Documents, TYPE_INDEX, database_of};
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,7 @@ const KIND: &str = "emergency_caller";
 const WINDOW_MS: u64 = 3_600_000;
 
 /// A phone's latest emergency call.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EmergencyCaller {
     pub device_id: String,
     /// In E.164.
@@ -37,7 +37,11 @@ pub struct EmergencyCaller {
 impl EmergencyCaller {
     pub(crate) async fn all(documents: &Documents, account: &str) -> Result<Vec<Self>, Error> {
         let found = documents.find_all(&database_of(account), TYPE_INDEX, KIND).await?;
-        Ok(found.iter().filter_map(|it| serde_json::from_value(it.fields().into()).ok()).collect())
+        Ok(found.iter().filter_map(|document| Self::of(document)).collect())
+    }
+
+    fn of(document: &Entry) -> Option<Self> {
+        serde_json::from_value(document.fields().into()).ok()
     }
 
     /// The account's callers that a call's own switch knows. Most calls need not ask it.
@@ -76,9 +80,7 @@ impl EmergencyCaller {
         fields.insert(TYPE_INDEX.to_owned(), KIND.into());
         let edit = match documents.get(&database, &id).await? {
             // An alert that has to wait is raised again.
-            Some(stored) if stored.fields().get("called_at_ms") == fields.get("called_at_ms") => {
-                return Ok(());
-            }
+            Some(stored) if Self::of(&stored).as_ref() == Some(self) => return Ok(()),
             Some(_) => Edit::Patch(fields),
             None => Edit::Create(fields),
         };
