@@ -389,7 +389,7 @@ fn origin(flow: Option<&str>, data: &impl ChannelData) -> Option<Box<Origin>> {
         carrier: text("fipple_carrier"),
         realm: text("fipple_realm"),
         actor: text("fipple_actor"),
-        is_after_emergency: text("fipple_after_emergency") == "true",
+        is_after_emergency: data.variable("fipple_after_emergency").as_deref() == Some("true"),
     }))
 }
 
