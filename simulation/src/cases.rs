@@ -10,6 +10,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+/// Given in place of an excuse for a case whose deadline has not passed. The run then goes on, and
+/// the rule is asked again: see [`decide`].
+pub(crate) const NOT_DUE: &str = "not due";
+
 thread_local! {
     static CASES: RefCell<Cases> = RefCell::default();
 }
@@ -75,6 +79,19 @@ pub(crate) fn count(rule: &str, excuse: Option<&'static str>) {
 /// Notes how long a caller has waited, so that the rule's limit can be compared with real waits.
 pub(crate) fn timed(rule: &str, cause: &str, wait: Duration) {
     update(rule, |counts| counts.note_wait(cause, wait.as_millis() as u64));
+}
+
+/// Lets a rule judge its cases at the end of a run, and returns whether all are decided. If some
+/// are [`NOT_DUE`], nothing is counted, because the rule will judge all of them again.
+pub(crate) fn decide<E>(judge: impl FnOnce() -> Result<(), E>) -> Result<bool, E> {
+    let earlier = take();
+    let verdict = judge();
+    let counted = CASES.replace(earlier);
+    let is_decided = counted.0.values().all(|cases| !cases.excused.contains_key(NOT_DUE));
+    if is_decided {
+        CASES.with_borrow_mut(|cases| *cases += &counted);
+    }
+    verdict.map(|()| is_decided)
 }
 
 /// Returns the counts of this run, and resets them.

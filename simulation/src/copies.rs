@@ -15,6 +15,12 @@ pub(crate) enum Mark {
     Audio(String),
 }
 
+impl Mark {
+    pub(crate) fn cdr(uuid: &str) -> Self {
+        Self::Line(vec![format!("\"uuid\":\"{uuid}\""), "\"ended_at_ms\"".to_owned()])
+    }
+}
+
 /// The text on one disk at one moment.
 #[derive(Default)]
 pub(crate) struct Contents {
@@ -26,12 +32,13 @@ pub(crate) struct Contents {
 impl Contents {
     /// Reads the disks of all nodes, whether they run or not.
     pub(crate) fn of_all(world: &World) -> Vec<Self> {
-        let read = |node| {
-            let mut contents = Self::default();
-            world.disk(node).for_each_file(|name, bytes| contents.add(name, bytes));
-            contents
-        };
-        (0..world.node_count()).map(read).collect()
+        (0..world.node_count()).map(|node| Self::of(world, node)).collect()
+    }
+
+    pub(crate) fn of(world: &World, node: usize) -> Self {
+        let mut contents = Self::default();
+        world.disk(node).for_each_file(|name, bytes| contents.add(name, bytes));
+        contents
     }
 
     fn add(&mut self, name: &str, bytes: &[u8]) {

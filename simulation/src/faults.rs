@@ -19,22 +19,27 @@ pub(crate) struct Faults {
     down: BTreeMap<Place, u32>,
     /// How many faults keep it from doing anything.
     still: BTreeMap<Place, u32>,
-    /// The faults that make a link bad, the last one last.
-    bad: BTreeMap<(Place, Place), Vec<LinkQuality>>,
     /// How far nodes' clocks are off by themselves, in milliseconds.
     offsets_ms: BTreeMap<usize, i64>,
+    /// The numbers of the nodes that restart with a later protocol version, from 1.
+    upgraded_on_restart: Vec<usize>,
 }
 
 impl Faults {
     pub(crate) fn new(scenario: &Scenario) -> Self {
         let offsets_ms =
             scenario.clocks.iter().map(|clock| (clock.node - 1, clock.offset_ms)).collect();
-        Self { offsets_ms, ..Self::default() }
+        let upgraded_on_restart = scenario.upgraded_on_restart.clone();
+        Self { offsets_ms, upgraded_on_restart, ..Self::default() }
     }
 
     /// Breaks something.
     pub(crate) fn begin(&mut self, world: &mut World, fault: &Fault) {
         self.ongoing.push(fault.clone());
+        self.apply(world, fault);
+    }
+
+    fn apply(&mut self, world: &mut World, fault: &Fault) {
         match fault {
             Fault::Leave { place } => on_node(*place, |node| self.replacements.begin(node, true)),
             Fault::Die { place } => on_node(*place, |node| self.replacements.begin(node, false)),
@@ -99,7 +104,6 @@ impl Faults {
             Fault::Split { some, others } => split(world, some, others, true),
             Fault::CutOneWay { from, to } => world.set_cut(*from, *to, true),
             Fault::BadLink { between, and, quality } => {
-                self.bad.entry((*between, *and)).or_default().push(*quality);
                 set_link(world, *between, *and, Some(*quality));
             }
         }
@@ -116,7 +120,12 @@ impl Faults {
         match fault {
             Fault::Kill { place } | Fault::PowerOff { place } | Fault::Stop { place } => {
                 if remove(&mut self.down, *place) {
-                    return start(world, *place);
+                    if let Place::Node(node) = place
+                        && self.upgraded_on_restart.contains(&(node + 1))
+                    {
+                        world.upgrade_node(*node);
+                    }
+                    start(world, *place)?;
                 }
             }
             Fault::Crash { place, .. } | Fault::PowerCut { place, .. } => {
@@ -157,13 +166,21 @@ impl Faults {
             Fault::Partition { away } => partition(world, away, false),
             Fault::Split { some, others } => split(world, some, others, false),
             Fault::CutOneWay { from, to } => world.set_cut(*from, *to, false),
-            Fault::BadLink { between, and, quality } => {
-                let left = self.bad.entry((*between, *and)).or_default();
-                if let Some(over) = left.iter().position(|bad| bad == quality) {
-                    left.remove(over);
-                }
-                set_link(world, *between, *and, left.last().copied());
-            }
+            Fault::BadLink { between, and, .. } => set_link(world, *between, *and, None),
+        }
+        // These faults set a value, which one that is still going on needs again.
+        let settings = self.ongoing.iter().filter(|fault| {
+            matches!(
+                fault,
+                Fault::BadLink { .. }
+                    | Fault::FullDisk { .. }
+                    | Fault::SlowDisk { .. }
+                    | Fault::SlowSwitch { .. }
+                    | Fault::WrongClock { place: Place::Node(_), .. }
+            )
+        });
+        for fault in settings.cloned().collect::<Vec<_>>() {
+            self.apply(world, &fault);
         }
         Ok(())
     }

@@ -1,10 +1,11 @@
 //! Documents that people file on any node, and throw away on any other.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::Duration;
 
 use fipple::Node;
-use fipple_crdt::{Edit, Error, Write};
+use fipple_crdt::{Edit, Entry, Error, Write};
 use fipple_determinism::Stream;
 use fipple_emulator::Time;
 use serde_json::{Map, Value};
@@ -26,6 +27,53 @@ const LIST: &str = "list";
 /// add to the list. The others are as they were before automerge.
 const UPGRADED_PPM: u32 = 500_000;
 
+/// What an acknowledged write has made true.
+#[derive(Clone)]
+pub(crate) enum Fact {
+    Exists(String),
+    Deleted(String),
+    /// The list has this number.
+    Listed(u64),
+}
+
+impl Fact {
+    pub(crate) fn holds(&self, documents: &[Entry]) -> bool {
+        let find = |name: &str| documents.iter().find(|entry| entry.document == name);
+        match self {
+            Self::Exists(name) => find(name).is_some(),
+            Self::Deleted(name) => find(name).is_none(),
+            Self::Listed(number) => find(LIST).map(Entry::fields).is_some_and(|fields| {
+                let numbers = fields.get("numbers").and_then(Value::as_array);
+                numbers.is_some_and(|all| all.contains(&Value::from(*number)))
+            }),
+        }
+    }
+}
+
+impl fmt::Display for Fact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Exists(name) => write!(f, "{name} should exist"),
+            Self::Deleted(name) => write!(f, "{name} should be deleted"),
+            Self::Listed(number) => write!(f, "{number} should be on the list"),
+        }
+    }
+}
+
+/// An acknowledged write.
+#[derive(Clone)]
+pub(crate) struct Filed {
+    pub(crate) fact: Fact,
+    /// The nodes that are known to have it.
+    pub(crate) holders: BTreeSet<usize>,
+}
+
+impl Filed {
+    pub(crate) fn new(fact: Fact, node: usize) -> Self {
+        Self { fact, holders: BTreeSet::from([node]) }
+    }
+}
+
 /// People who file documents. They have a stream of chance of their own, so that they change
 /// nothing in what others do.
 pub(crate) struct Filing {
@@ -35,12 +83,13 @@ pub(crate) struct Filing {
     /// Full members: edges do not keep what is filed.
     nodes: Vec<usize>,
     count: u64,
-    filed: BTreeMap<String, bool>,
+    /// The last write of each document, unless its outcome is unknown.
+    filed: BTreeMap<String, Filed>,
     /// When the operator upgrades the format; none if he does not, or has done so.
     upgrade_at: Option<Time>,
     /// The numbers on the list whose authors were told that they are there; none if nobody adds
     /// any.
-    listed: Option<BTreeSet<u64>>,
+    listed: Option<Vec<Filed>>,
 }
 
 impl Filing {
@@ -60,19 +109,38 @@ impl Filing {
             Some(_) => false,
         };
         let upgrade_at = is_upgraded.then(|| Time(format.in_range(5_000_000..=40_000_000)));
-        let listed = is_upgraded.then(BTreeSet::new);
+        let listed = is_upgraded.then(Vec::new);
         Self { draw, next, end, nodes, count: 0, filed: BTreeMap::new(), upgrade_at, listed }
     }
 
-    /// The numbers that have to be on the list in the end.
-    pub(crate) fn listed(&self) -> impl Iterator<Item = u64> {
-        self.listed.iter().flatten().copied()
+    pub(crate) fn writes(&self) -> impl Iterator<Item = Filed> {
+        self.filed.values().chain(self.listed.iter().flatten()).cloned()
     }
 
-    /// Whether each document must exist in the end, or must not. Documents whose last write has an
-    /// unknown outcome are left out.
-    pub(crate) fn filed(&self) -> &BTreeMap<String, bool> {
-        &self.filed
+    fn writes_mut(&mut self) -> impl Iterator<Item = &mut Filed> {
+        self.filed.values_mut().chain(self.listed.iter_mut().flatten())
+    }
+
+    /// Notes which nodes have each write, before a fault takes some of them away for good.
+    pub(crate) fn count_copies(&mut self, world: &mut World) {
+        let read =
+            async |node: &Node| node.documents().list(FILED_DATABASE, None, usize::MAX).await.ok();
+        let replicas = self.nodes.iter().filter_map(|it| Some((*it, world.ask(*it, read)??)));
+        let replicas: Vec<_> = replicas.collect();
+        let members = self.nodes.len();
+        for write in self.writes_mut() {
+            let holders = replicas.iter().filter(|(_, documents)| write.fact.holds(documents));
+            let holders: Vec<_> = holders.map(|(node, _)| *node).collect();
+            // A node may lack a document because it has not received it yet.
+            if !matches!(write.fact, Fact::Deleted(_)) || holders.len() == members {
+                write.holders.extend(holders);
+            }
+        }
+    }
+
+    /// A node has lost its documents.
+    pub(crate) fn forget_copies(&mut self, node: usize) {
+        self.writes_mut().for_each(|write| _ = write.holders.remove(&node));
     }
 
     /// Does what is due.
@@ -92,7 +160,7 @@ impl Filing {
         let there: Vec<String> = self
             .filed
             .iter()
-            .filter(|(_, is_there)| **is_there)
+            .filter(|(_, write)| matches!(write.fact, Fact::Exists(_)))
             .map(|(name, _)| name.clone())
             .collect();
         let deletes = self.draw.happens(DELETED_PPM);
@@ -116,7 +184,7 @@ impl Filing {
         };
         if world.ask(node, add).flatten().is_some() {
             history::note_write(node, LIST, format!("add {number} to the document {LIST}"));
-            listed.insert(number);
+            listed.push(Filed::new(Fact::Listed(number), node));
         }
     }
 
@@ -124,13 +192,16 @@ impl Filing {
         self.count += 1;
         let name = format!("d{}", self.count);
         if let Some(Ok(())) = write(world, node, &name, Edit::Create(Map::new())) {
-            self.filed.insert(name, true);
+            self.filed.insert(name.clone(), Filed::new(Fact::Exists(name), node));
         }
     }
 
     fn delete(&mut self, world: &mut World, node: usize, name: &str) {
         match write(world, node, name, Edit::Delete) {
-            Some(Ok(())) => drop(self.filed.insert(name.to_owned(), false)),
+            Some(Ok(())) => {
+                let deleted = Filed::new(Fact::Deleted(name.to_owned()), node);
+                self.filed.insert(name.to_owned(), deleted);
+            }
             None if world.node_state(node) != NodeState::Up => {}
             // It has not come to this node yet.
             Some(Err(fipple::Error::Documents(

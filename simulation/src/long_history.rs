@@ -9,7 +9,7 @@ use fipple_emulator::Time;
 use serde_json::{Map, Value};
 
 use crate::engine::World;
-use crate::filing::FILED_DATABASE;
+use crate::filing::{FILED_DATABASE, Fact, Filed};
 
 const DOCUMENT: &str = "edited-often";
 
@@ -43,8 +43,8 @@ impl LongHistory {
     }
 
     /// The document that must be gone in the end. If it is not, an edit or the delete was lost.
-    pub(crate) fn expected(&self) -> Option<(String, bool)> {
-        self.members.map(|_| (DOCUMENT.to_owned(), false))
+    pub(crate) fn expected(&self) -> Option<Filed> {
+        self.members.map(|(here, _)| Filed::new(Fact::Deleted(DOCUMENT.to_owned()), here))
     }
 
     /// Does what is due.

@@ -33,8 +33,8 @@ pub(crate) struct Neighbours {
     next_second: Time,
     next_change: Time,
     count: u64,
-    /// The documents of the healthy account that a node has acknowledged, and when.
-    changes: BTreeMap<String, Time>,
+    /// The documents of the healthy account that a node has acknowledged: which, and when.
+    changes: BTreeMap<String, (usize, Time)>,
 }
 
 impl Neighbours {
@@ -53,7 +53,7 @@ impl Neighbours {
         }
     }
 
-    pub(crate) fn changes(&self) -> &BTreeMap<String, Time> {
+    pub(crate) fn changes(&self) -> &BTreeMap<String, (usize, Time)> {
         &self.changes
     }
 
@@ -79,7 +79,7 @@ impl Neighbours {
         while now >= self.next_change {
             self.next_change = self.next_change + Duration::from_micros(pause_us);
             let created = self.create_device(world, HEALTHY);
-            self.changes.extend(created.map(|document| (document, now)));
+            self.changes.extend(created.map(|(document, node)| (document, (node, now))));
         }
     }
 
@@ -113,20 +113,27 @@ impl Neighbours {
         }
     }
 
-    /// Returns the ID of the document if a node has acknowledged it.
-    fn create_device(&mut self, world: &mut World, account: &str) -> Option<String> {
+    /// Returns the ID of the document, and the node that has acknowledged it.
+    fn create_device(&mut self, world: &mut World, account: &str) -> Option<(String, usize)> {
         self.count += 1;
         let document = format!("d{}", self.count);
-        self.create(world, account, &document, json!({ "pvt_type": "device" })).then_some(document)
+        let node = self.create(world, account, &document, json!({ "pvt_type": "device" }))?;
+        Some((document, node))
     }
 
-    fn create(&mut self, world: &mut World, account: &str, document: &str, fields: Value) -> bool {
+    fn create(
+        &mut self,
+        world: &mut World,
+        account: &str,
+        document: &str,
+        fields: Value,
+    ) -> Option<usize> {
         let edit = Edit::Create(fields.as_object().cloned().unwrap_or_default());
         let write = Write::new(format!("account.{account}"), document, edit);
         let write = async |node: &Node| node.documents().write(write).await.is_ok();
         let node =
             self.draw.choose(&self.nodes).filter(|node| world.ask(**node, write) == Some(true));
         let what = format!("create the document {document} of the account {account}");
-        node.inspect(|node| history::note_write(**node, document, what)).is_some()
+        node.inspect(|node| history::note_write(**node, document, what)).copied()
     }
 }

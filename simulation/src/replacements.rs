@@ -13,6 +13,7 @@ use crate::cases;
 use crate::copies::{Contents, Loss};
 use crate::engine::{NodeState, Pending, Place, World};
 use crate::error::Error;
+use crate::groups::CUT_OFF;
 use crate::history::{self, Event, Kind};
 use crate::scenario::Fault;
 
@@ -64,7 +65,6 @@ pub(crate) struct Replacements {
 
 impl Replacements {
     pub(crate) fn begin(&mut self, node: usize, leaves: bool) {
-        cases::judged(RULE);
         self.ongoing.push(Replacement {
             node,
             leaves,
@@ -82,6 +82,7 @@ impl Replacements {
         self.ongoing[index].is_delivered = true;
         let is_done = self.ongoing[index].stage == Stage::Done;
         if is_done {
+            cases::judged(RULE);
             self.ongoing.remove(index);
         }
         is_done
@@ -113,10 +114,19 @@ impl Replacements {
         Ok(())
     }
 
-    /// Describes a replacement that has not finished.
-    pub(crate) fn unfinished(&self) -> Option<String> {
-        let Replacement { node, stage, problem, .. } = self.ongoing.first()?;
-        Some(format!("the replacement of {} is stuck at {stage:?}: {problem}", Place::Node(*node)))
+    /// Judges the replacements that have not finished, given the faults that are still going on.
+    pub(crate) fn at_rest(&self, faults: &[Fault]) -> Result<(), String> {
+        let is_hindered = faults.iter().any(|fault| fault.replaced().is_none());
+        for Replacement { node, stage, problem, is_delivered, .. } in &self.ongoing {
+            // The scenario has no new machine.
+            let is_done = *stage == Stage::Inviting && !is_delivered;
+            cases::count(RULE, (!is_done && is_hindered).then_some(CUT_OFF));
+            if !is_done && !is_hindered {
+                let node = Place::Node(*node);
+                return Err(format!("the replacement of {node} is stuck at {stage:?}: {problem}"));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -1,11 +1,9 @@
 //! One run: a scenario, played under one seed and watched by all checkers.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple::cluster::Members;
 use fipple::config::Config as NodeConfig;
-use fipple::documents::CLUSTER_DATABASE;
 use fipple::planted::Planted;
 use fipple::switch::{Fallback, SwitchConfig};
 use fipple_emulator::config::Destination;
@@ -16,21 +14,23 @@ use crate::agenda::Agenda;
 use crate::applications::{self, Application};
 use crate::archive::{self, Archivist, Tally};
 use crate::cases::{self, Cases};
-use crate::checkers::{Checks, Listed, Listing, Recorded, Rest, Sample, Violation};
-use crate::clock;
-use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, Purpose, RestRequest, World};
+use crate::checkers::{Checks, Rest, Sample, Violation};
+use crate::copies::Contents;
+use crate::ending::{self, Ending};
+use crate::engine::{API_PORT, EVENT_SOCKET_PORT, NodeState, Place, World};
 use crate::error::Error;
 use crate::experience::{self, Experience};
 use crate::explain::Explanation;
 use crate::faults::Faults;
-use crate::filing::{FILED_DATABASE, Filing};
+use crate::filing::Filing;
 use crate::flows;
+use crate::groups::Groups;
 use crate::history::{self, Beliefs, Event, Kind};
 use crate::log;
 use crate::long_history::LongHistory;
 use crate::neighbours::Neighbours;
 use crate::office::texts::{self, Texts};
-use crate::office::{self, OFFICE_DATABASE, People, ties};
+use crate::office::{self, People, ties};
 use crate::outsiders::Outsiders;
 use crate::panics;
 use crate::planted;
@@ -101,9 +101,6 @@ const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 /// all.
 const CONVERGENCE: Duration = Duration::from_secs(20);
 
-/// How long the nodes may take for their listings at the end.
-const LISTING_LIMIT: Duration = Duration::from_secs(20);
-
 /// Plays a scenario under a seed. On a fresh thread: see [`simulate`](crate::simulate).
 ///
 /// # Errors
@@ -151,14 +148,12 @@ fn play(
     let mut workload = Workload::new(&scenario.workload, scenario.planted, seed);
     let mut outsiders = Outsiders::new(&scenario.workload, seed, &world);
     let mut played = Played::plan(scenario);
-    let end = Time(0) + Duration::from_secs(scenario.disturbed_s + scenario.quiet_s);
+    let end = scenario.workload_end();
     let last_write = Time(end.0.saturating_sub(CONVERGENCE.as_micros() as u64));
     workload.stop_writing_at(last_write);
+    workload.stop_calling_at(end);
     let full_members = world.full_members();
-    // Only the archive's rule can tell whether a destroyed disk had the last copy of a document.
-    let loses_disks = scenario.faults.iter().any(|timed| matches!(timed.fault, Fault::Die { .. }));
-    let last_filing = if loses_disks { Time(0) } else { last_write };
-    let mut filing = Filing::new(seed, full_members.clone(), last_filing, scenario.planted);
+    let mut filing = Filing::new(seed, full_members.clone(), last_write, scenario.planted);
     let mut people = People::new(seed, full_members.clone(), last_write, scenario);
     let last_fault = Time(scenario.disturbed_s * 1_000_000);
     let mut neighbours =
@@ -170,10 +165,18 @@ fn play(
     let mut texts = Texts::new(scenario, seed, full_members.clone());
     let mut archivist = Archivist::of(scenario, seed);
     let mut next_sample = Time(0);
-    while (world.now() < end || archivist.as_ref().is_some_and(Archivist::is_reading))
-        && checks.violation().is_none()
-    {
-        played.play(&mut world, &mut checks)?;
+    let mut ending = Ending::new(scenario);
+    let mut is_decided = false;
+    while !is_decided && checks.violation().is_none() {
+        played.play(&mut world, &mut checks, |world, fault, is_permanent| {
+            if is_permanent || fault.wipes().is_some() {
+                filing.count_copies(world);
+            }
+            if let Some(node) = fault.wipes() {
+                filing.forget_copies(node);
+                workload.forget_writes(node);
+            }
+        })?;
         for node in played.faults.ongoing.iter().filter_map(Fault::replaced) {
             workload.forget_writes(node);
         }
@@ -187,17 +190,20 @@ fn play(
         if let Some(Err(what)) = people.ties.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(ties::RULE, world.now(), what);
         }
-        outsiders.act(&mut world);
+        if world.now() < end {
+            outsiders.act(&mut world);
+        }
         filing.act(&mut world);
         neighbours.act(&mut world);
         edits.act(&mut world);
         if let Some(Err((rule, what))) = customer.as_mut().map(|it| it.act(&mut world)) {
             checks.violated(rule, world.now(), what);
         }
-        if let Some(Err((rule, what))) = callers.as_mut().map(|it| it.act(&mut world)) {
+        let faults = &played.faults.ongoing;
+        if let Some(Err((rule, what))) = callers.as_mut().map(|it| it.act(&mut world, faults)) {
             checks.violated(rule, world.now(), what);
         }
-        if let Some(Err((rule, what))) = application.as_mut().map(|it| it.act(&mut world)) {
+        if let Some(Err((rule, what))) = application.as_mut().map(|it| it.act(&mut world, faults)) {
             checks.violated(rule, world.now(), what);
         }
         if let Some(archivist) = &mut archivist
@@ -224,12 +230,42 @@ fn play(
         customer.iter_mut().for_each(|customer| customer.follow_disks(&mut world));
         note_panics(&world, &mut checks);
         note_broken(rules.follow()?, &world, &mut checks);
+        let is_reading = archivist.as_ref().is_some_and(Archivist::is_reading);
+        if !ending.is_due(world.now()) || is_reading || checks.violation().is_some() {
+            continue;
+        }
+        let groups = Groups::of(&world, faults);
+        let replicas = ending.look(&mut world, &groups);
+        let stranded = (0..scenario.nodes).filter(|it| groups.with(Place::Node(*it)).is_none());
+        let undecided = checks.at_rest(&Rest {
+            world: &world,
+            quiet_since: played.last_change,
+            groups: &groups,
+            replicas,
+            stranded: stranded.map(|node| (node, Contents::of(&world, node))).collect(),
+            acknowledged: workload.acknowledged(),
+            writes: filing.writes().chain(edits.expected()).collect(),
+            far: &scenario.far,
+            changes: neighbours.changes(),
+        });
+        let undecided = undecided
+            .or(texts.is_waiting(world.now(), played.last_change).then_some(texts::RULE))
+            .or(people.episodes.as_ref().and_then(office::Episodes::undecided))
+            .or(people.ties.as_ref().and_then(ties::Ties::undecided));
+        is_decided = undecided.is_none();
+        if let Some(rule) = undecided.filter(|_| ending.is_overdue(world.now())) {
+            checks.violated(rule, world.now(), "a case has never been decided".to_owned());
+        }
     }
+    let faults = &played.faults.ongoing;
+    let groups = Groups::of(&world, faults);
     if checks.violation().is_none() {
         note_broken(rules.at_end(world.now())?, &world, &mut checks);
     }
     let feature_calls = people.episodes.take().map_or(0, office::Episodes::finish);
-    if let Some(what) = played.faults.replacements.unfinished() {
+    if checks.violation().is_none()
+        && let Err(what) = played.faults.replacements.at_rest(faults)
+    {
         checks.violated(replacements::RULE, world.now(), what);
     }
     if let Some(archivist) = archivist.as_ref().filter(|_| checks.violation().is_none())
@@ -237,11 +273,13 @@ fn play(
     {
         checks.violated(rule, world.now(), what);
     }
-    if let Err(what) = texts.at_rest(world.now()) {
+    if checks.violation().is_none()
+        && let Err(what) = texts.at_rest(&world, &groups, &played.faults.replacements.losses)
+    {
         checks.violated(texts::RULE, world.now(), what);
     }
     if let Some(customer) = customer.as_mut().filter(|_| checks.violation().is_none())
-        && let Err((rule, what)) = customer.at_rest(&mut world)
+        && let Err((rule, what)) = customer.at_rest(&mut world, &groups)
     {
         checks.violated(rule, world.now(), what);
     }
@@ -251,37 +289,15 @@ fn play(
         checks.violated(rule, world.now(), what);
     }
     if let Some(application) = application.as_ref().filter(|_| checks.violation().is_none())
-        && let Err((rule, what)) = application.at_rest(&world)
+        && let Err((rule, what)) = application.at_rest(&world, &groups)
     {
         checks.violated(rule, world.now(), what);
     }
     if checks.violation().is_none() {
-        let acknowledged = workload.acknowledged().clone();
-        let quiet_since = played.last_ended;
-        let listings = list(&mut world, &mut checks);
-        let office = documents(&mut world, full_members.clone(), OFFICE_DATABASE);
-        let filed = documents(&mut world, full_members, FILED_DATABASE);
-        let documents = documents(&mut world, 0..scenario.nodes, CLUSTER_DATABASE);
-        let recorded = recorded(&mut world);
-        let indexed = indexed(&mut world);
-        let mut expected = filing.filed().clone();
-        expected.extend(edits.expected());
-        let rest = Rest {
-            world: &world,
-            quiet_since,
-            listings,
-            documents,
-            acknowledged: &acknowledged,
-            filed,
-            expected: &expected,
-            listed: filing.listed().collect(),
-            office,
-            recorded,
-            indexed,
-            far: &scenario.far,
-            changes: neighbours.changes(),
-        };
-        checks.at_rest(&rest);
+        for (node, listing) in ending::list_channels(&mut world, &mut checks, &groups, faults) {
+            checks.listed(&world, &groups, node, &listing);
+        }
+        note_panics(&world, &mut checks);
     }
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
@@ -303,29 +319,6 @@ fn note_broken(broken: Option<Broken>, world: &World, checks: &mut Checks) {
     if let Some((rule, what)) = broken {
         checks.violated(&rule, world.now(), what);
     }
-}
-
-/// The records of the office's legs, as each node has them.
-fn recorded(world: &mut World) -> Vec<(usize, Vec<Recorded>)> {
-    let account = OFFICE_DATABASE.trim_start_matches("account.");
-    let (count, started_ms) = (world.node_count(), clock::EPOCH.as_millis() as u64);
-    let read = |node: usize| {
-        let found = world.ask(node, async |node| node.inspector().recorded(account).await)?;
-        // A node's own clock may be off.
-        let at = |at_ms: u64| Time(at_ms.saturating_sub(started_ms) * 1_000);
-        let legs = found.into_iter().map(|(uuid, at_ms)| Recorded { uuid, at: at(at_ms) });
-        Some((node, legs.collect()))
-    };
-    (0..count).filter_map(read).collect()
-}
-
-/// The same legs as each node's search finds them.
-fn indexed(world: &mut World) -> BTreeMap<usize, Vec<String>> {
-    let (account, count) = (OFFICE_DATABASE.trim_start_matches("account."), world.node_count());
-    let search = |node| {
-        Some((node, world.ask(node, async |node| node.inspector().indexed(account).await)??))
-    };
-    (0..count).filter_map(search).collect()
 }
 
 pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<World, Error> {
@@ -396,7 +389,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
         world.set_clock_drift_ppm(clock.node - 1, clock.drift_ppm);
     }
     scenario.upgraded.iter().for_each(|node| world.upgrade_node(node - 1));
-    if scenario.prepaid.calls_per_100_s > 0 {
+    if !scenario.prepaid.is_off() {
         // The thief of an edge removes its own checks.
         scenario.edges.iter().for_each(|edge| world.plant_in_node(edge - 1, Planted::TrustsEdges));
     }
@@ -421,38 +414,56 @@ fn bindings(scenario: &Scenario, switch: usize) -> Vec<Binding> {
 /// The faults of a scenario, as they come.
 struct Played {
     faults: Faults,
-    agenda: Agenda<(Fault, bool)>,
+    agenda: Agenda<(Fault, Turn)>,
     begun: usize,
-    last_ended: Time,
+    /// When a fault last began or ended.
+    last_change: Time,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Turn {
+    Begins,
+    BeginsForGood,
+    Ends,
 }
 
 impl Played {
     fn plan(scenario: &Scenario) -> Self {
         let mut agenda = Agenda::default();
         for timed in &scenario.faults {
-            let begin = timed.at_ms.min(scenario.disturbed_s * 1_000);
-            let end = timed.at_ms.saturating_add(timed.for_ms).min(scenario.disturbed_s * 1_000);
-            agenda.add(Time(begin * 1_000), (timed.fault.clone(), true));
-            agenda.add(Time(end * 1_000), (timed.fault.clone(), false));
+            if scenario.is_permanent(timed) {
+                agenda.add(timed.start(), (timed.fault.clone(), Turn::BeginsForGood));
+            } else {
+                agenda.add(timed.start(), (timed.fault.clone(), Turn::Begins));
+                agenda.add(timed.end(), (timed.fault.clone(), Turn::Ends));
+            }
         }
-        Self { faults: Faults::new(scenario), agenda, begun: 0, last_ended: Time(0) }
+        Self { faults: Faults::new(scenario), agenda, begun: 0, last_change: Time(0) }
     }
 
-    fn play(&mut self, world: &mut World, checks: &mut Checks) -> Result<(), Error> {
-        while let Some((fault, begins)) = self.agenda.next_due(world.now()) {
+    /// Calls `before` with each fault that is about to begin, and whether it is permanent.
+    fn play(
+        &mut self,
+        world: &mut World,
+        checks: &mut Checks,
+        mut before: impl FnMut(&mut World, &Fault, bool),
+    ) -> Result<(), Error> {
+        while let Some((fault, turn)) = self.agenda.next_due(world.now()) {
+            let begins = turn != Turn::Ends;
             // A replacement lasts until the new machine runs.
             if !begins && fault.replaced().is_some_and(|it| !self.faults.replacements.finish(it)) {
-                self.agenda.add(world.now() + SAMPLE_INTERVAL, (fault, false));
+                self.agenda.add(world.now() + SAMPLE_INTERVAL, (fault, turn));
                 continue;
             }
             let word = if begins { "begins" } else { "ends" };
             world.record(format_args!("fault {word}: {fault:?}"));
             history::note(event_of(&fault, begins));
+            self.last_change = world.now();
             if begins {
                 self.begun += 1;
+                before(world, &fault, turn == Turn::BeginsForGood);
                 self.faults.begin(world, &fault);
             } else {
-                self.last_ended = world.now();
                 self.faults.end(world, &fault)?;
             }
             checks.faulted(world, &fault, begins);
@@ -507,69 +518,6 @@ fn sample(world: &mut World, checks: &mut Checks) {
 
 fn names(members: &Members) -> Vec<(String, String)> {
     members.all.values().map(|member| (member.id.to_string(), member.name.clone())).collect()
-}
-
-/// What every node lists, asked by REST.
-fn list(world: &mut World, checks: &mut Checks) -> Vec<(usize, Listing)> {
-    // Answers to what people asked come first; theirs are listings of another moment.
-    let end = world.now() + LISTING_LIMIT;
-    let asked = world.now();
-    for node in 0..world.node_count() {
-        let request = RestRequest {
-            method: "GET",
-            path: "/v2/channels".into(),
-            body: None,
-            purpose: Purpose::List,
-        };
-        world.send_rest(node, request);
-    }
-    let mut listings: BTreeMap<usize, Listing> = BTreeMap::new();
-    while listings.len() < world.node_count() && world.now() < end {
-        world.step(checks);
-        note_panics(world, checks);
-        while let Some(answer) = world.next_answer() {
-            checks.answered(&answer);
-            if answer.asked >= asked && answer.purpose == Purpose::List {
-                let channels = answer.outcome.and_then(|(status, body)| read_list(status, &body));
-                listings.insert(answer.node, Listing { asked, at: answer.at, channels });
-            }
-        }
-    }
-    let missing = || Listing { asked, at: end, channels: Err("no answer in time".to_owned()) };
-    (0..world.node_count())
-        .map(|node| (node, listings.remove(&node).unwrap_or_else(missing)))
-        .collect()
-}
-
-fn read_list(status: u16, body: &[u8]) -> Result<BTreeMap<String, Listed>, String> {
-    /// REST's envelope, as far as it is looked at.
-    #[derive(Deserialize)]
-    struct Envelope {
-        data: Vec<Listed>,
-        #[serde(default)]
-        unanswered: Vec<serde_json::Value>,
-    }
-    let text = || String::from_utf8_lossy(body).into_owned();
-    if status != 200 {
-        return Err(format!("status {status}: {}", text()));
-    }
-    let envelope: Envelope =
-        serde_json::from_slice(body).map_err(|error| format!("{error}: {}", text()))?;
-    if !envelope.unanswered.is_empty() {
-        return Err(format!("some nodes did not answer: {:?}", envelope.unanswered));
-    }
-    Ok(envelope.data.into_iter().map(|listed| (listed.uuid.clone(), listed)).collect())
-}
-
-/// What these nodes have of a database.
-fn documents(
-    world: &mut World,
-    nodes: impl IntoIterator<Item = usize>,
-    database: &str,
-) -> Vec<(usize, Option<Vec<fipple_crdt::Entry>>)> {
-    let read =
-        async |node: &fipple::Node| node.documents().list(database, None, usize::MAX).await.ok();
-    nodes.into_iter().map(|number| (number, world.ask(number, read).flatten())).collect()
 }
 
 fn report(

@@ -13,8 +13,10 @@ use fipple_determinism::Stream;
 use fipple_emulator::Time;
 use serde_json::{Value, json};
 
+use crate::cases;
 use crate::engine::{Api, CLIENT_ADDRESS, Pending, RestAnswer, World};
-use crate::scenario::{Applications, Scenario};
+use crate::groups::Groups;
+use crate::scenario::{Applications, Fault, Scenario};
 use placing::Placer;
 use server::Inbox;
 use survey::Survey;
@@ -22,7 +24,7 @@ use tokens::Tokens;
 
 pub(crate) const RULES: [&str; 3] = [survey::RULE, tokens::RULE, placing::RULE];
 
-const ACCOUNT: &str = "clinic";
+pub(crate) const ACCOUNT: &str = "clinic";
 const DID: &str = "+13125550900";
 const GATEWAY: &str = "clinic-telco-1";
 
@@ -69,7 +71,7 @@ impl Application {
     }
 
     /// Does what is due, and checks the rules.
-    pub(crate) fn act(&mut self, world: &mut World) -> Verdict {
+    pub(crate) fn act(&mut self, world: &mut World, faults: &[Fault]) -> Verdict {
         let now = world.now();
         if now < self.next_tick {
             return Ok(());
@@ -89,10 +91,15 @@ impl Application {
             self.placer.begin(now);
         }
         for request in self.inbox.take() {
+            // A call that `sofia recover` has brought back starts over, and its caller is gone.
+            if self.survey.has_crashed(&request.call()) {
+                cases::excused(tokens::RULE, "switch crashed");
+                continue;
+            }
             self.tokens.check(&request).map_err(|what| (tokens::RULE, what))?;
             self.survey.received(&request).map_err(|what| (survey::RULE, what))?;
         }
-        self.survey.act(world).map_err(|what| (survey::RULE, what))?;
+        self.survey.act(world, faults).map_err(|what| (survey::RULE, what))?;
         self.placer.act(world).map_err(|what| (placing::RULE, what))
     }
 
@@ -106,9 +113,9 @@ impl Application {
     }
 
     /// Checks the rules for the end of a run.
-    pub(crate) fn at_rest(&self, world: &World) -> Verdict {
+    pub(crate) fn at_rest(&self, world: &World, groups: &Groups) -> Verdict {
         self.survey.at_rest().map_err(|what| (survey::RULE, what))?;
-        self.placer.at_rest(world).map_err(|what| (placing::RULE, what))
+        self.placer.at_rest(world, groups).map_err(|what| (placing::RULE, what))
     }
 
     pub(crate) fn calls(&self) -> u64 {

@@ -14,6 +14,7 @@ use crate::agenda::Agenda;
 use crate::cases;
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::flows::has_fallen_back;
+use crate::groups::{CUT_OFF, Groups};
 use crate::scenario::{Scenario, TimedFault};
 
 pub(super) const RULE: &str = "no call is placed twice";
@@ -35,11 +36,16 @@ const REPEATED_WITHIN_MS: [u64; 3] = [100, 4_000, 20_000];
 /// again, and a node tries for ten seconds.
 const AFTER_PARTITION_MS: u64 = 10_000;
 
+/// How long after its request a call rings at the latest: it has gone to the fallback by then.
+const PLACED_WITHIN: Duration = Duration::from_secs(40);
+
 /// What has become of a key.
 #[derive(Default)]
 struct Key {
+    began: Time,
     requests: usize,
-    has_succeeded: bool,
+    /// When a request first succeeded.
+    succeeded: Option<Time>,
     last_failure: String,
     /// The switch of each leg to the trunk, by its UUID.
     legs: BTreeMap<String, usize>,
@@ -72,7 +78,7 @@ impl Placer {
                 self.agenda.add(now + later, number.clone());
             }
         }
-        self.keys.insert(number, Key::default());
+        self.keys.insert(number, Key { began: now, ..Key::default() });
     }
 
     pub(super) fn act(&mut self, world: &mut World) -> Result<(), String> {
@@ -99,8 +105,8 @@ impl Placer {
         let Purpose::Originate(number) = &answer.purpose else { return };
         let Some(key) = self.keys.get_mut(number) else { return };
         match &answer.outcome {
-            Ok((200 | 201, _)) => key.has_succeeded = true,
-            _ if key.has_succeeded => {}
+            Ok((200 | 201, _)) => key.succeeded = key.succeeded.or(Some(answer.at)),
+            _ if key.succeeded.is_some() => {}
             failure => {
                 key.last_failure = format!("{failure:?}");
                 self.agenda.add(answer.at + RETRY_PAUSE, number.clone());
@@ -122,6 +128,9 @@ impl Placer {
             match key.legs.iter().next() {
                 None => cases::judged(RULE),
                 Some(_) if is_excused => cases::excused(RULE, "partition"),
+                Some((_, there)) if has_crashed(&self.faults, *there, key.began, world.now()) => {
+                    cases::excused(RULE, "switch crashed");
+                }
                 Some((first, there)) => {
                     let (here, there) = (Place::Switch(at), Place::Switch(*there));
                     return Err(format!(
@@ -134,9 +143,17 @@ impl Placer {
         Ok(())
     }
 
-    pub(super) fn at_rest(&self, world: &World) -> Result<(), String> {
+    pub(super) fn at_rest(&self, world: &World, groups: &Groups) -> Result<(), String> {
+        let can_call = groups.all.iter().any(|it| it.reaches_clients && !it.switches.is_empty());
         for (number, key) in &self.keys {
-            if !key.has_succeeded {
+            let placed = key.succeeded.unwrap_or(key.began) + PLACED_WITHIN;
+            let mut switches = 0..world.switch_count();
+            let is_lost = switches.any(|it| has_crashed(&self.faults, it, key.began, placed));
+            if key.succeeded.is_none() && !can_call {
+                cases::excused(RULE, CUT_OFF);
+            } else if key.succeeded.is_some() && key.legs.is_empty() && is_lost {
+                cases::excused(RULE, "switch crashed");
+            } else if key.succeeded.is_none() {
                 return Err(format!("no request for {number} succeeds: {}", key.last_failure));
             } else if key.legs.is_empty() {
                 let switches = (0..world.switch_count()).filter_map(|it| world.switch(it));
@@ -150,6 +167,12 @@ impl Placer {
         }
         Ok(())
     }
+}
+
+/// Whether a switch died in this time, and with it the calls that had no CDR yet.
+fn has_crashed(faults: &[TimedFault], switch: usize, from: Time, to: Time) -> bool {
+    let mut deaths = faults.iter().filter(|timed| timed.fault.stops(Place::Switch(switch)));
+    deaths.any(|timed| (from..=to).contains(&timed.start()))
 }
 
 /// Whether a node has lately been cut off from a member or a switch.

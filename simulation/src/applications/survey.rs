@@ -7,14 +7,15 @@ use std::time::Duration;
 use fipple_determinism::Stream;
 use fipple_emulator::far_end::Act;
 use fipple_emulator::ledger::CallRecord;
-use fipple_emulator::{InboundCall, Time};
+use fipple_emulator::{InboundCall, Switch, Time};
 
 use super::server::{DIGITS_PER_ANSWER, QUESTIONS, Request};
 use super::{DID, GATEWAY};
 use crate::cases;
-use crate::engine::World;
+use crate::engine::{Place, World};
 use crate::experience;
 use crate::flows::has_fallen_back;
+use crate::scenario::Fault;
 
 pub(super) const RULE: &str = "no digit is lost";
 
@@ -25,12 +26,16 @@ const PAUSE_MAX_MS: u64 = 1_200;
 #[derive(Default)]
 struct Caller {
     switch: usize,
+    core_uuid: String,
     /// All digits so far.
     entered: String,
     next_digit: Option<Time>,
     /// The questions whose answers the server has.
     delivered: BTreeSet<usize>,
     is_judged: bool,
+    has_crashed: bool,
+    /// Whether its owner has had the switch within reach, but not the application.
+    was_cut_off: bool,
 }
 
 impl Caller {
@@ -46,9 +51,10 @@ impl Caller {
             cases::judged(RULE);
             return Ok(());
         };
-        // "No call is trapped" judges whether that was justified.
-        if has_fallen_back(call) {
-            cases::excused(RULE, "fallback");
+        // "No call is trapped" judges whether a fallback was justified.
+        let excuse = has_fallen_back(call).then_some("fallback");
+        if let Some(excuse) = excuse.or(self.was_cut_off.then_some("application cut off")) {
+            cases::excused(RULE, excuse);
             return Ok(());
         }
         let (uuid, cause, entered) = (&call.uuid, call.cause, &self.entered);
@@ -79,8 +85,14 @@ impl Survey {
         };
         if let Some(uuid) = experience::dial(world, switch, &call) {
             self.calls += 1;
-            self.callers.insert(uuid.to_string(), Caller { switch, ..Caller::default() });
+            let core_uuid = world.switch(switch).map_or("", Switch::core_uuid).to_owned();
+            self.callers
+                .insert(uuid.to_string(), Caller { switch, core_uuid, ..Caller::default() });
         }
+    }
+
+    pub(super) fn has_crashed(&self, call: &str) -> bool {
+        self.callers.get(call).is_some_and(|caller| caller.has_crashed)
     }
 
     pub(super) fn received(&mut self, request: &Request) -> Result<(), String> {
@@ -98,11 +110,25 @@ impl Survey {
     }
 
     /// Callers answer each question that has begun, whatever happens to nodes meanwhile.
-    pub(super) fn act(&mut self, world: &mut World) -> Result<(), String> {
+    pub(super) fn act(&mut self, world: &mut World, faults: &[Fault]) -> Result<(), String> {
         let now = world.now();
         for (uuid, caller) in self.callers.iter_mut().filter(|(_, caller)| !caller.is_judged) {
-            let call = world.switch(caller.switch).and_then(|switch| switch.ledger().call(uuid));
+            let switch =
+                world.switch(caller.switch).filter(|it| it.core_uuid() == caller.core_uuid);
+            let Some(switch) = switch else {
+                cases::excused(RULE, "switch crashed");
+                caller.is_judged = true;
+                caller.has_crashed = true;
+                continue;
+            };
+            let call = switch.ledger().call(uuid);
             let call = call.ok_or_else(|| format!("the switch has lost call {uuid}"))?;
+            let owner = switch.channel_variable(uuid, "fipple_owner");
+            if let Some(owner) = owner.and_then(|id| world.node_ids().get(id)) {
+                let is_cut = |to| faults.iter().any(|it| it.degrades(Place::Node(*owner), to));
+                caller.was_cut_off |=
+                    is_cut(Place::Client) && !is_cut(Place::Switch(caller.switch));
+            }
             let asked = call.executions.iter().filter(|it| it.application == "read").count();
             if asked > QUESTIONS {
                 return Err(format!("call {uuid} is asked a question again"));

@@ -128,15 +128,14 @@ impl Audit<'_> {
     /// At the end of a run, the next death must not cost anything either.
     pub(super) fn count_copies(&self, items: &Items) -> Result<(), Broken> {
         let now = self.world.now();
-        if !self.is_repaired((now, now)) {
-            return Ok(());
-        }
+        let is_repaired = self.is_repaired((now, now));
         let (disks, wanted) =
             (Contents::of_all(self.world), self.world.full_members().len().min(2));
         for (name, item) in items.0.iter().filter(|(_, it)| it.is_judged && !it.is_excused) {
-            cases::judged(COPIES);
             let holders = holders(&disks, name, item);
-            if holders.len() < wanted {
+            let is_excused = holders.len() < wanted && !is_repaired;
+            cases::count(COPIES, is_excused.then_some("cluster never whole"));
+            if holders.len() < wanted && !is_excused {
                 let (kind, id) = (name.0.name(), &name.1);
                 return Err((COPIES, format!("the {kind} {id} is only on {holders:?}")));
             }

@@ -68,7 +68,7 @@ impl Item {
         let field = |name: &str, value: &str| format!("\"{name}\":\"{value}\"");
         let entry = |kind| vec![Mark::Line(vec![field("kind", kind), field("id", id)])];
         match kind {
-            Kind::Cdr => vec![Mark::Line(vec![field("uuid", id), "\"ended_at_ms\"".to_owned()])],
+            Kind::Cdr => vec![Mark::cdr(id)],
             Kind::Booking => entry("booking"),
             Kind::Change => entry("change"),
             Kind::Text => entry("sms"),

@@ -10,8 +10,10 @@ use fipple_emulator::{InboundCall, Time};
 use serde_json::{Value, json};
 use tokio::time::sleep;
 
+use super::audit::NOTHING_LOST;
 use super::items::{Items, Kind, Name, samples_of};
 use super::reading::Row;
+use crate::cases;
 use crate::engine::{Api, Pending, World};
 use crate::experience;
 use crate::scenario::Scenario;
@@ -47,6 +49,8 @@ pub(super) struct Tenant {
     upgrade_at: Time,
     upgrade: Option<Pending<bool>>,
     writes: Vec<Pending<Vec<Written>>>,
+    /// How many switches ran a second ago.
+    running: usize,
     pub(super) calls: u64,
 }
 
@@ -63,6 +67,7 @@ impl Tenant {
             is_set_up: false,
             upgrade: None,
             writes: Vec::new(),
+            running: 0,
             calls: 0,
         }
     }
@@ -73,6 +78,12 @@ impl Tenant {
         for (name, amount, audio) in Pending::take_finished(&mut self.writes).into_iter().flatten()
         {
             items.acknowledge(name, now, amount, audio);
+        }
+        let running = (0..world.switch_count()).filter_map(|it| world.switch(it)).count();
+        if running < std::mem::replace(&mut self.running, running) {
+            // What no node has collected may be gone with the switch.
+            let lost = items.0.extract_if(.., |_, item| item.acknowledged.is_none());
+            lost.for_each(|_| cases::excused(NOTHING_LOST, "switch crashed"));
         }
         expect_ended_legs(world, items);
         if now >= SET_UP && !std::mem::replace(&mut self.is_set_up, true) {
@@ -115,10 +126,7 @@ impl Tenant {
 /// Each leg that the carrier has answered must get a CDR and a ledger entry.
 fn expect_ended_legs(world: &World, items: &mut Items) {
     for number in 0..world.switch_count() {
-        let Some(switch) = world.switch(number) else {
-            // What no node has collected may be gone with the switch.
-            return items.0.retain(|_, item| item.acknowledged.is_some());
-        };
+        let Some(switch) = world.switch(number) else { continue };
         let legs = switch.ledger().calls().filter(|leg| {
             let is_recent = |ended| switch.now() < ended + 2 * super::TICK;
             let is_billed = leg.outbound && leg.destination == NUMBER && leg.answered.is_some();

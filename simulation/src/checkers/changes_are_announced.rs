@@ -7,7 +7,8 @@ use std::time::Duration;
 use super::control::SharedControl;
 use super::outages::before;
 use super::{Checker, Finding, Rest, Verdict};
-use crate::cases;
+use crate::cases::{self, NOT_DUE};
+use crate::groups::CUT_OFF;
 
 /// How long an event can take while no fault is in its way.
 const AT_ONCE: Duration = Duration::from_secs(5);
@@ -27,16 +28,22 @@ impl Checker for ChangesAreAnnounced {
         let first: BTreeMap<_, _> = heard.map(|event| (event.subject, event.at)).collect();
         let outages = &self.0.borrow().outages;
         let repaired = outages.last_repair(|it| outages.affects_webhooks(it));
-        for (document, written) in rest.changes {
+        for (document, (node, written)) in rest.changes {
             let period = (before(*written, AFTER_FAULTS), *written + AT_ONCE);
             let due = match outages.any(period, |it| outages.affects_webhooks(it)) {
                 true => repaired.max(*written) + AFTER_FAULTS,
                 false => *written + AT_ONCE,
             };
             let is_missing = first.get(document).is_none_or(|at| *at > due);
-            let is_early = is_missing && due > rest.world.now();
-            cases::count(self.invariant(), is_early.then_some("run ended"));
-            if is_missing && !is_early {
+            let excuse = if !rest.groups.can_announce(*node) {
+                Some(CUT_OFF)
+            } else if outages.has_lost_store(*node, *written) {
+                Some("only copy destroyed")
+            } else {
+                (due > rest.world.now()).then_some(NOT_DUE)
+            };
+            cases::count(self.invariant(), excuse.filter(|_| is_missing));
+            if is_missing && excuse.is_none() {
                 let (written_s, due_s) = (written.0 / 1_000_000, due.0 / 1_000_000);
                 return Err(Finding::new(format!(
                     "{document} was created in second {written_s}, and the web server of its \

@@ -6,6 +6,7 @@
 
 mod bounded_queues;
 mod calls_are_served;
+mod calls_have_records;
 mod changes_are_announced;
 mod changes_count_once;
 mod control;
@@ -39,7 +40,8 @@ mod takeover_in_order;
 mod webhooks_hear_of_calls;
 mod words;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Deref;
 
 use fipple_crdt::Entry as Document;
 use fipple_emulator::Time;
@@ -47,8 +49,11 @@ use fipple_emulator::journal::Entry;
 use serde::{Deserialize, Serialize};
 
 use crate::cases;
+use crate::copies::{Contents, Mark};
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::experience;
+use crate::filing::Filed;
+use crate::groups::Groups;
 use crate::history::{self, Event, Kind, Switches};
 use crate::scenario::{Fault, Scenario};
 use crate::situations::Reached;
@@ -83,8 +88,14 @@ pub(crate) trait Checker {
         Ok(())
     }
 
-    /// The end of the run, when nothing has been disturbed for a while.
+    /// The end of the run, when nothing has changed for a while. It is called again for as long as
+    /// it counts a case as [`cases::NOT_DUE`].
     fn at_rest(&mut self, _rest: &Rest<'_>) -> Verdict {
+        Ok(())
+    }
+
+    /// After that, a node has listed all channels.
+    fn listed(&mut self, _: &World, _: &Groups, _node: usize, _listing: &Listing) -> Verdict {
         Ok(())
     }
 }
@@ -106,7 +117,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(no_ghost_calls::NoGhostCalls),
         Box::new(calls_are_served::CallsAreServed::new(control.clone())),
         Box::new(replicas_converge::ReplicasConverge),
-        Box::new(changes_count_once::ChangesCountOnce::default()),
+        Box::new(changes_count_once::ChangesCountOnce::new(control.clone())),
         Box::new(messages_are_stored_once::MessagesAreStoredOnce::new(control.clone())),
         Box::new(emergency_calls::EmergencyCalls::new(control.clone())),
         Box::new(phones_register::PhonesRegister::new(control.clone())),
@@ -116,11 +127,12 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(Silences::new(nobody_is_left::RULE, control.clone())),
         Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls(control.clone())),
         Box::new(changes_are_announced::ChangesAreAnnounced(control.clone())),
+        Box::new(calls_have_records::CallsHaveRecords::new(control.clone())),
         Box::new(records_have_copies::RecordsHaveCopies(control.clone())),
         Box::new(indexes_are_complete::IndexesAreComplete),
         Box::new(switches_get_answers::SwitchesGetAnswers(control.clone())),
         Box::new(one_home::OneHome),
-        Box::new(switches_return_home::SwitchesReturnHome::default()),
+        Box::new(switches_return_home::SwitchesReturnHome::new(control.clone())),
     ]
 }
 
@@ -162,30 +174,62 @@ pub(crate) struct Sample {
 /// The state of everything at the end.
 pub(crate) struct Rest<'a> {
     pub(crate) world: &'a World,
-    /// When the last fault ended.
+    /// When the last fault ended, or a permanent one began.
     pub(crate) quiet_since: Time,
-    /// The channels that each node lists.
-    pub(crate) listings: Vec<(usize, Listing)>,
-    /// Each node's documents of the cluster's own database.
-    pub(crate) documents: Vec<(usize, Option<Vec<Document>>)>,
+    pub(crate) groups: &'a Groups,
+    pub(crate) replicas: Replicas,
+    /// The disks of the nodes that are in no group.
+    pub(crate) stranded: BTreeMap<usize, Contents>,
     /// The last number that each node has acknowledged as written.
     pub(crate) acknowledged: &'a BTreeMap<usize, u64>,
+    /// What nodes have acknowledged to the people who file documents.
+    pub(crate) writes: Vec<Filed>,
+    /// The numbers of the nodes in the second zone, from 1.
+    pub(crate) far: &'a [usize],
+    /// The documents that an account with a working webhook has created: at which node, and when.
+    pub(crate) changes: &'a BTreeMap<String, (usize, Time)>,
+}
+
+impl Deref for Rest<'_> {
+    type Target = Replicas;
+
+    fn deref(&self) -> &Replicas {
+        &self.replicas
+    }
+}
+
+impl Rest<'_> {
+    /// The office at the full members that must have a document: those of each group
+    /// that has it, or all if none does.
+    fn office_with(&self, name: &str) -> impl Iterator<Item = &(usize, Option<Vec<Document>>)> {
+        let holders = self.office.iter().filter(|(_, documents)| {
+            documents.iter().flatten().any(|entry| entry.document.starts_with(name))
+        });
+        let groups: Vec<_> = holders.filter_map(|it| self.groups.with(Place::Node(it.0))).collect();
+        self.office.iter().filter(move |(node, _)| {
+            groups.is_empty() || groups.iter().any(|group| group.nodes.contains(node))
+        })
+    }
+
+    /// The nodes outside all groups whose disks have the CDR of a leg.
+    fn stranded_copies(&self, uuid: &str) -> impl Iterator<Item = usize> {
+        let mark = Mark::cdr(uuid);
+        self.stranded.iter().filter(move |(_, disk)| disk.has(&mark)).map(|(node, _)| *node)
+    }
+}
+
+/// What the nodes of all groups have.
+pub(crate) struct Replicas {
+    /// Each node's documents of the cluster's own database.
+    pub(crate) documents: Vec<(usize, Option<Vec<Document>>)>,
     /// The documents that users have written, as each full member has them.
     pub(crate) filed: Vec<(usize, Option<Vec<Document>>)>,
-    /// Whether each of these documents must exist.
-    pub(crate) expected: &'a BTreeMap<String, bool>,
-    /// The numbers that have to be on the list that people add to.
-    pub(crate) listed: Vec<u64>,
     /// The documents of the office, as each full member has them.
     pub(crate) office: Vec<(usize, Option<Vec<Document>>)>,
     /// The records of the office's legs, as each node has them.
     pub(crate) recorded: Vec<(usize, Vec<Recorded>)>,
     /// The same legs as each node's search finds them.
     pub(crate) indexed: BTreeMap<usize, Vec<String>>,
-    /// The numbers of the nodes in the second zone, from 1.
-    pub(crate) far: &'a [usize],
-    /// The documents that an account with a working webhook has created, and when.
-    pub(crate) changes: &'a BTreeMap<String, Time>,
 }
 
 /// A record of a leg.
@@ -203,6 +247,8 @@ pub(crate) struct Listing {
     pub(crate) at: Time,
     /// The channels by UUID, or the reason why the node cannot list them.
     pub(crate) channels: Result<BTreeMap<String, Listed>, String>,
+    /// What it says about each member that has not answered it.
+    pub(crate) unanswered: Vec<String>,
 }
 
 /// A channel as REST lists it.
@@ -229,6 +275,8 @@ pub struct Violation {
 /// All checkers of a run.
 pub(crate) struct Checks {
     checkers: Vec<Box<dyn Checker>>,
+    /// The indexes of those that have judged the end of the run.
+    decided: BTreeSet<usize>,
     control: SharedControl,
     violation: Option<Violation>,
     switches: Switches,
@@ -241,7 +289,7 @@ impl Checks {
         let checkers = all(&control);
         checkers.iter().for_each(|checker| cases::declare(checker.invariant()));
         let (switches, reached) = Default::default();
-        Self { checkers, control, violation: None, switches, reached }
+        Self { checkers, decided: BTreeSet::new(), control, violation: None, switches, reached }
     }
 
     /// The first rule that was broken.
@@ -279,8 +327,31 @@ impl Checks {
         self.each(world.now(), |checker| checker.looked(world));
     }
 
-    pub(crate) fn at_rest(&mut self, rest: &Rest<'_>) {
-        self.each(rest.world.now(), |checker| checker.at_rest(rest));
+    /// Returns a rule that has cases whose deadlines have not passed.
+    pub(crate) fn at_rest(&mut self, rest: &Rest<'_>) -> Option<&'static str> {
+        let mut undecided = None;
+        for index in 0..self.checkers.len() {
+            if self.decided.contains(&index) {
+                continue;
+            }
+            let rule = self.checkers[index].invariant();
+            match cases::decide(|| self.checkers[index].at_rest(rest)) {
+                Ok(true) => drop(self.decided.insert(index)),
+                Ok(false) => undecided = Some(rule),
+                Err(finding) => self.violated(rule, rest.world.now(), finding.what),
+            }
+        }
+        undecided
+    }
+
+    pub(crate) fn listed(
+        &mut self,
+        world: &World,
+        groups: &Groups,
+        node: usize,
+        listing: &Listing,
+    ) {
+        self.each(world.now(), |checker| checker.listed(world, groups, node, listing));
     }
 
     fn each(&mut self, at: Time, mut check: impl FnMut(&mut dyn Checker) -> Verdict) {

@@ -1,12 +1,14 @@
-//! When all is quiet, nodes list the calls that are, all of them, and none that are not.
+//! When all is quiet, nodes list the calls that are, all of them, and none that are not. A node
+//! has to know only the switches of its own group.
 
 use std::collections::BTreeMap;
 
 use fipple_emulator::Time;
 
-use super::{Checker, Finding, Listed, Listing, Rest, Verdict};
+use super::{Checker, Finding, Listed, Listing, Verdict};
 use crate::cases;
 use crate::engine::{Place, World};
+use crate::groups::{CUT_OFF, Group, Groups};
 
 const RULE: &str = "no ghost calls";
 
@@ -21,44 +23,51 @@ impl Checker for NoGhostCalls {
         RULE
     }
 
-    fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        rest.listings.iter().try_for_each(|(node, listing)| {
-            let found = |what| Finding::new(format!("{} {what}", Place::Node(*node)));
-            let channels = listing
-                .channels
-                .as_ref()
-                .map_err(|why| found(format!("cannot list its calls: {why}")))?;
-            check_listed(rest, listing.asked, channels).map_err(found)?;
-            check_living(rest, listing, channels).map_err(found)
-        })
+    fn listed(
+        &mut self,
+        world: &World,
+        groups: &Groups,
+        node: usize,
+        listing: &Listing,
+    ) -> Verdict {
+        let place = Place::Node(node);
+        let Some(group) = groups.with(place) else { return Ok(()) };
+        let found = |what| Finding::new(format!("{place} {what}"));
+        let channels = listing.channels.as_ref();
+        let channels = channels.map_err(|why| found(format!("cannot list its calls: {why}")))?;
+        let is_in_reach = |member: &&String| {
+            groups.is_whole || group.nodes.iter().any(|it| member.contains(world.node_id(*it)))
+        };
+        if let Some(member) = listing.unanswered.iter().find(is_in_reach) {
+            return Err(found(format!("cannot list its calls, for lack of an answer: {member}")));
+        }
+        check_listed(world, group, listing.asked, channels).map_err(found)?;
+        check_living(world, group, listing, channels).map_err(found)
     }
 }
 
 /// Whether what is listed is there.
 fn check_listed(
-    rest: &Rest<'_>,
+    world: &World,
+    group: &Group,
     asked: Time,
     channels: &BTreeMap<String, Listed>,
 ) -> Result<(), String> {
     for listed in channels.values() {
-        let number =
-            listed.switch.strip_prefix("fs").and_then(|number| number.parse::<usize>().ok());
-        // Nodes cannot know whether a switch is destroyed or only cut off.
-        let is_destroyed = number.is_some_and(|it| rest.world.switch(it.wrapping_sub(1)).is_none());
-        if is_destroyed && listed.state == "unreachable" {
-            cases::excused(RULE, "switch destroyed");
+        let Ok(Place::Switch(number)) = listed.switch.parse() else {
+            return Err(format!("lists {} on the unknown switch {}", listed.uuid, listed.switch));
+        };
+        // Nodes cannot know what has become of a switch that they do not reach.
+        if !group.switches.contains(&number) && listed.state == "unreachable" {
+            cases::excused(RULE, CUT_OFF);
             continue;
         }
-        let life =
-            number.and_then(|number| Life::of(rest.world, number.checked_sub(1)?, &listed.uuid));
-        if life.is_none_or(|life| {
+        if Life::of(world, number, &listed.uuid).is_none_or(|life| {
             life.ended.is_some_and(|ended| asked.micros_since(ended) > UNKNOWN_US)
         }) {
             return Err(format!("lists {}, which {} does not have", listed.uuid, listed.switch));
         }
-        let owned = listed.owner.as_ref().is_none_or(|owner| {
-            (0..rest.world.node_count()).any(|node| rest.world.node_id(node) == owner)
-        });
+        let owned = listed.owner.as_ref().is_none_or(|owner| world.node_ids().contains_key(owner));
         if !owned {
             return Err(format!(
                 "lists {} with the owner {:?}, which is not a node",
@@ -71,14 +80,15 @@ fn check_listed(
 
 /// Whether all that lived from before the question to after the answer is listed.
 fn check_living(
-    rest: &Rest<'_>,
+    world: &World,
+    group: &Group,
     listing: &Listing,
     channels: &BTreeMap<String, Listed>,
 ) -> Result<(), String> {
-    for number in 0..rest.world.switch_count() {
-        let Some(switch) = rest.world.switch(number) else { continue };
+    for &number in &group.switches {
+        let Some(switch) = world.switch(number) else { continue };
         for call in switch.ledger().calls() {
-            let Some(life) = Life::of(rest.world, number, &call.uuid) else { continue };
+            let Some(life) = Life::of(world, number, &call.uuid) else { continue };
             let lived = listing.asked.micros_since(life.created) > UNKNOWN_US
                 && life.ended.is_none_or(|ended| ended > listing.at);
             cases::judged(RULE);

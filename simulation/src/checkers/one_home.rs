@@ -1,4 +1,4 @@
-//! Once nothing is broken, all switches carry an account's conferences and queues to the same one.
+//! In the end, the switches of a group carry an account's conferences and queues to the same one.
 //!
 //! Emulated switches do not carry these calls, so this judges the files that decide it.
 
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{Checker, Finding, Rest, Verdict};
-use crate::cases;
+use crate::cases::{self, NOT_DUE};
 use crate::engine::Place;
 
 /// Nodes meet again and attach within 30 s, and retry a file after 10 s.
@@ -31,18 +31,18 @@ impl Checker for OneHome {
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         let world = rest.world;
         let home = |number| Some((home_in(world.switch(number)?.stored_file(FILE)?)?, number));
-        let homes: BTreeMap<_, _> = (0..world.switch_count()).filter_map(home).collect();
-        if homes.is_empty() {
-            return Ok(());
-        }
         let is_due = world.now() >= rest.quiet_since + AGREED_AFTER;
-        cases::count(self.invariant(), (homes.len() > 1 && !is_due).then_some("run ended"));
-        if homes.len() > 1 && is_due {
-            let views = homes.iter().map(|(home, at)| format!("{home} for {}", Place::Switch(*at)));
-            return Err(Finding::new(format!(
-                "it is {}",
-                views.collect::<Vec<_>>().join(", but ")
-            )));
+        for group in &rest.groups.all {
+            let homes: BTreeMap<_, _> = group.switches.iter().copied().filter_map(home).collect();
+            if homes.is_empty() {
+                continue;
+            }
+            cases::count(self.invariant(), (homes.len() > 1 && !is_due).then_some(NOT_DUE));
+            if homes.len() > 1 && is_due {
+                let view = |(home, at): (_, &usize)| format!("{home} for {}", Place::Switch(*at));
+                let views: Vec<_> = homes.iter().map(view).collect();
+                return Err(Finding::new(format!("it is {}", views.join(", but "))));
+            }
         }
         Ok(())
     }

@@ -30,8 +30,7 @@ pub(super) struct Outages {
 
 impl Outages {
     pub(super) fn new(scenario: &Scenario) -> Self {
-        let full = (0..scenario.nodes).filter(|node| !scenario.edges.contains(&(node + 1)));
-        Self { all: Vec::new(), full_members: full.collect() }
+        Self { all: Vec::new(), full_members: scenario.full_members().collect() }
     }
 
     pub(super) fn faulted(&mut self, at: Time, fault: &Fault, begins: bool) {
@@ -59,10 +58,17 @@ impl Outages {
         self.all.iter().any(|outage| outage.ended.is_none() && matters(&outage.fault))
     }
 
-    /// When the last such fault was repaired; the start of the run if there was none.
+    /// When the last such fault was repaired, or began if it is permanent. The start of the run if
+    /// there was none.
     pub(super) fn last_repair(&self, matters: impl Fn(&Fault) -> bool) -> Time {
-        let ends = self.all.iter().filter(|it| matters(&it.fault)).filter_map(|it| it.ended);
+        let outages = self.all.iter().filter(|it| matters(&it.fault));
+        let ends = outages.map(|it| it.ended.unwrap_or(it.began));
         ends.max().unwrap_or_default()
+    }
+
+    /// Whether a node's store was destroyed or damaged after a moment.
+    pub(super) fn has_lost_store(&self, node: usize, since: Time) -> bool {
+        self.any((since, Time(u64::MAX)), |fault| fault.wipes() == Some(node))
     }
 
     /// Whether a fault can keep two nodes from talking. Full members relay between edges.
@@ -96,7 +102,7 @@ impl Outages {
 
 impl Fault {
     /// Whether this stops or freezes the node or the switch on a machine.
-    pub(super) fn stops(&self, machine: Place) -> bool {
+    pub(crate) fn stops(&self, machine: Place) -> bool {
         match self {
             Self::Kill { place }
             | Self::PowerOff { place }
@@ -122,7 +128,7 @@ impl Fault {
     }
 
     /// Whether this drops or delays any packets between two machines.
-    pub(super) fn degrades(&self, one: Place, other: Place) -> bool {
+    pub(crate) fn degrades(&self, one: Place, other: Place) -> bool {
         self.cuts(one, other)
             || [(one, other), (other, one)].iter().any(|(one, other)| match self {
                 Self::BadLink { between, and, .. } => (between, and) == (one, other),
@@ -136,12 +142,12 @@ impl Fault {
     }
 
     /// Whether this affects either of two machines, or the link between them.
-    pub(super) fn disturbs(&self, one: Place, other: Place) -> bool {
+    pub(crate) fn disturbs(&self, one: Place, other: Place) -> bool {
         self.stops(one) || self.stops(other) || self.degrades(one, other)
     }
 
     /// Whether this fills a node's disk, or slows it down.
-    pub(super) fn hampers_disk(&self, node: usize) -> bool {
+    pub(crate) fn hampers_disk(&self, node: usize) -> bool {
         matches!(
             self,
             Self::FullDisk { place } | Self::SlowDisk { place, .. } if *place == Place::Node(node)

@@ -12,8 +12,9 @@ use fipple_emulator::journal::Entry;
 use super::control::{Control, RECONNECTED, SharedControl};
 use super::outages::before;
 use super::{Checker, Finding, Rest, Sample, Verdict};
-use crate::cases;
+use crate::cases::{self, NOT_DUE};
 use crate::engine::{NodeState, Place, Seen};
+use crate::groups::CUT_OFF;
 
 const RULE: &str = "programs hear of calls";
 
@@ -67,12 +68,14 @@ impl ProgramsHearOfCalls {
         client: &Client,
         steady: &[(usize, Time, Time)],
         (switch, at): (usize, Time),
-        quiet_since: Time,
+        rest: &Rest<'_>,
     ) -> Result<&'static str, &'static str> {
         let control = self.control.borrow();
         let arrival = at + control.step_limit(switch, (at, at));
+        let is_listening = client.until + SAMPLED > rest.world.now();
+        let too_early = if is_listening { NOT_DUE } else { "stopped listening" };
         if arrival > client.until {
-            return Ok("stopped listening");
+            return Ok(too_early);
         }
         let period = (before(at, RECONNECTED + BEGINNING), arrival);
         let is_apart = control.holders(switch, (at, arrival)).any(|holder| {
@@ -85,17 +88,20 @@ impl ProgramsHearOfCalls {
         };
         let later = steady.iter().filter(|(of, fired, _)| *of == switch && *fired > at + SAMPLED);
         let resumed = later.map(|(.., heard)| *heard + SAMPLED).min();
-        let due = resumed.unwrap_or(at.max(quiet_since) + DELIVERY);
+        let due = resumed.unwrap_or(at.max(rest.quiet_since) + DELIVERY);
+        let group = rest.groups.with(Place::Node(client.node));
         if client.notices.iter().any(|notice| (before(at, SAMPLED)..=due).contains(notice)) {
             Ok(reason)
+        } else if resumed.is_none() && group.is_none_or(|it| !it.switches.contains(&switch)) {
+            Ok(CUT_OFF)
         } else if due > client.until {
-            Ok("stopped listening")
+            Ok(too_early)
         } else {
             Err("it was not told of the gap in time")
         }
     }
 
-    fn judge(&self, client: &Client, quiet_since: Time) -> Verdict {
+    fn judge(&self, client: &Client, rest: &Rest<'_>) -> Verdict {
         let steady = client.heard.iter().filter_map(|(event, heard)| {
             let (switch, at) = *self.events.get(event)?;
             (!is_in_takeover(&self.control.borrow(), switch, at)).then_some((switch, at, *heard))
@@ -104,7 +110,7 @@ impl ProgramsHearOfCalls {
         let listened = client.since + BEGINNING..=client.until;
         for (event, &(switch, at)) in self.events.iter().filter(|it| listened.contains(&it.1.1)) {
             let excuse = (!client.heard.contains_key(event))
-                .then(|| self.excuse(client, &steady, (switch, at), quiet_since));
+                .then(|| self.excuse(client, &steady, (switch, at), rest));
             cases::count(RULE, excuse.and_then(Result::ok));
             if let (Some(Err(why)), (name, leg)) = (excuse, event) {
                 return Err(Finding::new(format!(
@@ -163,6 +169,6 @@ impl Checker for ProgramsHearOfCalls {
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        self.clients.iter().try_for_each(|client| self.judge(client, rest.quiet_since))
+        self.clients.iter().try_for_each(|client| self.judge(client, rest))
     }
 }

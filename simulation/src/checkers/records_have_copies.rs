@@ -1,12 +1,16 @@
-//! When all is quiet, each record is on two nodes, and in two zones where there are two.
+//! When all is quiet, each record is on two nodes, and in two zones where there are two. A
+//! group can only make copies on its own full members, but older ones elsewhere count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use fipple_emulator::Time;
+
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
-use crate::cases;
+use crate::cases::{self, NOT_DUE};
 use crate::engine::Place;
+use crate::groups::CUT_OFF;
 
 /// How long a missing copy can take: a node looks for such records once a minute, and may have to
 /// find the others first.
@@ -25,34 +29,41 @@ impl Checker for RecordsHaveCopies {
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         let now = rest.world.now();
         // Only full members keep copies.
-        let full: BTreeSet<usize> = rest.office.iter().map(|(node, _)| *node).collect();
-        if full.len() < 2 {
+        if rest.world.full_members().len() < 2 {
             return Ok(());
         }
         let outages = &self.0.borrow().outages;
         let repaired = outages.last_repair(|it| outages.affects_storage(it));
-        let zones = |nodes: &BTreeSet<usize>| {
+        let zones = |nodes: &[usize]| {
             nodes.iter().map(|node| rest.far.contains(&(node + 1))).collect::<BTreeSet<_>>().len()
         };
-        let mut holders: BTreeMap<&str, BTreeSet<usize>> = BTreeMap::new();
-        for (node, legs) in &rest.recorded {
-            legs.iter().for_each(|leg| _ = holders.entry(&leg.uuid).or_default().insert(*node));
-        }
+        let mut records: BTreeMap<&str, (Time, Vec<usize>)> = BTreeMap::new();
         for (node, legs) in &rest.recorded {
             for leg in legs {
-                let nodes = &holders[leg.uuid.as_str()];
-                let lacks_copy = nodes.len() < 2 || zones(nodes) < zones(&full);
-                let is_early = lacks_copy && (leg.at + AT_ONCE).max(repaired + COPYING) > now;
-                if nodes.first() == Some(node) {
-                    cases::count(self.invariant(), is_early.then_some("run ended"));
-                }
-                if lacks_copy && !is_early {
-                    let (node, uuid, others) = (Place::Node(*node), &leg.uuid, nodes.len() - 1);
-                    return Err(Finding::new(format!(
-                        "{node} has the record of leg {uuid}, with {others} copies and none in \
-                         another zone"
-                    )));
-                }
+                let (stored, holders) = records.entry(&leg.uuid).or_insert((leg.at, Vec::new()));
+                *stored = leg.at.min(*stored);
+                holders.extend((!holders.contains(node)).then_some(*node));
+            }
+        }
+        for (uuid, (stored, mut holders)) in records {
+            let groups = holders.iter().filter_map(|node| rest.groups.with(Place::Node(*node)));
+            let groups: Vec<_> = groups.collect();
+            holders.extend(rest.stranded_copies(uuid));
+            let lacks_copy = |members: &[usize]| {
+                holders.len() < members.len().min(2) || zones(&holders) < zones(members)
+            };
+            if !groups.iter().any(|group| lacks_copy(&group.full_members)) {
+                let is_excused = lacks_copy(&rest.world.full_members());
+                cases::count(self.invariant(), is_excused.then_some(CUT_OFF));
+            } else if (stored + AT_ONCE).max(repaired + COPYING) > now {
+                cases::excused(self.invariant(), NOT_DUE);
+            } else {
+                cases::judged(self.invariant());
+                let (node, others) = (Place::Node(holders[0]), holders.len() - 1);
+                return Err(Finding::new(format!(
+                    "{node} has the record of leg {uuid}, with {others} copies and none in \
+                     another zone"
+                )));
             }
         }
         Ok(())

@@ -1,12 +1,13 @@
-//! When all is quiet, every node has the same documents: what a node acknowledged as written is in
-//! them, and what it acknowledged as deleted is not.
+//! When all is quiet, the nodes of each group have the same documents: what one of them
+//! acknowledged as written is in them, and what it acknowledged as deleted is not.
 
 use fipple_crdt::Entry;
-use serde_json::Value;
 
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases;
 use crate::engine::Place;
+use crate::filing::Filed;
+use crate::groups::{CUT_OFF, Group};
 use crate::workload::WRITTEN_FIELD;
 
 pub(super) struct ReplicasConverge;
@@ -17,49 +18,61 @@ impl Checker for ReplicasConverge {
     }
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        let writes = rest.acknowledged.len() + rest.expected.len() + rest.listed.len();
-        cases::judged_many(self.invariant(), writes);
-        let expected = equal(&rest.documents)?;
-        for (node, number) in rest.acknowledged {
-            let document = format!("member.{}", rest.world.node_id(*node));
-            let found = expected.iter().find(|entry| entry.document == document);
-            let value = found.and_then(|entry| entry.fields().get(WRITTEN_FIELD)?.as_u64());
-            if value.is_none_or(|value| value < *number) {
-                let node = Place::Node(*node);
-                let value = value.map_or("no value".to_owned(), |value| value.to_string());
-                return Err(Finding::new(format!(
-                    "{node} acknowledged that it wrote {number}, but its document has {value}"
-                )));
+        let mut replicas = Vec::new();
+        for group in &rest.groups.all {
+            let documents = equal(&rest.documents, group)?;
+            group.nodes.iter().try_for_each(|node| self.judge_own(rest, *node, documents))?;
+            if !group.full_members.is_empty() {
+                replicas.push((group, equal(&rest.filed, group)?));
             }
         }
-        let filed = equal(&rest.filed)?;
-        for (name, should_be_there) in rest.expected {
-            let is_there = filed.iter().any(|entry| entry.document == *name);
-            if is_there != *should_be_there {
-                let problem = match should_be_there {
-                    true => "written, but it is missing",
-                    false => "deleted, but it is still there",
-                };
-                return Err(Finding::new(format!("{name} was acknowledged as {problem}")));
-            }
-        }
-        let fields = filed.iter().find(|entry| entry.document == "list").map(Entry::fields);
-        let numbers = fields.as_ref().and_then(|fields| fields["numbers"].as_array());
-        let is_listed =
-            |number: &u64| numbers.is_some_and(|all| all.contains(&Value::from(*number)));
-        match rest.listed.iter().find(|number| !is_listed(number)) {
-            None => Ok(()),
-            Some(lost) => Err(Finding::new(format!(
-                "{lost} was added to a list but is missing from it: {numbers:?}"
-            ))),
-        }
+        rest.writes.iter().try_for_each(|write| self.judge_filed(write, &replicas))
     }
 }
 
-/// What all nodes have, if they have the same.
-fn equal(documents: &[(usize, Option<Vec<Entry>>)]) -> Result<&[Entry], Finding> {
-    let Some((first, Some(expected))) = documents.first() else {
-        return Err(Finding::new("cannot read the documents of the first node".to_owned()));
+impl ReplicasConverge {
+    /// Judges what a node has written into its own document.
+    fn judge_own(&self, rest: &Rest<'_>, node: usize, documents: &[Entry]) -> Verdict {
+        let Some(number) = rest.acknowledged.get(&node) else { return Ok(()) };
+        let document = format!("member.{}", rest.world.node_id(node));
+        let found = documents.iter().find(|entry| entry.document == document);
+        let value = found.and_then(|entry| entry.fields().get(WRITTEN_FIELD)?.as_u64());
+        cases::judged(self.invariant());
+        if value.is_some_and(|value| value >= *number) {
+            return Ok(());
+        }
+        let value = value.map_or("no value".to_owned(), |value| value.to_string());
+        Err(Finding::new(format!(
+            "{} acknowledged that it wrote {number}, but its document has {value}",
+            Place::Node(node)
+        )))
+    }
+
+    /// A group must have a write if one of its nodes had it.
+    fn judge_filed(&self, write: &Filed, replicas: &[(&Group, &[Entry])]) -> Verdict {
+        let had_it = |group: &Group| group.nodes.iter().any(|node| write.holders.contains(node));
+        let mut lacking = replicas.iter().filter(|(_, documents)| !write.fact.holds(documents));
+        if let Some((group, _)) = lacking.find(|(group, _)| had_it(group)) {
+            cases::judged(self.invariant());
+            let node = Place::Node(group.nodes[0]);
+            return Err(Finding::new(format!("{}, but not at {node}", write.fact)));
+        }
+        let is_kept = replicas.iter().any(|(_, documents)| write.fact.holds(documents));
+        let excuse = if write.holders.is_empty() { "only copy destroyed" } else { CUT_OFF };
+        cases::count(self.invariant(), (!is_kept).then_some(excuse));
+        Ok(())
+    }
+}
+
+/// What the nodes of a group have, if they have the same.
+fn equal<'a>(
+    documents: &'a [(usize, Option<Vec<Entry>>)],
+    group: &Group,
+) -> Result<&'a [Entry], Finding> {
+    let mut documents = documents.iter().filter(|(node, _)| group.nodes.contains(node));
+    let Some((first, Some(expected))) = documents.next() else {
+        let node = Place::Node(group.nodes[0]);
+        return Err(Finding::new(format!("cannot read the documents of {node}")));
     };
     for (node, documents) in documents {
         let node = Place::Node(*node);

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
-use crate::cases;
+use crate::cases::{self, NOT_DUE};
 use crate::engine::Place;
+use crate::groups::CUT_OFF;
 
 /// How long an event can take when nothing is disturbed any more: a node has to attach to the
 /// switch and fetch the record, and the server may have been paused for a minute.
@@ -26,14 +27,20 @@ impl Checker for WebhooksHearOfCalls {
         let heard = rest.world.heard_by_web_server();
         let heard: BTreeSet<_> = heard.iter().map(|event| event.subject.as_str()).collect();
         let mut counted = BTreeSet::new();
-        for (node, legs) in &rest.recorded {
+        // A leg is excused only if no node that has its record reaches the server.
+        let mut recorded: Vec<_> = rest.recorded.iter().collect();
+        recorded.sort_by_key(|(node, _)| !rest.groups.can_announce(*node));
+        for (node, legs) in recorded {
             let missing = legs.iter().find(|leg| {
                 let is_missing = !heard.contains(leg.uuid.as_str());
-                let is_early = is_missing && leg.at.max(repaired) + DELIVERY > rest.world.now();
+                let excuse = match rest.groups.can_announce(*node) {
+                    true => (leg.at.max(repaired) + DELIVERY > rest.world.now()).then_some(NOT_DUE),
+                    false => Some(CUT_OFF),
+                };
                 if counted.insert(&leg.uuid) {
-                    cases::count(self.invariant(), is_early.then_some("run ended"));
+                    cases::count(self.invariant(), excuse.filter(|_| is_missing));
                 }
-                is_missing && !is_early
+                is_missing && excuse.is_none()
             });
             if let Some(leg) = missing {
                 return Err(Finding::new(format!(

@@ -50,18 +50,13 @@ impl PlayArguments {
 
     /// The scenario of a seed.
     pub(crate) fn scenario(&self, seed: u64) -> Result<Scenario, Error> {
-        let mut scenario = match &self.scenario {
-            Some(path) => {
-                let mut scenario = Scenario::from_file(path)?.drawn(seed);
-                scenario.nodes = self.nodes.unwrap_or(scenario.nodes);
-                scenario.switches = self.switches.unwrap_or(scenario.switches);
-                scenario
-            }
-            None => Scenario::swarm(seed, self.nodes, self.switches),
+        let scenario = match &self.scenario {
+            Some(path) => Scenario::from_file(path)?,
+            None => Scenario::random(seed),
         };
-        if self.managed {
-            scenario = scenario.with_keepers(seed);
-        }
+        let scenario = scenario.with_counts(self.nodes, self.switches);
+        let mut scenario =
+            if self.managed { scenario.with_keepers(seed) } else { scenario.drawn(seed) };
         scenario.planted = self.plant.or(scenario.planted);
         scenario.check()?;
         Ok(scenario)
@@ -69,9 +64,9 @@ impl PlayArguments {
 
     /// The seed to play, and its scenario.
     pub(crate) fn seeded(&self, given: Option<u64>) -> Result<(u64, Scenario), Error> {
-        let scenario = self.scenario(given.unwrap_or(DEFAULT_SEED))?;
-        let seed = given.or(scenario.seed).unwrap_or(DEFAULT_SEED);
-        Ok((seed, Scenario { seed: Some(seed), ..scenario }))
+        let file = self.scenario.as_deref().map(Scenario::from_file).transpose()?;
+        let seed = given.or(file.and_then(|file| file.seed)).unwrap_or(DEFAULT_SEED);
+        Ok((seed, Scenario { seed: Some(seed), ..self.scenario(seed)? }))
     }
 
     /// The same options, for another process of this program.

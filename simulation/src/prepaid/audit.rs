@@ -16,7 +16,8 @@ use super::shop::{DATABASE, Price};
 use crate::cases;
 use crate::clock::EPOCH;
 use crate::engine::{Place, World};
-use crate::scenario::{Scenario, TimedFault};
+use crate::groups::{CUT_OFF, Groups};
+use crate::scenario::{Fault, Scenario, TimedFault};
 
 /// The name of a rule that was broken, and what was seen.
 pub(super) type Broken = (&'static str, String);
@@ -103,7 +104,6 @@ pub(super) struct Audit {
     free: VecDeque<(Time, Vec<(usize, u64)>)>,
     /// Calls that ended for lack of money, and were judged.
     judged: Vec<String>,
-    has_dialled: bool,
 }
 
 fn check(holds: bool, rule: &'static str, what: impl FnOnce() -> String) -> Result<(), Broken> {
@@ -131,7 +131,6 @@ impl Audit {
             legs: BTreeMap::new(),
             free: VecDeque::new(),
             judged: Vec::new(),
-            has_dialled: false,
         }
     }
 
@@ -195,7 +194,6 @@ impl Audit {
             for call in switch.ledger().calls() {
                 let Some(price) = Price::of(&call.destination) else { continue };
                 if call.outbound {
-                    self.has_dialled = true;
                     self.follow_leg((number, switch), call, price, now)?;
                 }
                 self.judge_refusal((number, switch), call, price, now)?;
@@ -298,25 +296,44 @@ impl Audit {
     }
 
     /// Checks the rules for the end of a run.
-    pub(super) fn at_rest(&self, world: &mut World, bank: &Bank) -> Result<(), Broken> {
-        check(self.has_dialled || !self.judged.is_empty(), REFUSED, || {
-            "no call has reached the carrier or was refused".to_owned()
-        })?;
+    pub(super) fn at_rest(
+        &self,
+        world: &mut World,
+        groups: &Groups,
+        bank: &Bank,
+    ) -> Result<(), Broken> {
+        let now_s = EPOCH.as_secs() + world.now().0 / 1_000_000;
+        let living = self.disks.iter().enumerate().filter(|(at, _)| world.switch(*at).is_some());
+        let (switches, living): (Vec<_>, Vec<_>) = living.map(|(at, disk)| (at, &disk.pot)).unzip();
+        for (switch, pot) in switches.iter().zip(&living) {
+            // A switch that has restarted settles its holds when nodes have confirmed its balance.
+            let excuse = (!groups.can_store(Place::Switch(*switch))).then_some(CUT_OFF);
+            for (leg, hold) in &pot.holds {
+                let may_return = now_s < hold.answered + hold.seconds + SWEEP_S;
+                let what = || format!("leg {leg} is gone, and still holds money");
+                check_unless(excuse, may_return, LOST, what)?;
+            }
+        }
+        // The books balance only where money can reach every switch, and be written off.
+        let mut staffed = groups.all.iter().filter(|group| !group.full_members.is_empty());
+        let only = staffed.next().filter(|_| staffed.next().is_none());
+        let Some(group) = only.filter(|group| {
+            let mut switches = 0..self.disks.len();
+            group.reaches_clients
+                && switches.all(|it| group.switches.contains(&it) || self.was_destroyed(it))
+        }) else {
+            cases::excused(LOST, CUT_OFF);
+            self.legs.values().for_each(|_| cases::excused(PRICES, CUT_OFF));
+            return Ok(());
+        };
         if let Some(path) = bank.unconfirmed() {
             return Err((LOST, format!("no node has confirmed the request to {path}")));
         }
         let list = async |node: &Node| node.documents().list(DATABASE, None, usize::MAX).await.ok();
-        let documents = world.ask(0, list).flatten().unwrap_or_default();
+        let documents = world.ask(group.full_members[0], list).flatten().unwrap_or_default();
         let fields = documents.iter().map(|document| document.fields());
         let lost = fields.filter(|fields| fields["pvt_type"] == "write_off");
         let lost: Vec<_> = lost.filter_map(|it| Some(Pot::read(it["pot"].as_str()?))).collect();
-        let living = self.disks.iter().enumerate().filter(|(at, _)| world.switch(*at).is_some());
-        let living: Vec<_> = living.map(|(_, disk)| &disk.pot).collect();
-        let now_s = EPOCH.as_secs() + world.now().0 / 1_000_000;
-        for (leg, hold) in living.iter().flat_map(|pot| &pot.holds) {
-            let may_return = now_s < hold.answered + hold.seconds + SWEEP_S;
-            check(may_return, LOST, || format!("leg {leg} is gone, and still holds money"))?;
-        }
         let sum = |of: fn(&Pot) -> u64| living.iter().map(|pot| of(pot)).sum::<u64>();
         let came = sum(|pot| pot.paid + pot.taken) + lost.iter().map(Pot::used).sum::<u64>();
         let (has, paid) = (came as i64 - sum(|pot| pot.given) as i64, bank.paid);
@@ -344,6 +361,11 @@ impl Audit {
         })
     }
 
+    fn was_destroyed(&self, switch: usize) -> bool {
+        let destroyed = Fault::Destroy { place: Place::Switch(switch) };
+        self.faults.iter().any(|timed| timed.fault == destroyed)
+    }
+
     /// Whether a leg died with its switch, or its answer or its end may have been lost with it.
     fn is_near_fault(&self, leg: &Leg) -> bool {
         let (last, end) = (leg.seen, leg.seen + Duration::from_millis(300));
@@ -364,15 +386,16 @@ impl Audit {
             let entries = ledger.iter().filter(|entry| entry["id"] == **uuid);
             let booked: Vec<_> = entries.map(|entry| millionths(&entry["amount"])).collect();
             let record = records.iter().find(|record| record["uuid"] == **uuid);
-            // A record can be lost with a switch's disk before a node has collected it.
             let price = record.and_then(|record| record.get("price")).map(millionths);
+            let is_missing = booked.is_empty() || price.is_none();
             let excuse = match self.is_near_fault(leg) {
                 true => Some("switch crashed"),
-                false => (booked.is_empty() && bank.has_gaps).then_some("ledger incomplete"),
+                false if bank.has_gaps && is_missing => Some("ledger incomplete"),
+                false => (price.is_none() && self.was_destroyed(leg.switch)).then_some(DISK_LOST),
             };
             check_unless(
                 excuse,
-                matches!(booked[..], [amount] if price.is_none_or(|price| price == amount)),
+                matches!(booked[..], [amount] if price == Some(amount)),
                 PRICES,
                 || format!("the record of leg {uuid} has {price:?}, and the ledger {booked:?}"),
             )?;

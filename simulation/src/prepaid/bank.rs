@@ -8,7 +8,7 @@ use fipple_emulator::Time;
 use serde_json::{Value, json};
 
 use super::{SET_UP, START, happens, shop};
-use crate::engine::{Purpose, RestAnswer, RestRequest, World};
+use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::scenario::{Fault, Prepaid, Scenario};
 
 /// How long a client waits before it asks again.
@@ -18,7 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const HESITATION: Duration = Duration::from_secs(8);
 
 /// How long before the end the ledger and the records are fetched.
-const FETCHED_BEFORE: Duration = Duration::from_secs(4);
+const FETCHED_BEFORE_US: u64 = 4_000_000;
 
 /// When a stolen edge writes itself a payment.
 const THEFT: Time = Time(12_000_000);
@@ -42,6 +42,8 @@ pub(super) struct Bank {
     full_members: Vec<usize>,
     /// Edges that have not forged a payment yet.
     thieves: Vec<usize>,
+    /// Those that clients still reach at the end.
+    survivors: Vec<usize>,
     last_payment: Time,
     orders: Vec<Order>,
     /// All payments that were sent, in millionths. Some may not have arrived yet.
@@ -69,8 +71,7 @@ impl Bank {
             answer: None,
             problem: String::new(),
         };
-        let end = Duration::from_secs(scenario.disturbed_s + scenario.quiet_s);
-        let fetched = Time(0) + end.saturating_sub(FETCHED_BEFORE);
+        let fetched = Time(scenario.earliest_end().0.saturating_sub(FETCHED_BEFORE_US));
         let mut orders =
             Vec::from([LEDGER, RECORDS].map(|path| order("GET", path.into(), fetched)));
         for (path, fields) in shop::documents() {
@@ -82,7 +83,12 @@ impl Bank {
                 orders.push(order("DELETE", path, Time(timed.at_ms * 1_000) + HESITATION));
             }
         }
+        let survives = |node: &usize| {
+            let mut faults = scenario.permanent_faults();
+            !faults.any(|timed| timed.fault.disturbs(Place::Node(*node), Place::Client))
+        };
         Self {
+            survivors: full_members.iter().copied().filter(survives).collect(),
             settings: scenario.prepaid,
             draw: Stream::new(seed, "payments"),
             full_members: full_members.to_vec(),
@@ -120,7 +126,9 @@ impl Bank {
             // Payment providers also repeat what has arrived.
             let is_repeated = order.path.ends_with("credit") && self.draw.happens(300_000);
             for _ in 0..=u8::from(is_repeated) {
-                let Some(node) = self.draw.choose(&self.full_members) else { return };
+                let nodes =
+                    if order.method == "GET" { &self.survivors } else { &self.full_members };
+                let Some(node) = self.draw.choose(nodes) else { break };
                 let (method, path) = (order.method, order.path.clone());
                 let body = order.body.as_ref().map(|data| json!({ "data": data }).to_string());
                 let purpose = Purpose::Credit(number);

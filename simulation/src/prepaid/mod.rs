@@ -14,6 +14,7 @@ use fipple_determinism::Stream;
 use fipple_emulator::Time;
 
 use crate::engine::{RestAnswer, World};
+use crate::groups::Groups;
 use crate::scenario::Scenario;
 use audit::{Audit, Broken};
 use bank::Bank;
@@ -48,7 +49,7 @@ pub(crate) struct Customer {
 impl Customer {
     /// None if the scenario has no such customer.
     pub(crate) fn of(scenario: &Scenario, seed: u64, full_members: &[usize]) -> Option<Self> {
-        (scenario.prepaid.calls_per_100_s > 0).then(|| Self {
+        (!scenario.prepaid.is_off()).then(|| Self {
             draw: Stream::new(seed, "prepaid calls"),
             calls_per_100_s: scenario.prepaid.calls_per_100_s,
             calls: 0,
@@ -67,7 +68,7 @@ impl Customer {
         }
         self.next_tick = now + TICK;
         self.bank.act(world);
-        let is_due = (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
+        let is_due = self.calls_per_100_s > 0 && (FIRST_CALL..FIRST_CALL + TICK).contains(&now)
             || (START..self.last_call).contains(&now)
                 && happens(&mut self.draw, self.calls_per_100_s);
         if is_due {
@@ -88,12 +89,12 @@ impl Customer {
     }
 
     /// Checks the rules for the end of a run.
-    pub(crate) fn at_rest(&mut self, world: &mut World) -> Result<(), Broken> {
-        self.audit.at_rest(world, &self.bank)
+    pub(crate) fn at_rest(&mut self, world: &mut World, groups: &Groups) -> Result<(), Broken> {
+        self.audit.at_rest(world, groups, &self.bank)
     }
 }
 
 /// Whether something happens in this tick that happens so often in 100 seconds.
 fn happens(draw: &mut Stream, per_100_s: u64) -> bool {
-    draw.happens(per_100_s.min(1_000) as u32 * 1_000)
+    draw.happens(per_100_s as u32 * 1_000)
 }

@@ -3,8 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use fipple_emulator::Time;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::SECONDS_MAX;
 use crate::engine::Place;
 use crate::network::LinkQuality;
 
@@ -14,11 +16,34 @@ use crate::network::LinkQuality;
 pub struct TimedFault {
     /// When it breaks, in milliseconds from the start.
     pub at_ms: u64,
-    /// For how long.
+    /// For how long, or `"forever"`. A fault that outlasts `quiet_s` is never repaired.
+    #[serde(serialize_with = "write_duration")]
     pub for_ms: u64,
     /// What.
     #[serde(flatten)]
     pub fault: Fault,
+}
+
+impl TimedFault {
+    /// The `for_ms` of a fault that is never repaired: no scenario is longer.
+    pub const FOREVER_MS: u64 = SECONDS_MAX * 1_000;
+
+    pub(crate) fn start(&self) -> Time {
+        Time(self.at_ms.saturating_mul(1_000))
+    }
+
+    pub(crate) fn end(&self) -> Time {
+        Time(self.at_ms.saturating_add(self.for_ms).saturating_mul(1_000))
+    }
+}
+
+const FOREVER: &str = "forever";
+
+fn write_duration<S: Serializer>(for_ms: &u64, serializer: S) -> Result<S::Ok, S::Error> {
+    match *for_ms {
+        TimedFault::FOREVER_MS => serializer.serialize_str(FOREVER),
+        for_ms => serializer.serialize_u64(for_ms),
+    }
 }
 
 /// Reads a fault in two parts, because serde accepts unknown keys in flattened structs.
@@ -28,6 +53,9 @@ impl TryFrom<toml::Table> for TimedFault {
     fn try_from(mut table: toml::Table) -> Result<Self, String> {
         let mut milliseconds = |key: &str| {
             let value = table.remove(key).ok_or_else(|| format!("a fault has no {key}"))?;
+            if key == "for_ms" && value.as_str() == Some(FOREVER) {
+                return Ok(Self::FOREVER_MS);
+            }
             let number = value.as_integer().and_then(|number| u64::try_from(number).ok());
             number.ok_or_else(|| format!("{key} is {value}, but must be a number of milliseconds"))
         };
@@ -255,6 +283,15 @@ impl Fault {
             Self::Leave { place: Place::Node(node) } | Self::Die { place: Place::Node(node) } => {
                 Some(*node)
             }
+            _ => None,
+        }
+    }
+
+    /// The node whose documents this destroys.
+    pub(crate) fn wipes(&self) -> Option<usize> {
+        match self {
+            Self::Die { place: Place::Node(node) }
+            | Self::FlippedBits { place: Place::Node(node) } => Some(*node),
             _ => None,
         }
     }

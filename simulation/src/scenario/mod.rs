@@ -1,15 +1,15 @@
 //! Scenarios: the machines, the workload and the faults of a run, from a TOML file or a seed.
 
-mod applications;
-mod archive;
-mod credit;
 mod fault;
-mod keepers;
+mod generator;
+mod machines;
 mod shapes;
-mod streams;
 mod swarm;
+mod tenants;
+mod timing;
 
-use std::ops::RangeInclusive;
+use std::collections::BTreeSet;
+use std::ops::{Not, RangeInclusive};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -22,12 +22,8 @@ use crate::network::links::LATENCY_MAX_MS;
 use crate::office::ties;
 use crate::rules::{Rule, Rules};
 
-pub use applications::Applications;
-pub use archive::Archive;
-pub use credit::Prepaid;
 pub use fault::{Fault, TimedFault};
-pub use streams::Streams;
-use swarm::swarm;
+pub use tenants::{Applications, Archive, Prepaid, Streams};
 
 /// Faults of one scenario: more than a person can follow.
 pub(crate) const FAULTS_MAX: usize = 10_000;
@@ -57,6 +53,13 @@ pub(crate) const DRIFT_MAX_PPM: u64 = 100_000;
 pub struct Scenario {
     /// The seed, if the command line has none.
     pub seed: Option<u64>,
+    /// Whether the seed draws faults, beyond those in `faults`. It then also draws the machines,
+    /// `script_pause_ms` and `disturbed_s`, as far as they are not in `given`.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub draws_faults: bool,
+    /// The names of the settings that the file or the command line has set.
+    #[serde(skip)]
+    pub given: BTreeSet<String>,
     /// The number of nodes: `node1` and so on. Each has all switches in its settings, except
     /// the managed ones of others.
     pub nodes: usize,
@@ -67,6 +70,9 @@ pub struct Scenario {
     pub edges_keep_office: bool,
     /// The numbers of the nodes that speak a later protocol version.
     pub upgraded: Vec<usize>,
+    /// The numbers of the nodes that speak it once a fault has restarted them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub upgraded_on_restart: Vec<usize>,
     /// The numbers of the full members that are in a second zone.
     pub far: Vec<usize>,
     /// The number of switches: `fs1` and so on.
@@ -77,9 +83,9 @@ pub struct Scenario {
     pub managed: Vec<usize>,
     /// The numbers of the switches, from 1, whose scripts are from the release before.
     pub old_scripts: Vec<usize>,
-    /// How long faults can happen, in simulated seconds. Then all of them are repaired.
+    /// How long faults can begin, in simulated seconds.
     pub disturbed_s: u64,
-    /// How long nothing breaks after that. At the end everything must be in order.
+    /// How long calls keep coming after that. The run then lasts until every case is decided.
     pub quiet_s: u64,
     /// A planted bug, to test the checkers.
     pub planted: Option<PlantedBug>,
@@ -354,10 +360,13 @@ impl Default for Scenario {
     fn default() -> Self {
         Self {
             seed: None,
+            draws_faults: false,
+            given: BTreeSet::new(),
             nodes: 3,
             edges: Vec::new(),
             edges_keep_office: false,
             upgraded: Vec::new(),
+            upgraded_on_restart: Vec::new(),
             far: Vec::new(),
             switches: 2,
             managed: Vec::new(),
@@ -408,14 +417,29 @@ impl Scenario {
         if self.managed.contains(&(switch + 1)) {
             return vec![switch];
         }
-        let full = (0..self.nodes).filter(|node| !self.edges.contains(&(node + 1)));
+        let full = self.full_members();
         full.clone().cycle().skip(switch).take(full.count().min(2)).collect()
     }
 
-    /// The scenario that a seed draws. `nodes` and `switches` replace the numbers that it draws,
-    /// and must not be 0.
-    pub fn swarm(seed: u64, nodes: Option<usize>, switches: Option<usize>) -> Self {
-        swarm(seed, nodes, switches)
+    /// The nodes that are no edges, from 0.
+    pub(crate) fn full_members(&self) -> impl Iterator<Item = usize> + Clone {
+        (0..self.nodes).filter(|node| !self.edges.contains(&(node + 1)))
+    }
+
+    /// The nodes whose machines the simulator can replace, from 0.
+    fn replaceable(&self) -> Vec<usize> {
+        let has_peer = self.full_members().count() > 1;
+        self.full_members().filter(|node| has_peer && !self.managed.contains(&(node + 1))).collect()
+    }
+
+    /// The same with these numbers of nodes and switches, which the seed then leaves alone.
+    #[must_use]
+    pub fn with_counts(mut self, nodes: Option<usize>, switches: Option<usize>) -> Self {
+        self.nodes = nodes.unwrap_or(self.nodes);
+        self.switches = switches.unwrap_or(self.switches);
+        self.given.extend(nodes.map(|_| "nodes".to_owned()));
+        self.given.extend(switches.map(|_| "switches".to_owned()));
+        self
     }
 
     /// Reads a scenario from a TOML file.
@@ -429,17 +453,24 @@ impl Scenario {
     pub fn from_file(path: &Path) -> Result<Self, Error> {
         let text = std::fs::read_to_string(path)
             .map_err(|source| Error::File { path: path.to_owned(), source })?;
-        let wrong =
-            |problem: String| Error::Scenario { problem: format!("{}: {problem}", path.display()) };
-        let table: toml::Table = toml::from_str(&text).map_err(|error| wrong(error.to_string()))?;
-        if table.is_empty() {
-            return Err(wrong(
-                "the file sets nothing. `fipple-sim run --print-scenario` prints an example".into(),
-            ));
-        }
-        let scenario: Self = toml::from_str(&text).map_err(|error| wrong(error.to_string()))?;
-        scenario.check_numbers().and_then(|()| scenario.check_faults()).map_err(wrong)?;
+        let scenario = Self::from_toml(&text).map_err(|problem| Error::Scenario {
+            problem: format!("{}: {problem}", path.display()),
+        })?;
         Rules::new(&scenario.rules)?;
+        Ok(scenario)
+    }
+
+    fn from_toml(text: &str) -> Result<Self, String> {
+        let table: toml::Table = toml::from_str(text).map_err(|error| error.to_string())?;
+        if table.is_empty() {
+            return Err(
+                "the file sets nothing. `fipple-sim run --print-scenario` prints an example".into(),
+            );
+        }
+        let mut scenario: Self = toml::from_str(text).map_err(|error| error.to_string())?;
+        scenario.given = table.into_iter().map(|(setting, _)| setting).collect();
+        scenario.check_numbers()?;
+        scenario.check_faults()?;
         Ok(scenario)
     }
 
@@ -455,17 +486,13 @@ impl Scenario {
     pub fn check(&self) -> Result<(), Error> {
         self.check_numbers()
             .and_then(|()| self.check_faults())
-            .and_then(|()| self.check_archive())
+            .and_then(|()| self.check_replacements())
             .map_err(|problem| Error::Scenario { problem })
     }
 
     fn check_numbers(&self) -> Result<(), String> {
         within("nodes", self.nodes as u64, 1..=NODES_MAX as u64)?;
-        within("streams.calls_per_100_s", self.streams.calls_per_100_s, 0..=PER_100_S_MAX)?;
-        let Applications { surveys_per_100_s, placed_per_100_s, .. } = self.applications;
-        within("surveys_per_100_s", surveys_per_100_s, 0..=PER_100_S_MAX)?;
-        within("placed_per_100_s", placed_per_100_s, 0..=PER_100_S_MAX)?;
-        self.prepaid.rates().try_for_each(|(name, rate)| within(name, rate, 0..=PER_100_S_MAX))?;
+        self.check_tenants()?;
         // The first node creates the cluster and lets the others join.
         self.edges
             .iter()
@@ -474,9 +501,15 @@ impl Scenario {
         self.upgraded
             .iter()
             .try_for_each(|node| within("a node in upgraded", *node as u64, nodes.clone()))?;
+        self.upgraded_on_restart.iter().try_for_each(|node| {
+            within("a node in upgraded_on_restart", *node as u64, nodes.clone())
+        })?;
         self.far
             .iter()
             .try_for_each(|node| within("a node in far", *node as u64, nodes.clone()))?;
+        if let Some(edge) = self.far.iter().find(|node| self.edges.contains(node)) {
+            return Err(format!("node{edge} is an edge, but only full members can be in `far`"));
+        }
         let neighbours = self.neighbours;
         within("changes_per_100_s", neighbours.changes_per_100_s, 0..=PER_100_S_MAX)?;
         within("hanging_accounts", neighbours.hanging_accounts, 0..=NEIGHBOURS_MAX)?;
@@ -593,9 +626,24 @@ impl Scenario {
                 ));
             }
             within("at_ms of a fault", *at_ms, 0..=self.disturbed_s * 1_000)?;
-            within("for_ms of a fault", *for_ms, 0..=SECONDS_MAX * 1_000)?;
+            within("for_ms of a fault", *for_ms, 0..=TimedFault::FOREVER_MS)?;
+        }
+        if self.neighbours.edits_of_one_document > 0 && self.permanent_faults().next().is_some() {
+            return Err("edits_of_one_document needs every fault to be repaired".into());
         }
         Ok(())
+    }
+
+    fn check_replacements(&self) -> Result<(), String> {
+        let mut replaced = self.faults.iter().filter_map(|timed| timed.fault.replaced());
+        match replaced.find(|node| !self.replaceable().contains(node)) {
+            Some(node) => Err(format!(
+                "{} cannot be replaced: it is an edge, has a managed switch, or is the only full \
+                 member",
+                Place::Node(node)
+            )),
+            None => Ok(()),
+        }
     }
 }
 
@@ -614,7 +662,7 @@ mod tests {
     #[test]
     fn a_scenario_is_the_same_after_a_round_through_its_file() {
         for seed in 0..50 {
-            let scenario = swarm(seed, None, None);
+            let scenario = Scenario::swarm(seed, None, None);
             scenario.check().unwrap();
             assert_eq!(toml::from_str::<Scenario>(&scenario.to_toml()).unwrap(), scenario);
         }
@@ -639,6 +687,8 @@ mod tests {
             ),
             ("[workload]\ntie_calls_per_100_s = 1".into(), "managed"),
             ("edges = [1]".into(), "in edges"),
+            ("edges = [3]\nfar = [3]".into(), "only full members"),
+            ("prepaid.debits_per_100_s = 1001".into(), "debits_per_100_s"),
             (text.replace("node3", "node1").replace("kill", "restart_router"), "no router"),
             ("disturbed_s = 0\nquiet_s = 0".into(), "quiet_s"),
             ("[network]\nlatency_min_ms = 0".into(), "latency_min_ms"),

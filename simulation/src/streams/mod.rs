@@ -1,6 +1,7 @@
 //! Callers who talk to a `program` behind the relay. The emulated switch has no sound, so `leg`
 //! speaks SIP and RTP for it with the real endpoints of the nodes.
 
+mod carriers;
 mod leg;
 mod program;
 
@@ -19,7 +20,9 @@ use serde_json::{Value, json};
 use crate::cases;
 use crate::engine::{CLIENT_ADDRESS, Purpose, RestRequest, World};
 use crate::experience;
-use crate::scenario::Scenario;
+use crate::flows::has_fallen_back;
+use crate::scenario::{Fault, Scenario};
+use carriers::Carriers;
 use leg::Leg;
 use program::{FRAMES, RELAY_PORT, Starts};
 
@@ -57,8 +60,17 @@ pub(crate) fn habits() -> Vec<(String, Vec<Step>)> {
     vec![("agent".to_owned(), vec![Step::new(Duration::ZERO, Act::Tries)])]
 }
 
-/// The last frame that a caller has heard, and when.
-type Heard = (u32, Time);
+/// A call to the program.
+#[derive(Default)]
+struct Call {
+    /// The last frame that the caller has heard, and when.
+    heard: Option<(u32, Time)>,
+    /// A jump in what the caller has heard.
+    slip: Option<String>,
+    /// Why the call may fail.
+    excuse: Option<&'static str>,
+    is_judged: bool,
+}
 
 /// The callers of one run.
 pub(crate) struct Callers {
@@ -73,8 +85,8 @@ pub(crate) struct Callers {
     next_write: Time,
     /// By switch and UUID.
     legs: BTreeMap<(usize, String), Leg>,
-    heard: BTreeMap<(usize, String), Heard>,
-    finished: u64,
+    taken: BTreeMap<(usize, String), Call>,
+    carriers: Carriers,
     starts: Starts,
 }
 
@@ -93,14 +105,18 @@ impl Callers {
             written: 0,
             next_write: SET_UP,
             legs: BTreeMap::new(),
-            heard: BTreeMap::new(),
-            finished: 0,
+            taken: BTreeMap::new(),
+            carriers: Carriers::default(),
             starts,
         })
     }
 
     /// Does what is due, and checks the rule.
-    pub(crate) fn act(&mut self, world: &mut World) -> Result<(), (&'static str, String)> {
+    pub(crate) fn act(
+        &mut self,
+        world: &mut World,
+        faults: &[Fault],
+    ) -> Result<(), (&'static str, String)> {
         let now = world.now();
         if now < self.next_tick {
             return Ok(());
@@ -119,7 +135,9 @@ impl Callers {
             let call = InboundCall { script, ..InboundCall::new(PHONE, NUMBER) };
             experience::dial_from(world, switch, &phone, call);
         }
-        self.carry(world).and_then(|()| self.check(world)).map_err(|what| (RULE, what))
+        self.carry(world);
+        self.carriers.look(world, faults);
+        self.check(world, faults).map_err(|what| (RULE, what))
     }
 
     /// Writes one document after the other, each until it is there.
@@ -138,57 +156,70 @@ impl Callers {
         self.next_write = world.now() + WRITE_PAUSE;
     }
 
-    fn carry(&mut self, world: &mut World) -> Result<(), String> {
+    fn carry(&mut self, world: &mut World) {
         for number in 0..world.switch_count() {
             let Some(switch) = world.switch(number) else { continue };
             for uuid in switch.living_channels() {
                 let key = (number, uuid.to_string());
-                if !self.legs.contains_key(&key) {
+                let record = switch.ledger().call(uuid);
+                if record.is_some_and(|it| !it.outbound && it.destination == NUMBER) {
+                    self.taken.entry(key).or_default();
+                } else if !self.legs.contains_key(&key) {
                     self.legs.extend(Leg::dial(world, number, uuid).map(|leg| (key, leg)));
                 }
             }
         }
         for ((switch, _), leg) in &mut self.legs {
             for frame in leg.tick(world) {
-                let heard = (frame, world.now());
-                let before = self.heard.insert((*switch, leg.call.clone()), heard);
+                let call = self.taken.entry((*switch, leg.call.clone())).or_default();
+                let before = call.heard.replace((frame, world.now()));
                 let expected = before.map_or(0, |(last, _)| last + 1);
                 if frame.abs_diff(expected) > SLIP_FRAMES {
-                    return Err(format!("{} hears frame {frame} in place of {expected}", leg.call));
+                    call.slip = Some(format!("hears frame {frame} in place of {expected}"));
                 }
             }
         }
         self.legs.retain(|_, leg| !leg.is_over);
-        Ok(())
     }
 
-    fn check(&mut self, world: &World) -> Result<(), String> {
-        if let Some(call) = self.starts.repeated() {
-            return Err(format!("the program sees {call} begin a second time"));
-        }
-        let mut ended = Vec::new();
-        for (key @ (switch, call), (frame, at)) in &self.heard {
-            let record = world.switch(*switch).and_then(|switch| switch.ledger().call(call));
-            let is_complete = frame + SLIP_FRAMES >= FRAMES - 1;
-            if is_complete && record.is_none_or(|record| record.ended.is_some()) {
-                ended.push(key.clone());
-            } else if !is_complete && world.now() > *at + SILENCE_MAX {
-                return Err(format!("{call} hears nothing after frame {frame} of {FRAMES}"));
+    fn check(&mut self, world: &World, faults: &[Fault]) -> Result<(), String> {
+        for ((switch, uuid), call) in self.taken.iter_mut().filter(|(_, call)| !call.is_judged) {
+            let record = world.switch(*switch).and_then(|switch| switch.ledger().call(uuid));
+            call.excuse = call.excuse.or(self.carriers.excuse(*switch, world, faults));
+            let has_ended = record.is_none_or(|record| record.ended.is_some());
+            let problem = match call.heard {
+                _ if call.slip.is_some() => call.slip.take(),
+                _ if self.starts.is_repeated(uuid) => Some("reaches the program twice".to_owned()),
+                Some((frame, _)) if frame + SLIP_FRAMES >= FRAMES - 1 && has_ended => None,
+                Some((frame, at))
+                    if frame + SLIP_FRAMES < FRAMES - 1 && world.now() > at + SILENCE_MAX =>
+                {
+                    Some(format!("hears nothing after frame {frame} of {FRAMES}"))
+                }
+                None if has_ended => Some("has ended without hearing the program".to_owned()),
+                _ => continue,
+            };
+            call.is_judged = true;
+            // "No call is trapped" judges whether that was justified.
+            let fell_back = call.heard.is_none() && record.is_some_and(has_fallen_back);
+            let excuse = call.excuse.or(fell_back.then_some("fallback"));
+            cases::count(RULE, excuse.filter(|_| problem.is_some()));
+            if let (Some(problem), None) = (problem, excuse) {
+                return Err(format!("{uuid} {problem}"));
             }
         }
-        cases::judged_many(RULE, ended.len());
-        self.finished += ended.len() as u64;
-        self.heard.retain(|key, _| !ended.contains(key));
         Ok(())
     }
 
     /// Checks the rule for the end of a run.
     pub(crate) fn at_rest(&self) -> Result<(), (&'static str, String)> {
-        match self.heard.keys().next() {
-            Some((_, call)) => Err((RULE, format!("{call} has never ended"))),
-            None if self.finished == 0 => Err((RULE, "no caller has heard the program".to_owned())),
-            None => Ok(()),
+        for ((_, uuid), call) in self.taken.iter().filter(|(_, call)| !call.is_judged) {
+            cases::count(RULE, call.excuse);
+            if call.excuse.is_none() {
+                return Err((RULE, format!("{uuid} has never ended")));
+            }
         }
+        Ok(())
     }
 }
 

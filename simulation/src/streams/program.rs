@@ -30,9 +30,9 @@ impl Starts {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A call that has begun more than once.
-    pub(super) fn repeated(&self) -> Option<String> {
-        self.lock().iter().find(|(_, count)| **count > 1).map(|(call, _)| call.clone())
+    /// Whether a call has begun more than once.
+    pub(super) fn is_repeated(&self, call: &str) -> bool {
+        self.lock().get(call).is_some_and(|count| *count > 1)
     }
 }
 
