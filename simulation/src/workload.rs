@@ -44,6 +44,8 @@ pub(crate) struct Workload {
     forgets_writes: bool,
     /// From then on nothing is written, so that what was can be compared.
     writes_end: Option<Time>,
+    /// From then on no call begins, so that all cases can be decided.
+    calls_end: Option<Time>,
     /// Decides which calls come from phones of the office, and how long these callers wait.
     phones: Stream,
 }
@@ -73,6 +75,7 @@ impl Workload {
             acknowledged: BTreeMap::new(),
             writes: Outcomes::default(),
             writes_end: None,
+            calls_end: None,
             phones: Stream::new(seed, "phones"),
             parked: BTreeMap::new(),
             forgets_writes: planted == Some(PlantedBug::ForgottenWrites),
@@ -89,6 +92,10 @@ impl Workload {
     /// From this moment on nothing is written.
     pub(crate) fn stop_writing_at(&mut self, moment: Time) {
         self.writes_end = Some(moment);
+    }
+
+    pub(crate) fn stop_calling_at(&mut self, moment: Time) {
+        self.calls_end = Some(moment);
     }
 
     /// Calls that came in.
@@ -131,8 +138,15 @@ impl Workload {
 
     /// Does everything that is due.
     pub(crate) fn act(&mut self, world: &mut World, people: &mut People) {
-        let has_phones =
-            self.settings.phone_calls_percent > 0 || self.settings.features_per_100_s > 0;
+        let settings = &self.settings;
+        let uses_of_phones = [
+            settings.phone_calls_percent,
+            settings.customers_per_100_s,
+            settings.texts_per_100_s,
+            settings.features_per_100_s,
+            settings.tie_calls_per_100_s,
+        ];
+        let has_phones = uses_of_phones.iter().any(|rate| *rate > 0);
         let taken = if has_phones { people.act(world) } else { Vec::new() };
         for PhoneCall { switch, uuid } in taken {
             self.calls += 1;
@@ -142,6 +156,7 @@ impl Workload {
         while let Some(deed) = self.agenda.next_due(world.now()) {
             let now = world.now();
             match deed {
+                Deed::Call if self.calls_end.is_some_and(|end| now >= end) => {}
                 Deed::Call => {
                     self.plan(now, self.settings.calls_per_100_s, Deed::Call);
                     self.call(world, people);

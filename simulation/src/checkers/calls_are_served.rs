@@ -148,7 +148,7 @@ fn cut_short(call: &CallRecord, is_over: bool) -> Option<&'static str> {
     } else if call.hung_up_by == Some(HungUpBy::Remote) {
         Some("caller hung up")
     } else {
-        (!is_over).then_some("run ended")
+        (!is_over).then_some(cases::NOT_DUE)
     }
 }
 

@@ -108,6 +108,8 @@ struct Leg {
     has_callflow: bool,
     /// Edges keep no account but the office.
     is_of_other_account: bool,
+    /// Its steps come from a web server on the clients' machine.
+    has_application: bool,
 }
 
 /// The control paths of all calls of a run.
@@ -230,6 +232,7 @@ impl Control {
         leg.has_callflow |= switch.channel_variable(uuid, "fipple_flow") == Some(Flow::ACCOUNT);
         let account = switch.channel_variable(uuid, "fipple_account").unwrap_or_default();
         leg.is_of_other_account |= !["", "office"].contains(&account);
+        leg.has_application |= account == crate::applications::ACCOUNT;
         if let Some(id) = switch.channel_variable(uuid, "fipple_owner") {
             leg.owners.set(ids.get(id).copied(), now);
         }
@@ -379,6 +382,12 @@ impl Control {
                         // Callflows read and write documents.
                         Fault::SlowDisk { .. } if leg.has_callflow && fault.hampers_disk(owner) => {
                             (repaired, "slow disk")
+                        }
+                        _ if leg.has_application
+                            && fault.degrades(Place::Node(owner), Place::Client)
+                            && !self.outages.separates(fault, owner, holder) =>
+                        {
+                            (repaired + RECONNECTED, "application cut off")
                         }
                         _ if !self.outages.separates(fault, owner, holder) => continue,
                         _ if fault.stops(Place::Node(owner)) => (from + TAKEOVER, "owner down"),

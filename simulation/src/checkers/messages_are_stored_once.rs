@@ -11,8 +11,10 @@ use fipple_emulator::ledger::CallRecord;
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases;
+use crate::copies::Contents;
 use crate::engine::{Place, Seen};
 use crate::experience;
+use crate::groups::CUT_OFF;
 use crate::office::MAILBOX_FOLDER;
 use crate::scenario::Fault;
 
@@ -52,12 +54,17 @@ impl MessagesAreStoredOnce {
             || outages.any(delivery, |it| outages.affects_storage(it));
         let due = if is_delayed { delivery.1.max(rest.quiet_since + DELIVERY) } else { delivery.1 };
         let destroys = |fault: &Fault| *fault == Fault::Destroy { place: switch };
+        let has_it = |disk: &Contents| disk.documents.contains(&message.name);
+        // The switch keeps a message until two nodes have it.
+        let is_stranded = rest.stranded.values().filter(|disk| has_it(disk)).count() > 1;
         if self.crashed.contains(&message.call) {
             Some("switch crashed")
         } else if outages.any((message.ended, due), destroys) {
             Some("switch lost its disk")
+        } else if !rest.groups.can_store(switch) || is_stranded {
+            Some(CUT_OFF)
         } else {
-            (due > rest.world.now()).then_some("run ended")
+            (due > rest.world.now()).then_some(cases::NOT_DUE)
         }
     }
 }
@@ -102,7 +109,7 @@ impl Checker for MessagesAreStoredOnce {
 
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
         for message @ Message { name, call, switch, .. } in &self.left {
-            let wrong = rest.office.iter().find_map(|(node, documents)| {
+            let wrong = rest.office_with(name).find_map(|(node, documents)| {
                 // A node could have stored it under another name that begins like this.
                 let stored = documents.as_ref()?.iter().filter(|entry| {
                     let rest = entry.document.strip_prefix(name);
@@ -116,7 +123,7 @@ impl Checker for MessagesAreStoredOnce {
             let missing = wrong.as_ref().filter(|(_, stored)| stored.len() < 2);
             let excuse = missing.and_then(|_| self.excuse(message, rest));
             cases::count(self.invariant(), excuse);
-            if excuse != Some("run ended") {
+            if excuse != Some(cases::NOT_DUE) {
                 experience::count_message(experience::Message {
                     switch: Some(*switch),
                     left: message.ended,

@@ -74,6 +74,7 @@ pub(crate) struct People {
     asked: BTreeMap<(usize, RequestId), Asked>,
     quiet: std::slice::Iter<'static, &'static str>,
     last_change: Time,
+    last_call: Time,
     customers: Customers,
     /// The phones that register at each switch.
     phones: Vec<Vec<&'static str>>,
@@ -133,6 +134,7 @@ impl People {
             asked: BTreeMap::new(),
             quiet: QUIET.iter(),
             last_change: Time(end.0.saturating_sub(CHANGES_END_BEFORE.as_micros() as u64)),
+            last_call: scenario.workload_end(),
             customers: Customers::new(seed, workload.customers_per_100_s, workload.patience_s),
             phones,
             episodes,
@@ -157,7 +159,8 @@ impl People {
             let mut ready = self.switches.clone();
             ready.retain(|switch| self.are_there(world, *switch));
             self.is_open |= self.may_open(world, &ready);
-            let open: &[usize] = if self.is_open { &self.switches } else { &[] };
+            let is_open = self.is_open && world.now() < self.last_call;
+            let open: &[usize] = if is_open { &self.switches } else { &[] };
             self.customers.act(world, open);
             self.episodes.iter_mut().for_each(|episodes| episodes.begin(world, open, &ready));
             self.ties.iter_mut().for_each(|ties| ties.begin(world, open, &ready));

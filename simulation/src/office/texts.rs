@@ -9,8 +9,10 @@ use serde_json::json;
 
 use super::{CALLERS, DESK, device_of};
 use crate::cases;
+use crate::copies::{Contents, Loss, Mark};
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::experience::{self, Message};
+use crate::groups::{CUT_OFF, Groups};
 use crate::history::{self, Event, Kind};
 use crate::scenario::Scenario;
 
@@ -38,8 +40,8 @@ pub(crate) struct Texts {
     count: u64,
     /// The messages that wait in files, each with its switch, the switch's run, and the file.
     spooled: BTreeMap<String, (usize, String, String)>,
-    /// The messages that a node has accepted, and when.
-    accepted: BTreeMap<String, Time>,
+    /// The messages that a node has accepted, and where they came in.
+    accepted: BTreeMap<String, Place>,
     /// Where and when each message was written.
     written: BTreeMap<String, Message>,
     /// The runs of switches that have delivered each message.
@@ -107,11 +109,11 @@ impl Texts {
 
     /// A node has accepted a message when it deletes the file. A switch that dies may lose it.
     fn watch_files(&mut self, world: &World) {
-        self.spooled.retain(|body, (switch, run, file)| {
-            let Some(switch) = world.switch(*switch) else { return true };
+        self.spooled.retain(|body, (number, run, file)| {
+            let Some(switch) = world.switch(*number) else { return true };
             let is_there = switch.stored_file(file).is_some();
             if !is_there && switch.core_uuid() == run {
-                self.accepted.insert(body.clone(), world.now());
+                self.accepted.insert(body.clone(), Place::Switch(*number));
             } else if !is_there {
                 cases::excused(RULE, "switch lost its disk");
             }
@@ -140,27 +142,53 @@ impl Texts {
     pub(crate) fn answered(&mut self, answer: &RestAnswer) {
         if let (Purpose::Text(body), Ok((201, _))) = (&answer.purpose, &answer.outcome) {
             note(Place::Node(answer.node), "written", body, "REST accepts");
-            self.accepted.insert(body.clone(), answer.at);
+            self.accepted.insert(body.clone(), Place::Node(answer.node));
             let message = Message { switch: None, left: answer.at, is_lost: false };
             self.written.insert(body.clone(), message);
         }
     }
 
+    /// Whether a message may still arrive.
+    pub(crate) fn is_waiting(&self, now: Time, last_fault: Time) -> bool {
+        let mut all = self.accepted.keys().chain(self.spooled.keys());
+        now < self.end.max(last_fault) + DELIVERY && all.any(|it| !self.delivered.contains_key(it))
+    }
+
     /// # Errors
     /// If a message has not arrived by the end of the run.
-    pub(crate) fn at_rest(&self, now: Time) -> Result<(), String> {
+    pub(crate) fn at_rest(
+        &self,
+        world: &World,
+        groups: &Groups,
+        losses: &[Loss],
+    ) -> Result<(), String> {
         for (body, message) in &self.written {
-            let is_missing = !self.delivered.contains_key(body);
-            let exists = self.accepted.contains_key(body) || self.spooled.contains_key(body);
-            if !(is_missing && exists && now < self.end + DELIVERY) {
-                experience::count_message(Message { is_lost: is_missing, ..*message });
-            }
+            let is_lost = !self.delivered.contains_key(body);
+            experience::count_message(Message { is_lost, ..*message });
         }
-        for body in self.accepted.keys().chain(self.spooled.keys()) {
+        let can_deliver = |place| {
+            let mut switches = groups.with(place).into_iter().flat_map(|group| &group.switches);
+            groups.can_store(place) && switches.any(|switch| self.switches.contains(switch))
+        };
+        let spooled = self.spooled.iter().map(|(body, (at, ..))| (body, Place::Switch(*at)));
+        for (body, origin) in self.accepted.iter().map(|(body, at)| (body, *at)).chain(spooled) {
             let is_missing = !self.delivered.contains_key(body);
-            let is_early = is_missing && now < self.end + DELIVERY;
-            cases::count(RULE, is_early.then_some("run ended"));
-            if is_missing && !is_early {
+            let mark = Mark::Line(vec![format!("\"{body}\"")]);
+            let has_last_copy = |loss: &Loss| {
+                let mut disks = loss.disks.iter().enumerate();
+                !loss.has_left && disks.all(|(node, disk)| disk.has(&mark) == (node == loss.node))
+            };
+            let disks = if is_missing { Contents::of_all(world) } else { Vec::new() };
+            let holders = (0..disks.len()).filter(|node| disks[*node].has(&mark)).map(Place::Node);
+            let mut holders: Vec<_> = holders.collect();
+            holders
+                .extend((holders.is_empty() || self.spooled.contains_key(body)).then_some(origin));
+            let excuse = match holders.into_iter().any(can_deliver) {
+                true => losses.iter().any(has_last_copy).then_some("only copy destroyed"),
+                false => Some(CUT_OFF),
+            };
+            cases::count(RULE, excuse.filter(|_| is_missing));
+            if is_missing && excuse.is_none() {
                 return Err(format!("{body} was accepted, but has not reached phone {DESK}"));
             }
         }

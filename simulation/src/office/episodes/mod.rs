@@ -220,7 +220,14 @@ impl Episodes {
         self.next_tick = world.now() + TICK;
         for (&(number, theme), stage) in &mut self.stages {
             let outcome = world.act(number, |switch, now| stage.advance(switch, now));
-            let Some(outcome) = outcome.flatten() else { continue };
+            // The switch may never come back.
+            let is_lost = outcome.is_none() && stage.episode.is_some();
+            if is_lost {
+                let legs = stage.episode.iter().flat_map(Episode::legs);
+                stage.crashed.extend(legs.map(|leg| (leg.clone(), None)));
+            }
+            let crashed = is_lost.then_some(Outcome::Excused("switch crashed"));
+            let Some(outcome) = outcome.flatten().or(crashed) else { continue };
             self.calls += stage.episode.take().map_or(0, |episode| episode.calls);
             let rule = THEMES[theme].rule;
             match outcome {
@@ -235,14 +242,15 @@ impl Episodes {
         Ok(())
     }
 
+    /// The rule of an episode that is still being played.
+    pub(crate) fn undecided(&self) -> Option<&'static str> {
+        let playing = self.stages.iter().find(|(_, stage)| stage.episode.is_some());
+        playing.map(|((_, theme), _)| THEMES[*theme].rule)
+    }
+
     /// Ends the run, and returns how many calls were made.
-    pub(crate) fn finish(mut self) -> u64 {
-        for ((_, theme), stage) in self.stages {
-            if let Some(episode) = stage.episode {
-                cases::excused(THEMES[theme].rule, "run ended");
-                self.calls += episode.calls;
-            }
-        }
-        self.calls
+    pub(crate) fn finish(self) -> u64 {
+        let unfinished = self.stages.into_values().filter_map(|stage| stage.episode);
+        self.calls + unfinished.map(|episode| episode.calls).sum::<u64>()
     }
 }

@@ -58,6 +58,7 @@ pub(crate) struct Ties {
     draw: Stream,
     mean_interval_us: u64,
     next_call: Time,
+    last_call: Time,
     next_tick: Time,
     dialogs: Dialogs,
     waiting: Vec<Call>,
@@ -74,6 +75,7 @@ impl Ties {
             mean_interval_us: 100_000_000_u64.checked_div(scenario.workload.tie_calls_per_100_s)?,
             draw: Stream::new(seed, "ties"),
             next_call: Time(0),
+            last_call: scenario.workload_end(),
             next_tick: Time(0),
             dialogs: Dialogs::default(),
             waiting: Vec::new(),
@@ -95,7 +97,7 @@ impl Ties {
         if links != self.links {
             (self.links, self.changed) = (links, began);
         }
-        if began >= self.next_call
+        if (self.next_call..self.last_call).contains(&began)
             && let Some(&(from, to)) = self.draw.choose(&pairs)
         {
             let call = carrier_call("+491702222222", PHONES[to]);
@@ -170,9 +172,13 @@ impl Ties {
         }
     }
 
+    /// The rule, while a call has not been judged.
+    pub(crate) fn undecided(&self) -> Option<&'static str> {
+        self.waiting.first().map(|_| RULE)
+    }
+
     /// Ends the run, and returns how many calls were made.
     pub(crate) fn finish(self) -> u64 {
-        self.waiting.iter().for_each(|_| cases::excused(RULE, "run ended"));
         self.calls
     }
 }
