@@ -19,9 +19,6 @@ const IN_TURN_PPM: u32 = 700_000;
 /// has no documents until it has fetched them.
 const REFETCHED_MS: u64 = 20_000;
 
-/// How many times as often a shape comes if it is what the scenario is about.
-const FAVORED_WEIGHT: usize = 2;
-
 impl Scenario {
     /// The scenario with what it leaves to the seed: see [`Self::draws_faults`].
     #[must_use]
@@ -91,11 +88,8 @@ impl Scenario {
     fn draw_shapes(&self, draw: &mut Stream) -> Vec<Shape> {
         let mut shapes = Vec::new();
         for shape in Shape::REPAIRED.into_iter().filter(|shape| shape.fits(self)) {
-            if shape.is_favored(self) {
-                shapes.extend([shape; FAVORED_WEIGHT]);
-            } else if draw.happens(shape.per_million()) {
-                shapes.push(shape);
-            }
+            let is_drawn = draw.happens(shape.per_million(self));
+            shapes.extend(vec![shape; shape.weight(self).max(is_drawn.into())]);
         }
         shapes
     }
@@ -157,9 +151,16 @@ impl Scenario {
         }
     }
 
-    /// How many times slower trouble comes. Stored data has deadlines of minutes, not seconds.
+    /// How many times slower trouble comes. Money takes a while to move after a fault, and stored
+    /// data has deadlines of minutes.
     pub(super) fn pace(&self) -> u64 {
-        if self.archive.is_off() { 1 } else { 10 }
+        if !self.archive.is_off() {
+            10
+        } else if !self.prepaid.is_off() {
+            2
+        } else {
+            1
+        }
     }
 }
 
@@ -253,6 +254,6 @@ mod tests {
             let scenario = drawn(include_str!("../../scenarios/archive.toml"), seed);
             scenario.faults.iter().filter_map(|timed| timed.fault.replaced()).count()
         });
-        assert!(replaced.sum::<usize>() >= 100);
+        assert!(replaced.sum::<usize>() >= 150);
     }
 }

@@ -131,24 +131,29 @@ impl Shape {
         }
     }
 
-    /// Whether the scenario's machines or tenants are there to meet this. Then every seed has it.
-    pub(super) fn is_favored(self, scenario: &Scenario) -> bool {
+    /// The least share that this has of every seed's trouble. It is 0 unless the scenario's machines
+    /// or tenants are there to meet it.
+    pub(super) fn weight(self, scenario: &Scenario) -> usize {
+        let has_programs = !scenario.streams.is_off() || !scenario.applications.is_off();
+        let has_archive = !scenario.archive.is_off();
         match self {
-            Self::NodeDies | Self::NodeFreezes => {
-                !scenario.streams.is_off() || !scenario.applications.is_off()
-            }
-            Self::SwitchEnds | Self::NodesDieWithSwitch => !scenario.prepaid.is_off(),
-            Self::NodeIsReplaced | Self::NodesDieTogether => !scenario.archive.is_off(),
-            Self::ClockIsYearsOff | Self::FullDisks => !scenario.archive.is_off(),
-            Self::RollingRestart => !scenario.upgraded_on_restart.is_empty(),
-            Self::KeeperFails | Self::SwitchesApart => true,
-            _ => false,
+            Self::NodeIsReplaced if has_archive => 8,
+            Self::ClockIsYearsOff | Self::FullDisks | Self::NodesDieTogether if has_archive => 2,
+            Self::SwitchEnds if !scenario.prepaid.is_off() => 4,
+            Self::NodeDies | Self::NodeFreezes if has_programs => 2,
+            Self::RollingRestart if !scenario.upgraded_on_restart.is_empty() => 2,
+            Self::KeeperFails | Self::SwitchesApart => 2,
+            _ => 0,
         }
     }
 
-    /// How many of a million other seeds have this shape.
-    pub(super) fn per_million(self) -> u32 {
+    /// How many of a million seeds have this shape if its weight is 0.
+    pub(super) fn per_million(self, scenario: &Scenario) -> u32 {
         match self {
+            Self::NodesDieWithSwitch | Self::SwitchIsDestroyed if !scenario.prepaid.is_off() => {
+                400_000
+            }
+            Self::NodeIsReplaced | Self::FlippedBits => 400_000,
             Self::NodeFreezesForLong
             | Self::NodesDieWithSwitch
             | Self::RollingRestart
