@@ -29,6 +29,8 @@ pub(super) struct MessagesAreStoredOnce {
     /// Calls that were on a switch when it died, which writes no record of them.
     crashed: BTreeSet<String>,
     left: Vec<Message>,
+    /// The names of those that the callers' experience has counted.
+    reported: BTreeSet<String>,
     control: SharedControl,
 }
 
@@ -42,7 +44,7 @@ struct Message {
 
 impl MessagesAreStoredOnce {
     pub(super) fn new(control: SharedControl) -> Self {
-        Self { crashed: BTreeSet::new(), left: Vec::new(), control }
+        Self { crashed: BTreeSet::new(), left: Vec::new(), reported: BTreeSet::new(), control }
     }
 
     /// Why a message may be missing from the mailbox.
@@ -123,7 +125,7 @@ impl Checker for MessagesAreStoredOnce {
             let missing = wrong.as_ref().filter(|(_, stored)| stored.len() < 2);
             let excuse = missing.and_then(|_| self.excuse(message, rest));
             cases::count(self.invariant(), excuse);
-            if excuse != Some(cases::NOT_DUE) {
+            if excuse != Some(cases::NOT_DUE) && self.reported.insert(name.clone()) {
                 experience::count_message(experience::Message {
                     switch: Some(*switch),
                     left: message.ended,

@@ -159,9 +159,8 @@ impl People {
             let mut ready = self.switches.clone();
             ready.retain(|switch| self.are_there(world, *switch));
             self.is_open |= self.may_open(world, &ready);
-            let is_open = self.is_open && world.now() < self.last_call;
-            let open: &[usize] = if is_open { &self.switches } else { &[] };
-            self.customers.act(world, open);
+            let open: &[usize] = if self.is_open { &self.switches } else { &[] };
+            self.customers.act(world, if world.now() < self.last_call { open } else { &[] });
             self.episodes.iter_mut().for_each(|episodes| episodes.begin(world, open, &ready));
             self.ties.iter_mut().for_each(|ties| ties.begin(world, open, &ready));
         }

@@ -163,7 +163,8 @@ impl Episodes {
             draw: Stream::new(seed, "features"),
             mean_interval_us,
             next_episode: Time(0),
-            last_episode: Time(0) + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S),
+            last_episode: Time(0)
+                + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S.min(scenario.quiet_s)),
             next_tick: Time(0),
             stages: BTreeMap::new(),
             calls: 0,
