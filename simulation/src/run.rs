@@ -243,6 +243,7 @@ fn play(
             groups: &groups,
             replicas,
             stranded: stranded.map(|node| (node, Contents::of(&world, node))).collect(),
+            losses: &played.faults.replacements.losses,
             acknowledged: workload.acknowledged(),
             writes: filing.writes().chain(edits.expected()).collect(),
             far: &scenario.far,

@@ -9,6 +9,7 @@ use fipple_emulator::journal::Entry;
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases::{self, NOT_DUE};
+use crate::copies::Mark;
 use crate::engine::{Place, Seen};
 use crate::groups::CUT_OFF;
 
@@ -70,8 +71,14 @@ impl Checker for CallsHaveRecords {
                 continue;
             }
             // The switch keeps a CDR until two nodes have it.
-            let is_stranded = rest.stranded_copies(uuid).count() > 1;
-            let excuse = is_stranded.then_some(CUT_OFF).or(self.excuse(switch, ended, rest));
+            let mark = Mark::cdr(uuid);
+            let deaths = rest.losses.iter().filter(|loss| !loss.has_left);
+            let destroyed = deaths.filter(|loss| loss.disks[loss.node].has(&mark)).count();
+            let excuse = match (destroyed, rest.stranded_copies(uuid).count()) {
+                (2.., 0) => Some("all copies destroyed"),
+                (1.., 1) | (_, 2..) => Some(CUT_OFF),
+                _ => self.excuse(switch, ended, rest),
+            };
             cases::count(self.invariant(), excuse);
             if excuse.is_none() {
                 let switch = Place::Switch(switch);

@@ -49,7 +49,7 @@ use fipple_emulator::journal::Entry;
 use serde::{Deserialize, Serialize};
 
 use crate::cases;
-use crate::copies::{Contents, Mark};
+use crate::copies::{Contents, Loss, Mark};
 use crate::engine::{NodeIds, NodeState, Observer, Place, RestAnswer, Seen, World};
 use crate::experience;
 use crate::filing::Filed;
@@ -180,6 +180,8 @@ pub(crate) struct Rest<'a> {
     pub(crate) replicas: Replicas,
     /// The disks of the nodes that are in no group.
     pub(crate) stranded: BTreeMap<usize, Contents>,
+    /// The disks that were destroyed or wiped.
+    pub(crate) losses: &'a [Loss],
     /// The last number that each node has acknowledged as written.
     pub(crate) acknowledged: &'a BTreeMap<usize, u64>,
     /// What nodes have acknowledged to the people who file documents.
