@@ -267,9 +267,12 @@ impl Switch {
             return self.give_up(id, Cause::named("PROGRESS_TIMEOUT"));
         }
         for leg in legs {
-            let dialling = self.channels.get(&leg).and_then(|channel| channel.dialling.as_ref());
-            if dialling.is_some_and(|dialling| dialling.gives_up_at.is_some_and(|at| at <= now)) {
+            let Some(channel) = self.channels.get(&leg) else { continue };
+            let Some(dialling) = &channel.dialling else { continue };
+            if dialling.gives_up_at.is_some_and(|at| at <= now) {
                 self.hang_up(&leg, Cause::named("ALLOTTED_TIMEOUT"), HungUpBy::Switch);
+            } else if dialling.progress_by.is_some_and(|at| at <= now) && !progresses(channel) {
+                self.hang_up(&leg, Cause::named("PROGRESS_TIMEOUT"), HungUpBy::Switch);
             }
         }
     }
@@ -304,6 +307,7 @@ impl Switch {
 
     /// A leg has hung up that was still being dialled.
     pub(crate) fn leg_failed(&mut self, id: AttemptId, uuid: &Uuid, cause: Cause) {
+        self.pass_on_redirect(uuid);
         let Some(attempt) = self.attempts.running.get_mut(&id) else { return };
         attempt.failed(uuid, cause);
         if !attempt.is_dialling() {

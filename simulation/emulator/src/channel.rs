@@ -342,6 +342,10 @@ pub(crate) struct Dialling {
     pub(crate) attempt: AttemptId,
     /// When this leg alone is given up.
     pub(crate) gives_up_at: Option<Time>,
+    /// When it is given up if it has neither rung nor sent early media.
+    pub(crate) progress_by: Option<Time>,
+    /// Its own variables in the dial string.
+    pub(crate) given: Vec<(String, String)>,
     /// Whose phone it is.
     pub(crate) user: Option<Arc<DirectoryUser>>,
     /// It has answered, and somebody has to press this.

@@ -52,9 +52,11 @@ pub struct Config {
     /// What dialled phones do from the beginning, by the patterns of their numbers or addresses:
     /// those that were set last count first, and before `destinations` and `scripts`.
     pub habits: Vec<(String, Vec<Step>)>,
-    /// What parties behind the gateways of trunks do, unless they have habits. With `None`, those
-    /// gateways never start, though calls pass them.
+    /// What parties behind the gateways of trunks do, unless they have habits: see
+    /// [`Config::with_trunks`]. With `None`, those gateways never start, though calls pass them.
     pub pstn: Option<Vec<Step>>,
+    /// With `pstn`, the gateways that the operator has written: each name with its server.
+    pub own_gateways: Vec<(String, String)>,
     /// What dialled phones say they are, by the patterns of their destinations; the others are bare
     /// testers.
     pub user_agents: Vec<(String, String)>,
@@ -167,6 +169,7 @@ impl Default for Config {
             scripts: Vec::new(),
             habits: Vec::new(),
             pstn: None,
+            own_gateways: Vec::new(),
             user_agents: Vec::new(),
             directory: Vec::new(),
             bindings: Vec::new(),
@@ -233,6 +236,22 @@ impl Config {
             config.external_profile = SofiaProfile::of_carriers();
         }
         config
+    }
+
+    /// The same switch with [carriers](crate::pstn), behind which called parties do this. Gateways
+    /// register and ping, and one that is down or missing takes no calls. New legs run their
+    /// `execute_on_originate` and `api_on_originate` hooks, which the scripts for trunks need.
+    ///
+    /// A call through another switch's trunk is a leg to `fipple~*`. It times out unless that
+    /// pattern has habits, and somebody carries it to the other switch.
+    #[must_use]
+    pub fn with_trunks(mut self, called_party: Vec<Step>) -> Self {
+        // Nodes give emergency routes only to a switch that has these.
+        for name in ["fipple_emergency_script", "fipple_emergency_gateway"] {
+            let value = self.xml_dialplan.global(name);
+            self.globals.extend(value.map(|value| (name.to_owned(), value.to_owned())));
+        }
+        Self { pstn: Some(called_party), ..self }
     }
 
     /// How the destination of a dial string behaves, by its number or by its whole address.

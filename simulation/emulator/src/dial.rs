@@ -22,12 +22,14 @@ impl Switch {
             return Err(Cause::named("SWITCH_CONGESTION"));
         }
         // Conferences, queues and parking lots are not carried between emulated switches.
-        if target.destination.contains("fipple~home") {
+        let request = value_of(&leg.variables, "sip_h_X-fipple-home").unwrap_or_default();
+        let is_for_trunk = self.has_trunks() && request.split('/').nth(2) == Some("trunk");
+        if target.destination.contains("fipple~home") && !is_for_trunk {
             return Err(Cause::named("NO_ROUTE_DESTINATION"));
         }
-        if leg.has_no_gateway() {
+        if let Some(cause) = leg.gateway().and_then(|name| self.gateway_refusal(name)) {
             self.stillborn_leg();
-            return Err(Cause::named("INVALID_GATEWAY"));
+            return Err(cause);
         }
         let mut variables: Vec<(String, String)> =
             common.iter().chain(&leg.variables).cloned().collect();
@@ -55,6 +57,10 @@ impl Switch {
 
     /// Where a leg leads: a user of the directory to the phone that registered.
     fn resolve_leg(&mut self, leg: &DialLeg) -> Result<Target, Cause> {
+        // Only a hook of its own would ever fill it.
+        if leg.is_placeholder() && !self.has_trunks() {
+            return Err(Cause::named("CHAN_NOT_IMPLEMENTED"));
+        }
         let Some((user, domain)) = leg.user_address().filter(|_| !self.config.directory.is_empty())
         else {
             return leg.resolve();
@@ -68,7 +74,7 @@ impl Switch {
         DialLeg::of(contact.replace("sip:", "")).resolve()
     }
 
-    /// The session that sofia makes for a gateway which does not exist (transcript
+    /// The session that sofia makes for a gateway which is missing or down (transcript
     /// b_formats_call_life/originate_sofia_plain).
     fn stillborn_leg(&mut self) {
         let uuid: Uuid = self.random.uuid().into();
@@ -295,6 +301,10 @@ impl Switch {
             channel.variables.set("originating_leg_uuid", &**originator);
         }
         channel.variables.set("originate_endpoint", target.endpoint.name());
+        if self.has_trunks() {
+            self.inline(|switch| switch.execute_on(uuid, "execute_on_originate"));
+            self.api_on(uuid, "api_on_originate");
+        }
         if target.endpoint == Endpoint::Loopback {
             self.create_other_half(uuid, given, target);
         }

@@ -109,7 +109,7 @@ impl DialLeg {
         };
         match module {
             "error" => Err(Cause::named(rest)),
-            "null" => Ok(target(Endpoint::Null, self.target.clone(), rest.to_owned())),
+            "null" | "pickup" => Ok(target(Endpoint::Null, self.target.clone(), rest.to_owned())),
             "loopback" => {
                 let mut parts = rest.split('/');
                 let destination = parts.next().unwrap_or_default().to_owned();
@@ -143,9 +143,9 @@ impl DialLeg {
         Some(self.target.strip_prefix("sofia/gateway/")?.split_once('/')?.0)
     }
 
-    /// sofia makes a session before it finds that it has no such gateway, and destroys it again.
-    pub(crate) fn has_no_gateway(&self) -> bool {
-        self.gateway() == Some("none")
+    /// Whether it waits for the application `pickup`.
+    pub(crate) fn is_placeholder(&self) -> bool {
+        self.target.starts_with("pickup/")
     }
 }
 
@@ -255,6 +255,6 @@ mod tests {
         assert_eq!(cause("foo/bar"), Some("CHAN_NOT_IMPLEMENTED"));
         assert_eq!(cause("user/unregistered@lab"), Some("USER_NOT_REGISTERED"));
         assert_eq!(cause("null/x"), None);
-        assert!(leg("sofia/gateway/none/1").has_no_gateway());
+        assert_eq!(leg("sofia/gateway/none/1").gateway(), Some("none"));
     }
 }

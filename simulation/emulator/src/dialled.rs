@@ -27,18 +27,29 @@ impl Switch {
         if let Some(user) = leg.user.as_ref().filter(|_| self.is_forked(attempt)) {
             self.set_user_variables(uuid, user, &leg.variables);
         }
+        let patience = self.channel_variable(uuid, "leg_progress_timeout");
+        let patience = patience.and_then(|seconds| seconds.parse::<u64>().ok());
+        let progress_by = patience
+            .filter(|seconds| *seconds > 0)
+            .map(|seconds| self.after_seconds(seconds.saturating_add(delay + 1)));
         let user = leg.user.clone();
-        let dialling = Dialling { attempt, gives_up_at, user, key: None };
+        let given = leg.variables.clone();
+        let dialling = Dialling { attempt, gives_up_at, progress_by, given, user, key: None };
         self.modify(uuid, |channel| channel.dialling = Some(dialling));
-        if let Some(at) = gives_up_at {
+        for at in [gives_up_at, progress_by].into_iter().flatten() {
             self.arm(at, Timer::Attempt(attempt));
+        }
+        if leg.is_placeholder() {
+            return self.make_runnable(uuid);
         }
         let originator = match self.attempts.purpose(attempt) {
             Some(DialPurpose::Bridge { originator }) => Some(originator.clone()),
             _ => None,
         };
-        let of_party = self.tell_parties_of_dial(uuid, originator.as_ref());
-        let mut steps = of_party.unwrap_or_else(|| self.steps_of_callee(uuid));
+        let mut steps = self
+            .invite_carrier(uuid)
+            .or_else(|| self.tell_parties_of_dial(uuid, originator.as_ref()))
+            .unwrap_or_else(|| self.steps_of_callee(uuid));
         if let Some(first) = steps.first_mut() {
             first.after += Duration::from_secs(delay);
         }
@@ -53,7 +64,8 @@ impl Switch {
         let destination = channel.destination();
         let address = channel.name.rsplit('/').next().unwrap_or_default();
         let habits = self.config.habits_of(destination, address);
-        if self.vanished.contains(address) || habits.is_some_and(<[Step]>::is_empty) {
+        let is_for_peer = self.has_trunks() && destination.starts_with("fipple~");
+        if self.vanished.contains(address) || habits.map_or(is_for_peer, <[Step]>::is_empty) {
             return unanswered(self.profile_of(uuid).reply_timeout());
         }
         let is_outside = channel.variables.get("sip_gateway_name").is_some();
@@ -175,6 +187,7 @@ impl Switch {
             self.set_codecs(uuid, "switch_core_session_set_real_read_codec");
         }
         self.mark_early(uuid);
+        self.api_on(uuid, "api_on_pre_answer");
         self.tell_originator(uuid, true);
         let attempt = self.channels.get(uuid).and_then(|channel| channel.dialling.as_ref());
         if let Some(attempt) = attempt.map(|dialling| dialling.attempt) {

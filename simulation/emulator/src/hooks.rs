@@ -92,6 +92,9 @@ impl Switch {
             {
                 let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
                 self.scripts.hook_headers = channel.variables.headers().map(owned).collect();
+                let answered = channel.profile.as_ref().map_or(0, |profile| profile.times.answered);
+                let header = ("Caller-Channel-Answered-Time".into(), answered.to_string());
+                self.scripts.hook_headers.push(header);
             }
             self.run_api(ReplyTo::Nobody, &format!("{command} {argument}"));
         }

@@ -45,7 +45,6 @@ mod outbox;
 mod pattern;
 mod permissions;
 mod profile;
-mod pstn;
 mod records;
 mod redirect;
 mod refer;
@@ -77,6 +76,7 @@ pub mod limits;
 #[cfg(feature = "measure")]
 pub mod measure;
 pub mod party;
+pub mod pstn;
 pub mod random;
 pub mod registrar;
 pub mod server;

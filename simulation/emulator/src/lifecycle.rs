@@ -284,9 +284,8 @@ impl Switch {
         self.scripts = Default::default();
         self.config.globals.clone_from(&self.configured_globals);
         self.restart_tie_lines();
-        self.gateways.clear();
-        self.start_gateways(None);
         self.forget_timers();
+        self.restart_gateways();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
         // The startup-script that `fipple switch install` adds to lua.conf.xml.
         if self.config.mod_lua && self.config.lua_scripts.contains_key("fipple_credit.lua") {

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use fipple_protocol::esl::encode::percent_encode;
+
 use crate::cause::Cause;
 use crate::channel::Uuid;
 use crate::far_end::{Act, Script, Step};
@@ -90,6 +92,19 @@ impl Switch {
             }
             _ => self.follow_redirect(uuid, address),
         }
+    }
+
+    /// With `failed_xml_cdr_prefix`, the caller gets the CDR of a leg that has failed. Here it has
+    /// only the Contact of a redirect.
+    pub(crate) fn pass_on_redirect(&mut self, uuid: &Uuid) -> Option<()> {
+        let caller = self.channel_variable(uuid, "originating_leg_uuid")?.to_owned();
+        let name = format!("{}_1", self.channel_variable(&caller, "failed_xml_cdr_prefix")?);
+        let mut contact = Vec::new();
+        percent_encode(&mut contact, self.channel_variable(uuid, "sip_redirected_to")?);
+        let contact = String::from_utf8_lossy(&contact);
+        let variable = format!("<sip_redirected_to>{contact}</sip_redirected_to>");
+        self.set_variable(&caller, &name, format!("<cdr><variables>{variable}</variables></cdr>"));
+        Some(())
     }
 
     /// The leg calls the new address. Any address rings and answers.

@@ -28,7 +28,7 @@ use crate::login::{Logins, Reply};
 use crate::lua::Scripts;
 use crate::party::Parties;
 use crate::pattern::Patterns;
-use crate::pstn::Gateways;
+use crate::pstn::Pstn;
 use crate::random::Random;
 use crate::registrar::{RegistrationKey, Registrations};
 use crate::schedule::Schedule;
@@ -154,6 +154,8 @@ pub(crate) enum Timer {
     Thaw,
     /// A node that was asked about a user has had its time.
     Lookup(LookupId, usize),
+    /// mod_sofia looks at the gateways of trunks.
+    Gateways,
 }
 
 /// An emulated FreeSWITCH. It does nothing by itself: bytes and the time come in through
@@ -219,7 +221,7 @@ pub struct Switch {
     pub(crate) is_inline: bool,
     pub(crate) patterns: Patterns,
     pub(crate) tie_lines: TieLines,
-    pub(crate) gateways: Gateways,
+    pub(crate) pstn: Pstn,
     pub(crate) parties: Parties,
     /// See [`Switch::set_slowness`].
     pub(crate) slowness: u32,
@@ -306,7 +308,7 @@ impl Switch {
             is_inline: false,
             patterns: Patterns::default(),
             tie_lines: TieLines::default(),
-            gateways: Gateways::new(),
+            pstn: Pstn::default(),
             parties: Parties::default(),
             slowness: 0,
             owed: Duration::ZERO,
@@ -318,6 +320,7 @@ impl Switch {
         };
         switch.arm(switch.now + switch.config.heartbeat, Timer::Heartbeat);
         switch.prepare_records();
+        switch.restart_gateways();
         switch
     }
 
@@ -470,6 +473,7 @@ impl Switch {
             Timer::MessageWaiting { account, call_id } => self.tell_messages(&account, &call_id),
             Timer::Listener(id) => self.listener_timeout(id),
             Timer::Linger(id) => self.linger_timeout(id),
+            Timer::Gateways => self.gateways_timeout(),
             Timer::Late => self.deliver_late(),
             // `run` sees that it is over.
             Timer::Thaw => {}

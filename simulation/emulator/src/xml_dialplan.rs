@@ -12,6 +12,9 @@ use crate::dialplan::Action;
 use crate::error::Error;
 use crate::switch::Switch;
 
+/// The last file of the context `public`.
+const SERVERS: &str = include_str!("../../../deploy/freeswitch/servers.xml");
+
 /// Contexts as files under `dialplan/` describe them. A context that is here is hunted before
 /// [`Dialplan`](crate::dialplan::Dialplan).
 #[derive(Debug, Clone, Default)]
@@ -26,8 +29,8 @@ pub struct XmlDialplan {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Context {
     extensions: Arc<Vec<Extension>>,
-    /// What a node has stored for calls from other switches. It comes last.
-    for_peers: Arc<Vec<Extension>>,
+    /// What a node has stored for calls from other switches and from carriers. It comes last.
+    stored: Arc<Vec<Extension>>,
     /// The context is all here: what it does not serve has no route.
     complete: bool,
 }
@@ -269,17 +272,20 @@ impl Switch {
         text.cloned().unwrap_or_else(|| "can't find anything\n".into())
     }
 
-    /// `reloadxml`: reads the extensions for calls from other switches.
-    pub(crate) fn read_peer_extensions(&mut self) {
-        let text = self.stored_file("fipple_addresses.switches.xml").unwrap_or_default();
+    /// `reloadxml`: reads the extensions for calls from other switches and from carriers.
+    pub(crate) fn read_stored_extensions(&mut self) {
+        let prefix =
+            if self.has_trunks() { "fipple_addresses." } else { "fipple_addresses.switches." };
+        let files = self.disk.files(self.config.global("storage_dir"), prefix);
+        let files = files.filter(|(name, text)| name.ends_with(".xml") && !text.trim().is_empty());
+        let texts = files.map(|(_, text)| text).chain(self.has_trunks().then_some(SERVERS));
         let mut stored = XmlDialplan::default();
-        if !text.trim().is_empty()
-            && let Err(error) = stored.add(text, "public")
-        {
+        let errors: Vec<_> = texts.filter_map(|text| stored.add(text, "public").err()).collect();
+        for error in errors {
             self.log("ERR", &error.to_string(), "");
         }
         if let Some(public) = self.config.xml_dialplan.contexts.get_mut("public") {
-            public.for_peers = stored.contexts.remove("public").unwrap_or_default().extensions;
+            public.stored = stored.contexts.remove("public").unwrap_or_default().extensions;
         }
     }
 
@@ -299,7 +305,7 @@ impl Switch {
 
     fn hunt_in(&mut self, uuid: &Uuid, context: &Context) -> Vec<Action> {
         let mut actions = Vec::new();
-        for extension in context.extensions.iter().chain(&*context.for_peers) {
+        for extension in context.extensions.iter().chain(&*context.stored) {
             let served = self.try_extension(uuid, extension, &mut actions);
             if served && !extension.continues {
                 break;

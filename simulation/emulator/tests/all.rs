@@ -35,6 +35,7 @@ mod sessions;
 mod signal;
 mod steps;
 mod takeover;
+mod trunks;
 mod valet;
 mod waiting;
 mod wire;

@@ -57,7 +57,7 @@ impl Switch {
         Some(match command {
             "reloadxml" => {
                 self.read_copies();
-                self.read_peer_extensions();
+                self.read_stored_extensions();
                 self.tell_reloaded();
                 "+OK [Success]\n".into()
             }

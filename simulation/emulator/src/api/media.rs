@@ -12,6 +12,10 @@ const NO_CHANNEL: &str = "-ERR No such channel!\n";
 const SUCCESS: &str = "+OK Success\n";
 const FAILED: &str = "-ERR Operation failed\n";
 
+/// An RTP packet of G.711.
+const PACKET_US: u64 = 20_000;
+const PACKET_BYTES: u64 = 172;
+
 impl Switch {
     /// The reply of a command of this kind; `None` if it is none.
     pub(super) fn api_uuid_media(&mut self, command: &str, argument: &str) -> Option<String> {
@@ -28,6 +32,18 @@ impl Switch {
             ("uuid_pre_answer" | "uuid_preanswer", Some(uuid)) => {
                 self.progress(&uuid, true);
                 "+OK\n".into()
+            }
+            ("uuid_ring_ready", None) => FAILED.into(),
+            ("uuid_ring_ready", Some(uuid)) => {
+                match self.channels.get(&uuid).is_some_and(|channel| channel.dialling.is_some()) {
+                    true => self.leg_rings(&uuid),
+                    false => self.progress(&uuid, false),
+                }
+                "+OK\n".into()
+            }
+            ("uuid_set_media_stats", uuid) => {
+                uuid.iter().for_each(|uuid| self.count_packets(uuid));
+                "+OK:\n".into()
             }
             ("uuid_buglist", None) => String::new(),
             ("uuid_buglist", Some(uuid)) => self.bug_list(&uuid),
@@ -63,6 +79,22 @@ impl Switch {
             ) => NO_CHANNEL.into(),
             _ => return None,
         })
+    }
+
+    /// Sets a leg's RTP counters: G.711 has flowed both ways since its media began.
+    fn count_packets(&mut self, uuid: &Uuid) {
+        let wall = self.wall_micros();
+        self.modify(uuid, |channel| {
+            let times = channel.profile.iter().map(|profile| &profile.times);
+            let starts = times.flat_map(|times| [times.progress_media, times.answered]);
+            let since = starts.filter(|at| *at > 0).min().unwrap_or(wall);
+            let packets = wall.saturating_sub(since) / PACKET_US;
+            for way in ["in", "out"] {
+                let name = |counter| format!("rtp_audio_{way}_media_{counter}");
+                channel.variables.set(&name("packet_count"), packets.to_string());
+                channel.variables.set(&name("bytes"), (packets * PACKET_BYTES).to_string());
+            }
+        });
     }
 
     /// `[off|toggle] <uuid>`. Taking a leg without a phone off hold fails (transcript

@@ -25,8 +25,16 @@ impl Switch {
 /// Takes the arguments apart. Spaces inside `{...}` and inside `&application(...)` belong to them.
 fn parse(argument: &str) -> Option<(DialString, Then)> {
     let argument = argument.trim();
-    let end = end_of_dial_string(argument)?;
-    let (dial_string, rest) = (&argument[..end], argument[end..].trim());
+    let (dial_string, rest) = match argument.strip_prefix("^^") {
+        // The next character separates the arguments.
+        Some(marked) => {
+            let mut characters = marked.chars();
+            let separator = characters.next()?;
+            characters.as_str().split_once(separator)?
+        }
+        None => argument.split_at(end_of_dial_string(argument)?),
+    };
+    let rest = rest.trim();
     // The switch takes quotes and escapes away here, and once more in the braces.
     let mut dial_string = DialString::parse(&unquoted(dial_string));
     // Quotes keep an application together with the spaces of its argument.

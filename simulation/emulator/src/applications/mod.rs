@@ -6,6 +6,7 @@ pub(crate) mod extension;
 pub(crate) mod media;
 mod meet;
 mod methods;
+mod pickup;
 mod queues;
 mod simple;
 pub(crate) mod socket;
@@ -68,6 +69,7 @@ pub(crate) const KNOWN: &[&str] = &[
     "mkdir",
     "multiset",
     "park",
+    "pickup",
     "play_and_get_digits",
     "playback",
     "pre_answer",
@@ -449,6 +451,7 @@ impl Switch {
             "valet_park" => self.start_valet(uuid, argument),
             "read" => self.start_read(uuid, argument),
             "att_xfer" => self.start_attended_transfer(uuid, argument),
+            "pickup" => self.start_pickup(uuid, argument),
             "intercept" => self.start_intercept(uuid, argument),
             "play_and_get_digits" => self.start_digits(uuid, argument),
             "lua" => self.start_lua(uuid, argument),

@@ -201,6 +201,9 @@ impl Switch {
                 Answer::Nothing
             }
             Question::File { act, path, data } => self.disk.serve(&act, &path, data),
+            Question::GatewayEvent { after } => {
+                self.gateway_event(after).map_or(Answer::Nothing, Answer::Text)
+            }
             Question::Leg { uuid } => {
                 match self.channels.get(&*uuid).filter(|it| it.hangup.is_none()) {
                     Some(leg) => Answer::Truth(leg.stack.len() > 1 || !leg.queue.is_empty()),

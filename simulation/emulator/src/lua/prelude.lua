@@ -40,8 +40,20 @@ function event_of:getHeader(name)
   end
 end
 
--- The only event that a consumer gets is the report about a text message. The phone accepts the
--- message after 50 ms, and mod_sms copies its headers into the report.
+-- A consumer of sofia::gateway_state.
+local gateway_events = {}
+gateway_events.__index = gateway_events
+function gateway_events:pop(_, milliseconds)
+  local text = ask("gateway", self.last)
+  if not text then return ask("sleep", milliseconds) end
+  self.last = text:match("^%d+")
+  local event = setmetatable({ count = 0 }, event_of)
+  for name, value in text:gmatch("\n([%w-]+): ([^\n]*)") do event:addHeader(name, value) end
+  return event
+end
+
+-- The only event that any other consumer gets is the report about a text message. The phone accepts
+-- the message after 50 ms, and mod_sms copies its headers into the report.
 local sent_text
 local consumer = {}
 function consumer:bind() end
@@ -96,7 +108,10 @@ local freeswitch_ = {
   Event = function(name, subclass)
     return setmetatable({ name = name, subclass = subclass or "", count = 0 }, event_of)
   end,
-  EventConsumer = function() return consumer end,
+  EventConsumer = function(_, subclass)
+    if subclass ~= "sofia::gateway_state" then return consumer end
+    return setmetatable({ last = ask("gateway") }, gateway_events)
+  end,
   -- It has only registrations: no phone subscribes to anything at the emulated switch.
   Dbh = function()
     return {
@@ -297,7 +312,7 @@ for name, value in next, environment do globals[name] = value end
 -- here.
 local given = {
   string, table, math, utf8, getmetatable(""), api, event_of, freeswitch_, session_, stream_,
-  file_of, io_, os_, package_, consumer, leg_of,
+  file_of, io_, os_, package_, consumer, gateway_events, leg_of,
 }
 local originals, sizes = {}, {}
 for position, table_ in next, given do

@@ -36,6 +36,8 @@ pub(crate) enum Question {
     Script { name: String, runs: bool },
     /// About a parked `freeswitch.Session`: its hangup cause, or whether it runs an application.
     Leg { uuid: String },
+    /// For an `EventConsumer`: see [`Switch::gateway_event`](crate::Switch::gateway_event).
+    GatewayEvent { after: Option<u64> },
     /// `io` and `os`: see [`Disk::serve`](crate::disk::Disk::serve).
     File { act: String, path: String, data: Vec<u8> },
 }
@@ -73,6 +75,7 @@ impl Question {
             }
             "write" => Self::Write { text: next() },
             "script" | "dofile" => Self::Script { name: next(), runs: kind == "dofile" },
+            "gateway" => Self::GatewayEvent { after: next().parse().ok() },
             "leg" => Self::Leg { uuid: next() },
             "fire" => {
                 let (name, subclass, body) = (next(), next(), next());
