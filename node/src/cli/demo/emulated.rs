@@ -56,14 +56,10 @@ impl EmulatedSwitch {
             dialplan: dialplan(),
             panics_on_lua_error: false,
             default_playback: PLAYBACK,
-            pstn: Some(
-                PSTN_PARTY.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).into(),
-            ),
             ..Config::with_phones(vec![Binding { timeout: LOOKUP_TIMEOUT, ..binding }])
-        };
+        }
+        .with_trunks(PSTN_PARTY.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).into());
         config.globals.push(("tts_engine".into(), CAPTIONS.into()));
-        // As in `phones.xml`. Nodes then give the switch the office's emergency routes.
-        config.globals.push(("fipple_emergency_script".into(), "true".into()));
         let listen = || Error::io(format!("open a port for the emulated {name}"));
         let listener =
             host.network.listen_tcp((Ipv4Addr::LOCALHOST, 0).into()).await.map_err(listen())?;
