@@ -41,6 +41,7 @@ mod situations;
 mod speed;
 mod streams;
 mod trace;
+mod trunks;
 mod workload;
 
 use std::thread::Builder;
@@ -71,6 +72,7 @@ pub use scenario::{
 pub use situations::situations;
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;
+pub use trunks::Trunks;
 pub use workload::Outcomes;
 
 /// The stack of the simulation's thread: debug builds of deep futures need more than the default 2

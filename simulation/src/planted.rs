@@ -103,6 +103,9 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::DroppedPhoneCopy
         | PlantedBug::UnusablePhoneCopy
         | PlantedBug::NoRelay
+        | PlantedBug::OneTrunk
+        | PlantedBug::NoStandby
+        | PlantedBug::ForeignRedirect
         | PlantedBug::EjectedWaiters
         | PlantedBug::ForgottenPosition => {}
     }
@@ -263,6 +266,13 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
             r#"Common.from_hex(hex):gsub("a1%-hash", "a2-hash")"#,
         ),
         PlantedBug::NoRelay => ("fipple_ties.lua", "may_relay and peer.relays", "false"),
+        PlantedBug::OneTrunk => {
+            ("fipple_outside.lua", "if rings < 1 then", "if own:find(',fipple_retry=') then")
+        }
+        PlantedBug::NoStandby => ("fipple_standby.lua", "spare and tries_next", "false"),
+        PlantedBug::ForeignRedirect => {
+            ("fipple_redirect.lua", "elseif is_carriers(gateway, addresses, host)", "elseif true")
+        }
         _ => return None,
     })
 }

@@ -40,6 +40,7 @@ use crate::rules::{Broken, Rules};
 use crate::scenario::{Fault, Scenario};
 use crate::streams::{self, Callers, STREAM_PORT};
 use crate::trace::Trace;
+use crate::trunks::{self, Agency};
 use crate::workload::{Outcomes, Workload};
 
 /// What came of a run.
@@ -138,6 +139,7 @@ fn play(
         .chain(prepaid::RULES)
         .chain(archive::RULES)
         .chain(applications::RULES)
+        .chain(trunks::RULES)
         .for_each(cases::declare);
     cases::judged(NO_PANICS);
     panics::watch();
@@ -162,6 +164,7 @@ fn play(
     let mut customer = Customer::of(scenario, seed, &full_members);
     let mut callers = Callers::of(scenario, seed, &mut world);
     let mut application = Application::of(scenario, seed, &mut world);
+    let mut agency = Agency::of(scenario, seed);
     let mut texts = Texts::new(scenario, seed, full_members.clone());
     let mut archivist = Archivist::of(scenario, seed);
     let mut next_sample = Time(0);
@@ -204,6 +207,11 @@ fn play(
             checks.violated(rule, world.now(), what);
         }
         if let Some(Err((rule, what))) = application.as_mut().map(|it| it.act(&mut world, faults)) {
+            checks.violated(rule, world.now(), what);
+        }
+        if let Some(agency) = &mut agency
+            && let Err((rule, what)) = agency.act(&mut world, !played.faults.ongoing.is_empty())
+        {
             checks.violated(rule, world.now(), what);
         }
         if let Some(archivist) = &mut archivist
@@ -305,6 +313,7 @@ fn play(
     report.calls += feature_calls + people.ties.take().map_or(0, ties::Ties::finish);
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
     report.calls += application.as_ref().map_or(0, Application::calls);
+    report.calls += agency.map_or(0, Agency::finish);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     report.rules = cases::take();
     beliefs.sample(&mut world);
@@ -351,7 +360,7 @@ pub(crate) fn build(seed: u64, scenario: &Scenario, trace: Trace) -> Result<Worl
         if let Some(bug) = scenario.planted {
             planted::plant_in_scripts(&mut config.lua_scripts, bug)?;
         }
-        let number = world.add_switch(config)?;
+        let number = world.add_switch(trunks::configure(config, scenario))?;
         let name = Place::Switch(number).to_string();
         let address = format!("{name}:{EVENT_SOCKET_PORT}");
         let (zone, password) = ("default".into(), "ClueCon".into());

@@ -21,6 +21,7 @@ use crate::network::LinkQuality;
 use crate::network::links::LATENCY_MAX_MS;
 use crate::office::ties;
 use crate::rules::{Rule, Rules};
+use crate::trunks::Trunks;
 
 pub use fault::{Fault, TimedFault};
 pub use tenants::{Applications, Archive, Prepaid, Streams};
@@ -107,6 +108,9 @@ pub struct Scenario {
     /// What an account's application does.
     #[serde(skip_serializing_if = "Applications::is_off")]
     pub applications: Applications,
+    /// What an account with three trunks does.
+    #[serde(skip_serializing_if = "Trunks::is_off")]
+    pub trunks: Trunks,
     /// What a tenant stores and reads back.
     #[serde(skip_serializing_if = "Archive::is_off")]
     pub archive: Archive,
@@ -347,6 +351,12 @@ pub enum PlantedBug {
     UnusablePhoneCopy,
     /// A switch never sends a call through a third one
     NoRelay,
+    /// The script on the switch dials no second trunk for a call
+    OneTrunk,
+    /// An outside number in a ring group is tried on one trunk only
+    NoStandby,
+    /// A switch follows a carrier's redirect to any server
+    ForeignRedirect,
     /// The requests of the first node to an application lack the caller's digits
     LostDigits,
     /// The first node gives its requests other idempotency tokens than the other nodes
@@ -382,6 +392,7 @@ impl Default for Scenario {
             prepaid: Prepaid::default(),
             streams: Streams::default(),
             applications: Applications::default(),
+            trunks: Trunks::default(),
             archive: Archive::default(),
             clocks: Vec::new(),
             faults: Vec::new(),
@@ -515,6 +526,8 @@ impl Scenario {
         within("hanging_accounts", neighbours.hanging_accounts, 0..=NEIGHBOURS_MAX)?;
         within("flooding_connections", neighbours.flooding_connections, 0..=NEIGHBOURS_MAX)?;
         within("edits_of_one_document", neighbours.edits_of_one_document, 0..=NEIGHBOURS_MAX)?;
+        within("trunks.calls_per_100_s", self.trunks.calls_per_100_s, 0..=Trunks::PER_100_S_MAX)?;
+        within("outages_per_100_s", self.trunks.outages_per_100_s, 0..=Trunks::PER_100_S_MAX)?;
         within("switches", self.switches as u64, 1..=SWITCHES_MAX as u64)?;
         self.old_scripts.iter().try_for_each(|switch| {
             within("a switch in old_scripts", *switch as u64, 1..=self.switches as u64)
