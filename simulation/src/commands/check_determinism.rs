@@ -8,13 +8,14 @@ use std::process::ExitCode;
 use clap::Args;
 use fipple_simulation::Error;
 
-use super::child::{JOBS_MAX, Seeds, default_jobs, for_each, play};
+use super::child::{JOBS_MAX, Seeds, Timeout, default_jobs, for_each, play};
 use super::play::{PlayArguments, up_to};
 use super::{UNUSABLE, VIOLATED, print, unusable};
 
 /// Play each seed twice, in two processes, and compare the traces.
 ///
-/// Exit status: 0 if all traces match, 1 if some differ, 2 if a seed could not be played.
+/// Exit status: 0 if all traces match, 1 if some differ, 2 if a seed could not be played or
+/// timed out.
 #[derive(Args)]
 pub(crate) struct CheckArguments {
     /// Range of seeds: 0..100 means 0 to 99
@@ -23,6 +24,8 @@ pub(crate) struct CheckArguments {
     /// Number of seeds to check in parallel [default: the number of CPUs]
     #[arg(long, value_parser = up_to(JOBS_MAX))]
     jobs: Option<usize>,
+    #[command(flatten)]
+    timeout: Timeout,
     #[command(flatten)]
     play: PlayArguments,
 }
@@ -50,7 +53,7 @@ pub(crate) fn run(arguments: &CheckArguments) -> ExitCode {
     for_each(
         &arguments.seeds,
         jobs,
-        |seed| check(seed, &arguments.play),
+        |seed| check(seed, arguments),
         |seed, result| {
             match result {
                 Ok(None) => same += 1,
@@ -77,11 +80,12 @@ pub(crate) fn run(arguments: &CheckArguments) -> ExitCode {
     print("check-determinism", &format!("{same} passed, {} failed\n", different + unplayable), code)
 }
 
-fn check(seed: u64, arguments: &PlayArguments) -> Result<Option<Divergence>, Error> {
+fn check(seed: u64, arguments: &CheckArguments) -> Result<Option<Divergence>, Error> {
+    let timeout = arguments.timeout.of(&arguments.play.scenario(seed)?);
     let traces = [1, 2].map(|run| trace_path(seed, run));
     let digests: Result<Vec<String>, Error> = traces
         .iter()
-        .map(|path| play(seed, arguments, Some(path)).map(|report| report.trace_sha256))
+        .map(|path| Ok(play(seed, &arguments.play, Some(path), timeout)?.report()?.trace_sha256))
         .collect();
     let result = digests.and_then(|digests| {
         if digests[0] == digests[1] {

@@ -69,6 +69,13 @@ impl PlayArguments {
         Ok((seed, Scenario { seed: Some(seed), ..self.scenario(seed)? }))
     }
 
+    /// What the scenario is called in reports, and in the names of files.
+    pub(crate) fn name(&self) -> String {
+        let generated = if self.managed { "managed" } else { "random" };
+        let stem = self.scenario.as_deref().and_then(Path::file_stem);
+        stem.map_or(generated.into(), |stem| stem.to_string_lossy().into_owned())
+    }
+
     /// The same options, for another process of this program.
     pub(crate) fn as_arguments(&self) -> Vec<OsString> {
         let mut arguments = Vec::new();

@@ -1,19 +1,25 @@
-//! `fipple-sim shrink`: finds the faults that a failing scenario needs.
+//! `fipple-sim shrink`: finds what a failing scenario needs.
 
-use std::path::Path;
+mod edits;
+mod search;
+
+use std::io::Write;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Args;
-use fipple_simulation::{Error, Scenario};
+use fipple_simulation::{Error, Scenario, Violation};
 
-use super::child::play;
+use super::child::{Deadline, Outcome, Timeout, duration, play};
 use super::play::PlayArguments;
 use super::{VIOLATED, print, unusable};
+use search::Search;
 
-/// Remove the faults that a failing run does not need, and print the shorter scenario.
+/// Remove the faults, calls, time and machines that a failing run does not need, and print the
+/// smaller scenario. It breaks the same rule.
 ///
-/// Exit status: 0 if the run failed and the shorter one fails too, 1 if the run did not fail, 2 if
-/// it could not be played.
+/// Exit status: 0 if the run failed and the smaller one fails too, 1 if the run did not fail, 2 if
+/// it could not be played or timed out.
 #[derive(Args)]
 #[command(after_help = "Example:
   fipple-sim shrink --seed 7 > seven.toml &&
@@ -22,6 +28,11 @@ pub(crate) struct ShrinkArguments {
     /// Seed of the failing run
     #[arg(long)]
     seed: u64,
+    /// Stop after this time, such as 90s or 10m, and print the smallest scenario so far
+    #[arg(long = "for", value_name = "TIME", value_parser = duration)]
+    budget: Option<Duration>,
+    #[command(flatten)]
+    timeout: Timeout,
     #[command(flatten)]
     play: PlayArguments,
 }
@@ -38,37 +49,49 @@ pub(crate) fn run(arguments: &ShrinkArguments) -> ExitCode {
 }
 
 fn shrunk(arguments: &ShrinkArguments) -> Result<Option<Scenario>, Error> {
-    let seed = arguments.seed;
-    let mut smallest = Scenario { seed: Some(seed), ..arguments.play.scenario(seed)? };
-    let file = std::env::temp_dir().join(format!("fipple-sim-shrink-{}.toml", std::process::id()));
-    let result = remove_faults(seed, &mut smallest, &file);
-    // It may not exist.
-    let _ = std::fs::remove_file(&file);
-    result.map(|failed| failed.then_some(smallest))
+    let deadline = Deadline::after(arguments.budget);
+    let (seed, scenario) = arguments.play.seeded(Some(arguments.seed))?;
+    let timeout = arguments.timeout.of(&scenario);
+    let Some(violation) = play_scenario(seed, &scenario, timeout)?.report()?.violation else {
+        return Ok(None);
+    };
+    let progress = |smaller: &Scenario| eprintln!("still fails with {}", size_of(smaller));
+    Ok(Some(shrink(scenario, violation, timeout, deadline, progress)))
 }
 
-/// Removes every fault that is not needed to break the same rule. Returns `false` if the whole
-/// scenario does not break any.
-fn remove_faults(seed: u64, smallest: &mut Scenario, file: &Path) -> Result<bool, Error> {
-    let Some(invariant) = violated(seed, smallest, file)? else { return Ok(false) };
-    let mut index = smallest.faults.len();
-    while let Some(next) = index.checked_sub(1) {
-        index = next;
-        let mut smaller = smallest.clone();
-        smaller.faults.remove(index);
-        if violated(seed, &smaller, file)?.as_ref() == Some(&invariant) {
-            *smallest = smaller;
-            eprintln!("removed a fault that is not needed, {} left", smallest.faults.len());
-        }
-    }
-    Ok(true)
+/// Returns the smallest scenario that it finds to break the same rule with the same seed.
+/// `progress` gets each one on the way.
+pub(super) fn shrink(
+    scenario: Scenario,
+    violation: Violation,
+    timeout: Duration,
+    deadline: Deadline,
+    mut progress: impl FnMut(&Scenario),
+) -> Scenario {
+    let seed = scenario.seed.unwrap_or_default();
+    let mut play = |smaller: &Scenario| {
+        let timeout = deadline.left().map(|left| left.min(timeout))?;
+        // One that hangs or cannot be played shows something else.
+        play_scenario(seed, smaller, timeout).and_then(Outcome::report).ok()?.violation
+    };
+    Search::new(scenario, violation, &mut play, &mut progress).run()
 }
 
-/// Plays a scenario in its own process, and returns the rule that it breaks, if any.
-#[expect(clippy::disallowed_methods, reason = "the other process reads it from the real disk")]
-fn violated(seed: u64, scenario: &Scenario, file: &Path) -> Result<Option<String>, Error> {
-    std::fs::write(file, scenario.to_toml())
-        .map_err(|source| Error::File { path: file.to_owned(), source })?;
-    let report = play(seed, &PlayArguments::of_file(file), None)?;
-    Ok(report.violation.map(|violation| violation.invariant))
+fn play_scenario(seed: u64, scenario: &Scenario, timeout: Duration) -> Result<Outcome, Error> {
+    let unwritable = |source| Error::File { path: std::env::temp_dir(), source };
+    let mut file = tempfile::NamedTempFile::with_prefix("fipple-sim-").map_err(unwritable)?;
+    file.write_all(scenario.to_toml().as_bytes()).map_err(unwritable)?;
+    play(seed, &PlayArguments::of_file(file.path()), None, timeout)
+}
+
+/// How large a scenario is, in words.
+pub(super) fn size_of(scenario: &Scenario) -> String {
+    format!(
+        "nodes: {}, switches: {}, faults: {}, seconds: {}, calls and requests per 100 s: {}",
+        scenario.nodes,
+        scenario.switches,
+        scenario.faults.len(),
+        scenario.disturbed_s + scenario.quiet_s,
+        edits::rates(scenario).iter().map(|rate| rate.value).sum::<i64>(),
+    )
 }
