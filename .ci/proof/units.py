@@ -14,6 +14,9 @@ TASKS = ".ci/proof/tasks"
 SCENARIOS = Path("simulation/scenarios")
 SEEDS_PER_UNIT = 10
 
+# Where sweeps save their failing seeds, for the shell.
+FAILURES = '"${CARGO_TARGET_DIR:-target}/thorough/failures"'
+
 # What cargo compiles only for tests, benchmarks and fuzzing.
 RUST_TESTS = ("tests/*.rs", "*/tests/*.rs", "*[/_]tests.rs", "*/benches/*", "*/fuzz/*")
 
@@ -30,6 +33,7 @@ SHARES = {
     "debits": 50,
     "edges": 50,
     "ties": 50,
+    "trunks": 50,
     "slow-scripts": 30,
     "distant-credit": 30,
     "branch": 20,
@@ -136,7 +140,7 @@ def sweeps(total: int) -> Iterator[Unit]:
         count = math.ceil(total * share / sum(SHARES.values()))
         for first in range(0, count, SEEDS_PER_UNIT):
             last = min(first + SEEDS_PER_UNIT, count)
-            arguments = f"sweep --jobs 1 --seeds $SEEDS {scenario}"
+            arguments = f"sweep --jobs 1 --seeds $SEEDS {scenario} --save-failures {FAILURES}"
             yield simulator(f"{name}/{first + 1}-{last}", arguments, last - first)
     yield simulator("determinism", "check-determinism --seeds $SEEDS", 5)
     liveness = "liveness --members 3,10 --deaths 20 --soak-seeds $SEEDS --soak-minutes 10"

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
+use fipple_simulation::{Report, Scenario};
+
 /// A short scenario with something of everything, in a file of its own.
 struct ScenarioFile(PathBuf);
 
@@ -122,6 +124,12 @@ fn what_is_wrong_is_named_and_nothing_is_played() {
         (vec!["run", "--scenario", empty.path()], "sets nothing"),
         (vec!["sweep", "--seeds", "9..1"], "0..100"),
         (vec!["sweep", "--seeds", "0..1", "--jobs", "0"], "1..=256"),
+        (vec!["sweep"], "--seeds"),
+        (vec!["sweep", "--for", "10"], "such as 90s"),
+        (vec!["sweep", "--for", "0s"], "above zero"),
+        (vec!["sweep", "--for", "1m", "--shrink-for", "1m"], "--save-failures"),
+        (vec!["sweep", "--for", "1h", "--junit", "/nonexistent/a.xml"], "/nonexistent/a.xml"),
+        (vec!["sweep", "--for", "1h", "--save-failures", empty.path()], empty.path()),
         (vec!["bench", "--nodes", "0"], "1..=128"),
         (vec!["switch", "--rate", "nan"], "--rate"),
         (vec!["switch", "--rate", "1e-300"], "--rate"),
@@ -145,10 +153,111 @@ fn a_failing_run_is_shrunk_to_what_it_needs() {
     assert_eq!(shrunk.status.code(), Some(0), "{}", text(&shrunk.stderr));
     let left = ScenarioFile::new("left", &text(&shrunk.stdout));
     assert!(!text(&shrunk.stdout).contains("[[faults]]"), "{}", text(&shrunk.stdout));
+    let small: Scenario = toml::from_str(&text(&shrunk.stdout)).unwrap();
+    assert_eq!(small.nodes, 1);
+    assert!(small.disturbed_s + small.quiet_s < 10, "{small:?}");
+    assert!(small.workload.calls_per_100_s < 200 && small.workload.writes_per_100_s == 0);
     let again = fipple_sim(&["run", "--scenario", left.path()]);
     assert!(again.status.code() == Some(1) && text(&again.stderr).contains("no step twice"));
     let holds = fipple_sim(&["shrink", "--seed", "7", "--scenario", scenario.path()]);
     assert_eq!(holds.status.code(), Some(1));
+}
+
+/// A sweep of a scenario, as a CI job runs it.
+struct Job {
+    output: Output,
+    junit: String,
+    /// The files that it has saved.
+    saved: Vec<PathBuf>,
+    _folder: tempfile::TempDir,
+}
+
+impl Job {
+    #[expect(clippy::disallowed_methods, reason = "they are real files")]
+    fn run(scenario: &str, arguments: &[&str]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("mine.toml"), scenario).unwrap();
+        let files = ["--scenario", "mine.toml", "--junit", "j.xml", "--save-failures", "failures"];
+        let mut command = Command::new(env!("CARGO_BIN_EXE_fipple-sim"));
+        command.current_dir(&folder).arg("sweep").args(files).args(arguments);
+        let output = command.output().unwrap();
+        let junit = std::fs::read_to_string(folder.path().join("j.xml")).unwrap();
+        let saved = std::fs::read_dir(folder.path().join("failures")).unwrap();
+        let saved = saved.map(|entry| entry.unwrap().path()).collect();
+        Self { output, junit, saved, _folder: folder }
+    }
+
+    /// Each test case, with the message and the text of its failure.
+    fn cases(&self) -> Vec<(String, Option<(String, String)>)> {
+        let report = roxmltree::Document::parse(&self.junit).unwrap();
+        let suite = report.root_element().first_element_child().unwrap();
+        let case = |case: roxmltree::Node<'_, '_>| {
+            let failure = case.children().find(|child| child.has_tag_name("failure")).map(|it| {
+                (it.attribute("message").unwrap().to_owned(), it.text().unwrap().to_owned())
+            });
+            (case.attribute("name").unwrap().to_owned(), failure)
+        };
+        let cases: Vec<_> = suite.children().filter(|it| it.is_element()).map(case).collect();
+        let failures = cases.iter().filter(|(_, failure)| failure.is_some()).count();
+        assert_eq!(suite.attribute("tests").unwrap(), cases.len().to_string());
+        assert_eq!(suite.attribute("failures").unwrap(), failures.to_string());
+        cases
+    }
+}
+
+#[test]
+fn a_sweep_with_a_budget_plays_new_seeds_and_says_which() {
+    let [first, second] = [(); 2].map(|()| Job::run(SHORT, &["--for", "1ms", "--jobs", "1"]));
+    assert_eq!(first.output.status.code(), Some(0), "{}", text(&first.output.stderr));
+    assert!(first.saved.is_empty());
+    assert_ne!(first.cases(), second.cases());
+    let printed = text(&first.output.stdout);
+    let seeds = printed.rsplit_once("--seeds ").unwrap().1.trim();
+    let again = Job::run(SHORT, &["--seeds", seeds]);
+    assert_eq!(again.cases(), first.cases());
+    assert!(printed.starts_with(&text(&again.output.stdout)), "{printed}");
+}
+
+#[test]
+fn a_seed_that_does_not_end_fails_and_the_sweep_goes_on() {
+    let endless = SHORT.replace("quiet_s = 2", "quiet_s = 86000");
+    let job = Job::run(&endless, &["--seeds", "3..5", "--jobs", "1", "--timeout", "300ms"]);
+    assert_eq!(job.output.status.code(), Some(1));
+    assert!(text(&job.output.stdout).ends_with("2 seeds timed out\n0 passed, 2 failed\n"));
+    let messages = job.cases().into_iter().map(|(_, failure)| failure.unwrap().0);
+    assert_eq!(Vec::from_iter(messages), ["timed out"; 2]);
+    assert_eq!(job.saved.len(), 2);
+}
+
+#[test]
+fn a_sweep_saves_a_failure_shrunk_and_reports_it_in_junit() {
+    let rule = r#"
+[[rules]]
+name = 'no "kills" & <cuts>'
+lua = 'function on(event) if event.kind == "fault" then fail("\1 <" .. event.name) end end'
+"#;
+    let job = Job::run(&(SHORT.to_owned() + rule), &["--seeds", "7..8"]);
+    assert_eq!(job.output.status.code(), Some(1), "{}", text(&job.output.stderr));
+    let (name, failure) = job.cases().remove(0);
+    let (message, details) = failure.unwrap();
+    assert_eq!((&*name, &*message), ("seed 7", r#"no "kills" & <cuts>"#));
+    assert!(details.contains("<kill") && details.contains("failures/mine-7.toml"), "{details}");
+    let small = Scenario::from_file(&job.saved[0]).unwrap();
+    assert_eq!((small.nodes, small.faults.len(), small.workload.calls_per_100_s), (1, 1, 0));
+    let again = fipple_sim(&["run", "--scenario", job.saved[0].to_str().unwrap()]);
+    assert!(again.status.code() == Some(1) && text(&again.stderr).contains(&message));
+}
+
+#[test]
+fn calls_fail_over_between_trunks_through_their_scripts() {
+    let ran = fipple_sim(&["run", "--seed", "1", "--json", "--scenario", "scenarios/trunks.toml"]);
+    assert_eq!(ran.status.code(), Some(0), "{}", text(&ran.stderr));
+    let report: Report = serde_json::from_slice(&ran.stdout).unwrap();
+    assert!(report.rules.0["calls fail over between trunks (failovers)"].judged > 0);
+    let scripts = "dial headers invite outcomes probe redirect resolver standby trunk";
+    for script in scripts.split(' ').map(|name| format!("fipple_{name}.lua")) {
+        assert!(report.scripts.contains(&script), "{script} never ran");
+    }
 }
 
 /// The run that is embedded in a page.
