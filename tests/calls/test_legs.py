@@ -7,6 +7,7 @@ import pytest
 
 from rig.hearing import accept, talk
 from rig.peer import RINGS, SILENT, Answer, refuses
+from rig.quirks import Quirks
 from rig.tenant import CUSTOMER
 from rig.waiting import wait_for
 
@@ -61,6 +62,33 @@ def test_failover_while_the_group_rings(tenant, provider, script, within):
     office.check_money(mobile)
     wait_for("four legs have CDRs", lambda: len(office.records()) == 4)
     assert len({record["call"] for record in office.records()}) == 1
+
+
+@pytest.fixture
+def impatient_trunk(provider):
+    """The first trunk has two seconds to ring."""
+    resources = f"accounts/{provider.id}/resources"
+    [first] = [it["id"] for it in provider.rest("GET", resources) if it["name"] == "first"]
+    provider.rest("PATCH", f"{resources}/{first}", {"grace_period": 2})
+    yield provider.trunk
+    provider.rest("PATCH", f"{resources}/{first}", {"grace_period": None})
+
+
+def test_failover_after_a_carrier_has_stalled(impatient_trunk, tenant, provider):
+    impatient_trunk.script = []
+    customer, desk = ring_group(tenant())
+    accept(mobile := provider.backup.gets_call(6))
+    talk(customer, mobile)
+    assert desk.has_ended and impatient_trunk.gets_call().has_ended
+
+
+@pytest.mark.parametrize("offers_late", [False, True])
+def test_no_failover_from_a_carrier_that_rings(impatient_trunk, tenant, provider, offers_late):
+    impatient_trunk.script, impatient_trunk.quirks = [RINGS], Quirks(offers_late=offers_late)
+    ring_group(tenant())
+    mobile = impatient_trunk.gets_call()
+    time.sleep(5)
+    assert not mobile.has_ended and not provider.backup.received
 
 
 def test_failover_is_canceled(tenant, provider):

@@ -16,6 +16,7 @@
 --   reserves the money of prepaid accounts (fipple_credit=<payers>: see fipple_credit.lua)
 --   lets a gateway rest that keeps failing, if another one follows (fipple_may_rest)
 --   gives the next gateway only what is left of the ring time (fipple_retry)
+--   ends a leg that does not ring in time, if the switch dials the next one (fipple_patience)
 --   notes whether the called phone has rung (fipple_rang)
 --   connects the caller and a carrier at the first sound, so that he hears all announcements
 --   lets nobody behind a carrier send the caller elsewhere
@@ -334,6 +335,11 @@ function Outside:add(target, own, is_alone, watcher)
   end
   if watcher then
     variables[#variables + 1] = "api_on_ring_report=uuid_setvar " .. uuid .. " fipple_report_rang 1"
+    local patience = own:match(",fipple_patience=(%d+)")
+    -- mod_sofia drops the provisional responses of a caller whose INVITE had no SDP.
+    if patience and Common.variable_of(watcher, "fipple_late_offer") == "" then
+      variables[#variables + 1] = "leg_progress_timeout=" .. patience
+    end
   end
   if watcher == "hash" then
     variables[#variables + 1] = "fipple_report=hash " .. uuid

@@ -37,12 +37,13 @@ const VARIABLES: [&str; 20] = [
 ];
 
 /// The variables of single legs.
-const LEG_VARIABLES: [&str; 16] = [
+const LEG_VARIABLES: [&str; 17] = [
     "execute_on_pre_bridge_fipple",
     "fipple_abroad",
     "fipple_final",
     "fipple_may_rest",
     "fipple_party_number",
+    "fipple_patience",
     "fipple_payer",
     "fipple_retry",
     "fipple_spares",

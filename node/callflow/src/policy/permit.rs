@@ -132,13 +132,16 @@ impl Permit {
         let slots: Vec<_> = limits.map(|one| format!("{}/{}", one.account, one.calls)).collect();
         // A site's own trunk comes before that of another switch.
         let yields = !route.is_local && self.routes[index..].iter().any(|later| later.is_local);
+        let has_next = index + 1 < self.routes.len();
         let variables = [
             yields.then(|| "fipple_stays=true".into()),
             // What phones show if this leg is transferred.
             is_number(&self.number).then(|| inert!("fipple_party_number={}", self.number)),
             (!slots.is_empty()).then(|| inert!("fipple_slots={}", slots.join("+"))),
             (index > 0).then(|| "fipple_retry=true".into()),
-            (index + 1 < self.routes.len()).then(|| "fipple_may_rest=true".into()),
+            has_next.then(|| "fipple_may_rest=true".into()),
+            // For a leg that the switch fails over by itself, such as one in a ring group.
+            leg.patience.filter(|_| has_next).map(|seconds| inert!("fipple_patience={}", seconds)),
         ];
         leg.variables.extend(variables.into_iter().flatten());
         Some(leg)
