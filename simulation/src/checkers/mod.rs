@@ -125,7 +125,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(somebody_pays::SomebodyPays),
         Box::new(forwards_end::ForwardsEnd::default()),
         Box::new(Silences::new(nobody_is_left::RULE, control.clone())),
-        Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls(control.clone())),
+        Box::new(webhooks_hear_of_calls::WebhooksHearOfCalls::new(control.clone())),
         Box::new(changes_are_announced::ChangesAreAnnounced(control.clone())),
         Box::new(calls_have_records::CallsHaveRecords::new(control.clone())),
         Box::new(records_have_copies::RecordsHaveCopies(control.clone())),

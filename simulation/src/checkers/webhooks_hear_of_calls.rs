@@ -1,28 +1,50 @@
 //! A customer's web server hears of each leg that has a record, however often it fails and
-//! whichever nodes die.
+//! whichever nodes die. A phone that rings for another switch is announced once: by the leg on the
+//! caller's switch.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use fipple_emulator::journal::Entry;
+
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases::{self, NOT_DUE};
-use crate::engine::Place;
+use crate::engine::{Place, Seen};
 use crate::groups::CUT_OFF;
 
 /// How long an event can take when nothing is disturbed any more: a node has to attach to the
 /// switch and fetch the record, and the server may have been paused for a minute.
 const DELIVERY: Duration = Duration::from_secs(90);
 
-pub(super) struct WebhooksHearOfCalls(pub(super) SharedControl);
+pub(super) struct WebhooksHearOfCalls {
+    control: SharedControl,
+    for_other_switches: BTreeSet<String>,
+}
+
+impl WebhooksHearOfCalls {
+    pub(super) fn new(control: SharedControl) -> Self {
+        Self { control, for_other_switches: BTreeSet::new() }
+    }
+}
 
 impl Checker for WebhooksHearOfCalls {
     fn invariant(&self) -> &'static str {
         "webhooks hear of calls"
     }
 
+    fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
+        if let Entry::Created { uuid, .. } | Entry::Started { uuid, .. } = entry
+            && seen.state.channel_variable(uuid, "fipple_called_account").is_some()
+            && seen.state.channel_variable(uuid, "fipple_account").is_none()
+        {
+            self.for_other_switches.insert(uuid.to_string());
+        }
+        Ok(())
+    }
+
     fn at_rest(&mut self, rest: &Rest<'_>) -> Verdict {
-        let outages = &self.0.borrow().outages;
+        let outages = &self.control.borrow().outages;
         let repaired = outages.last_repair(|it| outages.affects_webhooks(it));
         let heard = rest.world.heard_by_web_server();
         let heard: BTreeSet<_> = heard.iter().map(|event| event.subject.as_str()).collect();
@@ -31,7 +53,8 @@ impl Checker for WebhooksHearOfCalls {
         let mut recorded: Vec<_> = rest.recorded.iter().collect();
         recorded.sort_by_key(|(node, _)| !rest.groups.can_announce(*node));
         for (node, legs) in recorded {
-            let missing = legs.iter().find(|leg| {
+            let mut own = legs.iter().filter(|leg| !self.for_other_switches.contains(&leg.uuid));
+            let missing = own.find(|leg| {
                 let is_missing = !heard.contains(leg.uuid.as_str());
                 let excuse = match rest.groups.can_announce(*node) {
                     true => (leg.at.max(repaired) + DELIVERY > rest.world.now()).then_some(NOT_DUE),
