@@ -137,7 +137,7 @@ impl Switch {
         }
         let mut call = InboundCall { context: "public".into(), ..InboundCall::new(caller, number) };
         call.variables.push(("sip_network_ip".into(), server.to_string()));
-        if self.is_registered(gateway) {
+        if self.is_gateway_registered(gateway) {
             call.context = "fipple_carriers".into();
             call.variables.push(("sip_gateway".into(), gateway.into()));
         }

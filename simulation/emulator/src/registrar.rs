@@ -221,7 +221,7 @@ impl Switch {
     }
 
     /// Whether a phone is registered with this login.
-    pub fn is_registered(&self, user: &str) -> bool {
+    pub fn is_phone_registered(&self, user: &str) -> bool {
         self.registrations.iter().any(|registration| registration.phone.user == user)
     }
 

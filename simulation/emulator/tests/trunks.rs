@@ -67,7 +67,7 @@ fn a_registration_fails_with_its_carrier_and_is_retried() {
     assert_eq!(bench.switch.carrier_call("acme-login-1", "100", "101"), None);
     set(&mut bench, "login.example", Carrier::Up);
     bench.wait_ms(30_000);
-    assert!(bench.switch.is_registered("acme-login-1"));
+    assert!(bench.switch.is_gateway_registered("acme-login-1"));
 }
 
 #[test]

@@ -123,7 +123,7 @@ impl CallsAreServed {
 
     /// Why a phone cannot ring now. "Phones can register" judges both reasons.
     fn why_unrung(&self, seen: &Seen<'_>, phone: &str) -> Option<&'static str> {
-        if !seen.state.is_registered(phone) {
+        if !seen.state.is_phone_registered(phone) {
             Some("phone not registered")
         } else if seen.state.has_copy_of(phone) {
             None

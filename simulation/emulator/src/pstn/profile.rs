@@ -32,7 +32,7 @@ impl Gateways {
 
 impl Switch {
     /// Whether a carrier has accepted this gateway's registration.
-    pub fn is_registered(&self, gateway: &str) -> bool {
+    pub fn is_gateway_registered(&self, gateway: &str) -> bool {
         self.pstn.gateways.get(gateway).is_some_and(Gateway::is_registered)
     }
 
