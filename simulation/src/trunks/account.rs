@@ -93,9 +93,14 @@ pub(super) fn answers() -> Vec<Step> {
     steps.map(|(ms, act)| Step::new(Duration::from_millis(ms), act)).into()
 }
 
-pub(super) fn habits() -> [(String, Vec<Step>); 2] {
+pub(super) fn habits() -> [(String, Vec<Step>); 3] {
     let does = |act| vec![Step::new(Duration::from_millis(50), act)];
-    [(format!("{BUSY}*"), does(Act::Rejects(486, None))), (UNATTENDED.into(), does(Act::Rings))]
+    [
+        (format!("{BUSY}*"), does(Act::Rejects(486, None))),
+        (UNATTENDED.into(), does(Act::Rings)),
+        // A leg to the same phone at another switch is named after the device.
+        ("unattended*".into(), does(Act::Tries)),
+    ]
 }
 
 fn documents() -> Vec<(&'static str, Value)> {

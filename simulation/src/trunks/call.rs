@@ -27,10 +27,10 @@ pub(super) struct Call {
     /// The number that a carrier has to ring.
     pub(super) number: String,
     pub(super) began: Time,
-    /// The run of the switch, by its Core-UUID.
-    run: String,
-    /// Whether the switch had the gateway of the carrier that never fails.
-    pub(super) had_gateway: bool,
+    /// The Core-UUID of each switch at that time; `None` if it was down.
+    runs: Vec<Option<String>>,
+    /// Whether the switch had the phone's credentials, and the gateway that never fails.
+    pub(super) was_prepared: bool,
     /// Whether it came from a carrier, with headers.
     has_headers: bool,
     caller: Option<Uuid>,
@@ -42,6 +42,7 @@ pub(super) struct Call {
 pub(super) enum Failure {
     /// The switch has not accepted the phone's INVITE.
     Refused,
+    /// Its switch has died, or the one through whose trunk it went.
     Crashed,
     FellBack,
     /// Anything else, in words.
@@ -55,8 +56,8 @@ impl Call {
             dialed: dialed.to_owned(),
             number: number.to_owned(),
             began: world.now(),
-            run: world.switch(switch).map(|it| it.core_uuid().to_owned()).unwrap_or_default(),
-            had_gateway: false,
+            runs: (0..world.switch_count()).map(|it| run_of(world, it).map(Into::into)).collect(),
+            was_prepared: false,
             has_headers: false,
             caller: None,
             invites: Vec::new(),
@@ -108,7 +109,10 @@ impl Call {
 
     /// The outcome, once there is one.
     pub(super) fn outcome(&mut self, world: &World) -> Option<Result<(), Failure>> {
-        let Some(switch) = world.switch(self.switch).filter(|it| it.core_uuid() == self.run) else {
+        let has_crashed =
+            |at: usize| self.runs[at].as_deref().is_some_and(|run| run_of(world, at) != Some(run));
+        let is_same_run = self.runs[self.switch].is_some() && !has_crashed(self.switch);
+        let Some(switch) = world.switch(self.switch).filter(|_| is_same_run) else {
             return Some(Err(Failure::Crashed));
         };
         let ledger = switch.ledger();
@@ -134,11 +138,14 @@ impl Call {
             Some(Ok(()))
         } else if has_fallen_back(caller) {
             Some(Err(Failure::FellBack))
+        } else if caller.hung_up_by.is_none() && world.now() <= self.began + DEADLINE {
+            None
+        } else if is_relayed(caller) && (0..world.switch_count()).any(has_crashed) {
+            Some(Err(Failure::Crashed))
         } else if caller.hung_up_by.is_some() {
             Some(Err(Failure::Other(format!("ended with {}", caller.cause))))
         } else {
-            let is_late = world.now() > self.began + DEADLINE;
-            is_late.then(|| Err(Failure::Other("is not connected".into())))
+            Some(Err(Failure::Other("is not connected".into())))
         }
     }
 
@@ -159,6 +166,16 @@ impl Call {
         let all: Vec<_> = self.invites.iter().map(attempt).collect();
         if all.is_empty() { "no trunk".into() } else { all.join(", then ") }
     }
+}
+
+fn run_of(world: &World, switch: usize) -> Option<&str> {
+    Some(world.switch(switch)?.core_uuid())
+}
+
+/// Whether a caller was last sent to another switch's trunk.
+fn is_relayed(caller: &CallRecord) -> bool {
+    let mut bridges = caller.executions.iter().filter(|it| it.application == "bridge");
+    bridges.next_back().is_some_and(|bridge| bridge.argument.contains("/fipple~"))
 }
 
 impl std::fmt::Display for Call {

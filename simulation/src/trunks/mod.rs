@@ -18,6 +18,7 @@ use serde_json::{Value, json};
 
 use crate::cases;
 use crate::engine::{Pending, World};
+use crate::experience;
 use crate::scenario::Scenario;
 use account::{
     ACCOUNT, ALLOWED_HEADER, ANSWERING_SERVICE, BUSY, CALLER, DID, EMERGENCY, FREE, GROUP, MOBILE,
@@ -43,6 +44,9 @@ const FIRST_CALL_AFTER: Duration = Duration::from_secs(10);
 
 /// How long after a fault every switch has a node again, and its gateways.
 const SETTLING: Duration = Duration::from_secs(30);
+
+/// How long the test of a trunk may take: it can wait 28 s for a ping, and 30 s for an answer.
+const TEST_DEADLINE: Duration = Duration::from_secs(70);
 
 const TICK: Duration = Duration::from_millis(50);
 
@@ -147,7 +151,7 @@ impl Agency {
         }
         self.outages.apply(world);
         self.judge_invites(world).map_err(|what| (INVITES, what))?;
-        self.judge_test().map_err(|what| (TESTS, what))?;
+        self.judge_test(now).map_err(|what| (TESTS, what))?;
         self.judge_calls(world).map_err(|what| (FAILOVER, what))
     }
 
@@ -191,12 +195,12 @@ impl Agency {
         };
         let mut call = Call::new(world, switch, &dialed, &number);
         let spared = self.outages.spared.gateway();
-        call.had_gateway = world.switch(switch).and_then(|it| it.is_gateway_up(&spared)).is_some();
+        call.was_prepared = world
+            .switch(switch)
+            .is_some_and(|it| it.has_copy_of(CALLER) && it.is_gateway_up(&spared).is_some());
         if dialed != DID {
-            world.act(switch, |switch, now| {
-                switch.log_in(now, &phone(UNATTENDED));
-                switch.call_from(now, &phone(CALLER), InboundCall::new(CALLER, dialed))
-            });
+            world.act(switch, |switch, now| switch.log_in(now, &phone(UNATTENDED)));
+            experience::dial_from(world, switch, &phone(CALLER), InboundCall::new(CALLER, dialed));
         } else if call_in(world, switch) {
             call = call.with_headers();
         } else {
@@ -255,7 +259,7 @@ impl Agency {
             // "No call is trapped" judges whether that was justified.
             Failure::FellBack if !call.is_emergency() => Some("fallback"),
             // A switch that has lost its disk knows neither phones nor trunks until a node is back.
-            _ => (!call.had_gateway).then_some("blank switch"),
+            _ => (!call.was_prepared).then_some("blank switch"),
         }
     }
 
@@ -266,9 +270,11 @@ impl Agency {
         self.test = Some((world.spawn(test), world.now()));
     }
 
-    fn judge_test(&mut self) -> Result<(), String> {
+    fn judge_test(&mut self, now: Time) -> Result<(), String> {
         let Some((test, began)) = &mut self.test else { return Ok(()) };
-        let (Some(answer), began) = (test.take(), *began) else { return Ok(()) };
+        let began = *began;
+        let late = || (now > began + TEST_DEADLINE).then(|| Err("nothing in time".into()));
+        let Some(answer) = test.take().or_else(late) else { return Ok(()) };
         self.test = None;
         let steps = answer.iter().filter_map(Value::as_array).flatten();
         let has_passed = steps.clone().any(|step| step["step"] == "call" && step["result"] == "ok")
@@ -282,25 +288,27 @@ impl Agency {
         Err(format!("the test of {} answers {answer}", self.outages.spared.0))
     }
 
-    /// Ends the run, and returns how many calls were made.
-    pub(crate) fn finish(self) -> u64 {
-        self.waiting.iter().for_each(|_| cases::excused(FAILOVER, "run ended"));
-        self.test.iter().for_each(|_| cases::excused(TESTS, "run ended"));
+    /// A rule that has not judged all of its cases yet.
+    pub(crate) fn undecided(&self) -> Option<&'static str> {
+        self.waiting.first().map(|_| FAILOVER).or(self.test.as_ref().map(|_| TESTS))
+    }
+
+    pub(crate) fn calls(&self) -> u64 {
         self.calls
     }
 }
 
-/// The first carrier that can reach a switch sends it a call for the DID. Returns whether one could.
+/// The first carrier that can reach a switch sends it a call for the DID. Returns whether the
+/// switch has taken one.
 fn call_in(world: &mut World, switch: usize) -> bool {
-    let sent = world.act(switch, |switch, now| {
-        let gateways = TRUNKS.map(|trunk| trunk.gateway());
-        let is_reached = |name: &&String| **name == gateways[0] || switch.is_registered(name);
-        let mut usable = gateways.iter().filter(is_reached);
-        let mut call = usable.find_map(|name| switch.carrier_call(name, "+12125550123", DID))?;
-        for header in [ALLOWED_HEADER, PRIVATE_HEADER] {
-            call.variables.push((format!("sip_h_{header}"), "42".into()));
-        }
-        switch.inbound_call(now, &call).ok()
-    });
-    sent.flatten().is_some()
+    let Some(state) = world.switch(switch) else { return false };
+    let gateways = TRUNKS.map(|trunk| trunk.gateway());
+    let mut usable =
+        gateways.iter().filter(|name| **name == gateways[0] || state.is_gateway_registered(name));
+    let call = usable.find_map(|name| state.carrier_call(name, "+12125550123", DID));
+    let Some(mut call) = call else { return false };
+    for header in [ALLOWED_HEADER, PRIVATE_HEADER] {
+        call.variables.push((format!("sip_h_{header}"), "42".into()));
+    }
+    experience::dial(world, switch, &call).is_some()
 }
