@@ -260,7 +260,8 @@ fn play(
         let undecided = undecided
             .or(texts.is_waiting(world.now(), played.last_change).then_some(texts::RULE))
             .or(people.episodes.as_ref().and_then(office::Episodes::undecided))
-            .or(people.ties.as_ref().and_then(ties::Ties::undecided));
+            .or(people.ties.as_ref().and_then(ties::Ties::undecided))
+            .or(agency.as_ref().and_then(Agency::undecided));
         is_decided = undecided.is_none();
         if let Some(rule) = undecided.filter(|_| ending.is_overdue(world.now())) {
             checks.violated(rule, world.now(), "a case has never been decided".to_owned());
@@ -313,7 +314,7 @@ fn play(
     report.calls += feature_calls + people.ties.take().map_or(0, ties::Ties::finish);
     report.calls += archivist.as_ref().map_or(0, Archivist::calls);
     report.calls += application.as_ref().map_or(0, Application::calls);
-    report.calls += agency.map_or(0, Agency::finish);
+    report.calls += agency.as_ref().map_or(0, Agency::calls);
     report.archive = archivist.map(|archivist| archivist.tally(&played.faults));
     report.rules = cases::take();
     beliefs.sample(&mut world);

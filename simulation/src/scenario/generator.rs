@@ -142,7 +142,7 @@ impl Scenario {
     fn first_fault_ms(&self) -> u64 {
         if !self.archive.is_off() {
             35_000
-        } else if !self.prepaid.is_off() {
+        } else if !self.prepaid.is_off() || !self.trunks.is_off() {
             15_000
         } else if !self.streams.is_off() || !self.applications.is_off() {
             12_000
