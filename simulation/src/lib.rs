@@ -37,6 +37,7 @@ mod replacements;
 mod rules;
 mod run;
 mod scenario;
+mod shrink;
 mod situations;
 mod speed;
 mod streams;
@@ -69,6 +70,7 @@ pub use scenario::{
     Applications, Archive, ClockSetting, Fault, Neighbours, PlantedBug, Prepaid, Scenario, Streams,
     TimedFault, Workload,
 };
+pub use shrink::{scenario_size, shrink};
 pub use situations::situations;
 pub use speed::{Speed, measure_speed};
 pub use trace::Trace;

@@ -1,19 +1,15 @@
 //! `fipple-sim shrink`: finds what a failing scenario needs.
 
-mod edits;
-mod search;
-
 use std::io::Write;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
-use fipple_simulation::{Error, Scenario, Violation};
+use fipple_simulation::{Error, Scenario, Violation, scenario_size};
 
 use super::child::{Deadline, Outcome, Timeout, duration, play};
 use super::play::PlayArguments;
 use super::{VIOLATED, print, unusable};
-use search::Search;
 
 /// Remove the faults, calls, time and machines that a failing run does not need, and print the
 /// smaller scenario. It breaks the same rule.
@@ -55,12 +51,12 @@ fn shrunk(arguments: &ShrinkArguments) -> Result<Option<Scenario>, Error> {
     let Some(violation) = play_scenario(seed, &scenario, timeout)?.report()?.violation else {
         return Ok(None);
     };
-    let progress = |smaller: &Scenario| eprintln!("still fails with {}", size_of(smaller));
+    let progress = |smaller: &Scenario| eprintln!("still fails with {}", scenario_size(smaller));
     Ok(Some(shrink(scenario, violation, timeout, deadline, progress)))
 }
 
-/// Returns the smallest scenario that it finds to break the same rule with the same seed.
-/// `progress` gets each one on the way.
+/// Shrinks a scenario that has its seed, with a process for each attempt. `progress` gets each one
+/// that still fails.
 pub(super) fn shrink(
     scenario: Scenario,
     violation: Violation,
@@ -74,7 +70,7 @@ pub(super) fn shrink(
         // One that hangs or cannot be played shows something else.
         play_scenario(seed, smaller, timeout).and_then(Outcome::report).ok()?.violation
     };
-    Search::new(scenario, violation, &mut play, &mut progress).run()
+    fipple_simulation::shrink(scenario, violation, &mut play, &mut progress)
 }
 
 fn play_scenario(seed: u64, scenario: &Scenario, timeout: Duration) -> Result<Outcome, Error> {
@@ -82,16 +78,4 @@ fn play_scenario(seed: u64, scenario: &Scenario, timeout: Duration) -> Result<Ou
     let mut file = tempfile::NamedTempFile::with_prefix("fipple-sim-").map_err(unwritable)?;
     file.write_all(scenario.to_toml().as_bytes()).map_err(unwritable)?;
     play(seed, &PlayArguments::of_file(file.path()), None, timeout)
-}
-
-/// How large a scenario is, in words.
-pub(super) fn size_of(scenario: &Scenario) -> String {
-    format!(
-        "nodes: {}, switches: {}, faults: {}, seconds: {}, calls and requests per 100 s: {}",
-        scenario.nodes,
-        scenario.switches,
-        scenario.faults.len(),
-        scenario.disturbed_s + scenario.quiet_s,
-        edits::rates(scenario).iter().map(|rate| rate.value).sum::<i64>(),
-    )
 }

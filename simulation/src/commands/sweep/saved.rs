@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use fipple_simulation::{Error, Scenario, Violation};
+use fipple_simulation::{Error, Scenario, Violation, scenario_size};
 use tempfile::NamedTempFile;
 
 use crate::commands::child::{Deadline, Timeout, for_each_of};
-use crate::commands::shrink::{shrink, size_of};
+use crate::commands::shrink::shrink;
 
 /// A failing seed in its file.
 pub(super) struct Saved {
@@ -50,7 +50,7 @@ impl Saved {
         let keep = |smaller: &Scenario| written = self.replace(smaller);
         let timeout = timeout.of(&self.scenario);
         let smallest = shrink(self.scenario.clone(), violation, timeout, deadline, keep);
-        eprintln!("{} has {}", self.path.display(), size_of(&smallest));
+        eprintln!("{} has {}", self.path.display(), scenario_size(&smallest));
         written
     }
 }

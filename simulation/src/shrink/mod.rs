@@ -1,12 +1,39 @@
-//! Tries one edit after another, and keeps those after which the scenario still fails.
+//! Shrinks a failing scenario: tries one edit after another, and keeps those after which it still
+//! breaks the same rule.
+
+mod edits;
 
 use std::collections::BTreeSet;
 
-use fipple_simulation::{Place, Scenario, Violation};
+use crate::checkers::Violation;
+use crate::engine::Place;
+use crate::scenario::Scenario;
 
-use super::edits;
+/// Returns the smallest scenario that it finds to break the rule of `violation`. `play` plays one,
+/// and `progress` gets each that has failed.
+pub fn shrink(
+    scenario: Scenario,
+    violation: Violation,
+    play: &mut dyn FnMut(&Scenario) -> Option<Violation>,
+    progress: &mut dyn FnMut(&Scenario),
+) -> Scenario {
+    let tried = [scenario.to_toml()].into();
+    Search { smallest: scenario, violation, tried, play, progress }.run()
+}
 
-pub(super) struct Search<'a> {
+/// How large a scenario is, in words.
+pub fn scenario_size(scenario: &Scenario) -> String {
+    format!(
+        "nodes: {}, switches: {}, faults: {}, seconds: {}, calls and requests per 100 s: {}",
+        scenario.nodes,
+        scenario.switches,
+        scenario.faults.len(),
+        scenario.disturbed_s + scenario.quiet_s,
+        edits::rates(scenario).iter().map(|rate| rate.value).sum::<i64>(),
+    )
+}
+
+struct Search<'a> {
     smallest: Scenario,
     /// How that one fails.
     violation: Violation,
@@ -16,23 +43,9 @@ pub(super) struct Search<'a> {
     progress: &'a mut dyn FnMut(&Scenario),
 }
 
-/// Whether a rule was broken during the run, and not by the state at its end.
-fn is_early(violation: &Violation, scenario: &Scenario) -> bool {
-    violation.at_us < (scenario.disturbed_s + scenario.quiet_s) * 1_000_000
-}
-
-impl<'a> Search<'a> {
-    pub(super) fn new(
-        smallest: Scenario,
-        violation: Violation,
-        play: &'a mut dyn FnMut(&Scenario) -> Option<Violation>,
-        progress: &'a mut dyn FnMut(&Scenario),
-    ) -> Self {
-        Self { tried: [smallest.to_toml()].into(), smallest, violation, play, progress }
-    }
-
+impl Search<'_> {
     /// Each edit can make another one possible, so this repeats until none is.
-    pub(super) fn run(mut self) -> Scenario {
+    fn run(mut self) -> Scenario {
         loop {
             let before = self.smallest.clone();
             self.cut_after_failure();
@@ -53,10 +66,7 @@ impl<'a> Search<'a> {
             return false;
         }
         let Some(violation) = (self.play)(&smaller) else { return false };
-        // Otherwise a run could fail only because it has become too short to settle.
-        let has_moved =
-            is_early(&self.violation, &self.smallest) && !is_early(&violation, &smaller);
-        if violation.invariant != self.violation.invariant || has_moved {
+        if violation.invariant != self.violation.invariant {
             return false;
         }
         (self.progress)(&smaller);
@@ -113,21 +123,16 @@ impl<'a> Search<'a> {
             self.repeat(|scenario| edits::with_shorter_fault(scenario, index));
         }
         self.repeat(|scenario| edits::disturbed_for(scenario, scenario.disturbed_s / 2));
-        // A rule about the end of a run needs all of the quiet time to be fair.
-        if is_early(&self.violation, &self.smallest) {
-            let needed_s = self.violation.at_us / 1_000_000 + 1;
-            let quiet_s = needed_s.saturating_sub(self.smallest.disturbed_s);
-            self.attempt(Some(Scenario { quiet_s, ..self.smallest.clone() }));
-            self.repeat(|it| Some(Scenario { quiet_s: it.quiet_s / 2, ..it.clone() }));
-        }
+        // A run still lasts until the deadlines of its cases have passed.
+        self.attempt(Some(Scenario { quiet_s: 0, ..self.smallest.clone() }));
+        self.repeat(|it| Some(Scenario { quiet_s: it.quiet_s / 2, ..it.clone() }));
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use fipple_simulation::Fault;
-
     use super::*;
+    use crate::scenario::Fault;
 
     const LARGE: &str = r#"
         nodes = 5
@@ -149,7 +154,7 @@ mod tests {
     fn shrunk(mut play: impl FnMut(&Scenario) -> Option<Violation>) -> Scenario {
         let large: Scenario = toml::from_str(LARGE).unwrap();
         let violation = play(&large).unwrap();
-        Search::new(large, violation, &mut play, &mut |_| {}).run()
+        shrink(large, violation, &mut play, &mut |_| {})
     }
 
     #[test]
@@ -168,11 +173,5 @@ mod tests {
         assert_eq!(pause.at_ms, 8_000);
         assert!(pause.for_ms < 8_000, "{pause:?}");
         assert_eq!(small.disturbed_s + small.quiet_s, 13);
-    }
-
-    #[test]
-    fn a_failure_at_the_end_keeps_the_time_to_settle() {
-        let small = shrunk(|it| Some(broken("converges", (it.disturbed_s + it.quiet_s) * 1_000)));
-        assert_eq!((small.disturbed_s, small.quiet_s, small.faults.len()), (0, 60, 0));
     }
 }

@@ -3,8 +3,10 @@
 //! Rates and machines are found in the scenario's TOML, so a new workload or fault needs no code
 //! here.
 
-use fipple_simulation::{Place, Scenario};
 use toml::{Table, Value};
+
+use crate::engine::Place;
+use crate::scenario::Scenario;
 
 /// How the name of each rate ends.
 const RATE: &str = "_per_100_s";
