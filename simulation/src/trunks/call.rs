@@ -13,8 +13,8 @@ use super::outages::describe;
 use crate::engine::{Place, World};
 use crate::flows::has_fallen_back;
 
-/// How long a call may take to connect. Two carriers that stall hold an emergency call for 32 s, and
-/// a pinned trunk looks for another address for up to 15 s.
+/// How long a call may take to connect. Two carriers that stall hold an emergency call for 32 s,
+/// and a pinned trunk looks for another address for up to 15 s.
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// How long a switch may take to accept a phone's INVITE, if its nodes do not answer.
