@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -44,6 +44,8 @@ pub(super) struct KeeperHost {
     pub(super) has_power: bool,
     lives: u64,
     pass_due: Time,
+    /// The address of each node by its ID, including those that have joined since its start.
+    addresses: Arc<Mutex<BTreeMap<String, IpAddr>>>,
 }
 
 impl KeeperHost {
@@ -76,6 +78,7 @@ impl World {
             has_power: true,
             lives: 0,
             pass_due: self.now,
+            addresses: Arc::default(),
         };
         self.keepers.insert(number, keeper);
     }
@@ -113,6 +116,13 @@ impl World {
     pub(super) fn run_keeper(&mut self, switch: usize, until: Time) {
         let Some(mut keeper) = self.keepers.remove(&switch) else { return };
         keeper.has_power |= self.switch(switch).is_some();
+        let mut addresses = keeper.addresses.lock().unwrap_or_else(PoisonError::into_inner);
+        if addresses.len() < self.node_ids.len() {
+            let all =
+                self.node_ids.iter().map(|(id, node)| (id.clone(), self.nodes[*node].address));
+            addresses.extend(all);
+        }
+        drop(addresses);
         if self.now >= keeper.pass_due {
             keeper.pass_due = self.now + PASS_INTERVAL;
             if let Some(Ok(pass)) = self.ask(switch, async |node| node.cluster().keeper_pass()) {
@@ -139,13 +149,14 @@ impl World {
         let mut running =
             RuntimeHost::start(&self.fabric, *id, name, self.now, ClockError::default(), libc)?;
         let (host, uplink) = (keeper.machine.host(&self.fabric, *id), Uplink::default());
-        let addresses: BTreeMap<String, IpAddr> =
-            self.nodes.iter().map(|node| (node.node_id.clone(), node.address)).collect();
+        let addresses = keeper.addresses.clone();
         let (plain, switch, fabric, id) =
             (host.clone(), keeper.switch.clone(), self.fabric.clone(), *id);
         let connect = move |node: NodeId, stream| {
             let network = HostNetwork { fabric: fabric.clone(), host: id };
-            let network = Arc::new(ProxyNetwork { network, client: addresses[&node.to_string()] });
+            let client =
+                addresses.lock().unwrap_or_else(PoisonError::into_inner)[&node.to_string()];
+            let network = Arc::new(ProxyNetwork { network, client });
             tunnel::serve(Host { network, ..plain.clone() }, switch.clone(), stream).boxed()
         };
         running.enter(|runtime| {
