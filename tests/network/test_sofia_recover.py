@@ -9,7 +9,7 @@ import pytest
 
 from network.lab import ears, freeswitch, processes
 from network.lab.books import Books, eventually_none
-from network.lab.firm import Firm, connect
+from network.lab.firm import Firm, answered, connect
 from network.lab.pbx import Stock
 from network.lab.softphones import Softphones
 from network.lab.strict import reinvited
@@ -40,6 +40,14 @@ def firm(internet):
         yield firm
 
 
+def crash(pbx):
+    pid = processes.find(pbx, "switch")
+    os.kill(pid, signal.SIGKILL)
+    wait_for("the switch is gone", lambda: pid not in processes.pids(pbx))
+    freeswitch.start(pbx.host)
+    wait_for("SIP is back", pbx.has_sip, 60)
+
+
 @pytest.fixture(scope="module")
 def recovered(firm):
     pbx = firm.pbx
@@ -49,12 +57,8 @@ def recovered(firm):
     books = Books(firm)
     # So that a CDR which begins with the recovery begins well after its answer.
     time.sleep(4)
-    pid = processes.find(pbx, "switch")
-    os.kill(pid, signal.SIGKILL)
     began = time.monotonic()
-    wait_for("the switch is gone", lambda: pid not in processes.pids(pbx))
-    freeswitch.start(pbx.host)
-    wait_for("SIP is back", pbx.has_sip, 60)
+    crash(pbx)
     # An operator is slower than the node, which looks for the CDRs of lost legs every 5 s.
     time.sleep(12)
     print(pbx.api("sofia recover"))
@@ -98,3 +102,15 @@ def test_cdrs_keep_their_parties_and_times(firm, recovered):
     recovered.softphones.close()
     firm.hang_up()
     eventually_none(recovered.books.of_records, 30)
+
+
+def test_without_a_node_a_recovered_caller_gets_the_fallback(firm):
+    pbx = firm.pbx
+    firm.flow(["700"], "play", {"id": "silence_stream://120000"})
+    pbx.wait_until_applied()
+    call = answered(firm.phone("106").call("700"))
+    os.kill(processes.find(pbx, "node"), signal.SIGKILL)
+    crash(pbx)
+    assert "Recovered" in pbx.api("sofia recover")
+    ear = ears.CallEar(call, "busy")
+    wait_for("the caller hears a busy tone", lambda: len(ear.times) > 3, 30)

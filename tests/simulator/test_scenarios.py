@@ -184,3 +184,18 @@ faults = [{{ at_ms = 20000, {fault} }}]
 """
     surveys = passed(run(scenario + NO_OFFICE, "--json"))["rules"]["no digit is lost"]
     assert surveys["judged"] and list(surveys["excused"]) == [excuse]
+
+
+def test_a_call_that_is_recovered_without_any_node_goes_to_the_fallback(run):
+    scenario = """
+nodes = 1
+switches = 1
+disturbed_s = 20
+quiet_s = 50
+workload = { calls_per_100_s = 100, phone_calls_percent = 0, patience_s = 600 }
+faults = [
+    { at_ms = 15000, for_ms = "forever", kind = "kill", place = "node1" },
+    { at_ms = 15000, for_ms = 2000, kind = "crash", recover = true, place = "fs1" },
+]
+"""
+    assert "fipple_recovery.lua" in passed(run(scenario, "--json"))["scripts"]

@@ -3,6 +3,7 @@
 --
 --   API: lua fipple_recovery.lua start
 --          Runs when a self-managed switch starts, and corrects the rows that `track-calls` left.
+--          Then gives each call that `sofia recover` brings back a timer for the fallback.
 --   API: lua fipple_recovery.lua restore <file>
 --          Restores the legs in a file, which has one row on each line. The keeper writes it.
 --   API: luarun fipple_recovery.lua attend <uuid>...
@@ -19,6 +20,11 @@ local BRIDGE_MAX_MS = 35000
 
 -- How long a leg may stay without media if SIP does not show whether it works.
 local SILENCE_MAX_MS = 15000
+
+-- How often and how long the switch looks for calls that the operator recovers. After ten minutes,
+-- a node writes their CDRs.
+local AWAIT_MS = 1000
+local AWAIT_MAX_MS = 600000
 
 -- About the most that file_string takes.
 local MUSIC_REPEATS = 120
@@ -87,6 +93,33 @@ local function corrected(row)
   return before .. variables .. after
 end
 
+-- As for a new call: without a node, it goes to the fallback.
+local function arm_fallback(leg, epoch)
+  if epoch ~= "" then
+    api:execute("sched_api", ("+10 fipple-%s lua fipple_fallback.lua %s %s %s")
+      :format(leg, leg, epoch, "fipple_fallback XML default"))
+  end
+end
+
+-- The timers of these legs have died with the switch. `legs` has their UUIDs as keys.
+local function await(legs)
+  local began, core = Common.tick(), api:execute("global_getvar", "core_uuid")
+  -- The switch waits for this thread when it shuts down, and has no time of day by then.
+  while next(legs) and Common.now() and Common.ms_since(began) < AWAIT_MAX_MS do
+    freeswitch.msleep(AWAIT_MS)
+    for leg in api:execute("show", "channels as delim |"):gmatch("\n([%x-]+)|") do
+      if legs[leg] then
+        legs[leg] = nil
+        -- In this order: if a node takes the call meanwhile, the timer has a stale epoch.
+        local epoch = get(leg, "fipple_epoch")
+        if get(leg, "fipple_core") ~= core then
+          arm_fallback(leg, epoch)
+        end
+      end
+    end
+  end
+end
+
 local function start()
   local database, rows = freeswitch.Dbh("core"), {}
   if database:connected() then
@@ -99,6 +132,7 @@ local function start()
     end
     database:release()
   end
+  await(rows)
 end
 
 local function restore(path)
@@ -134,12 +168,7 @@ end
 local function attend_bridge(leg, waited_ms)
   local partner = get(leg, "fipple_recovered_with")
   if partner == "" then
-    -- As for a new call: without a node, it goes to the fallback.
-    local epoch = get(leg, "fipple_recovered_epoch")
-    if epoch ~= "" then
-      api:execute("sched_api", ("+10 fipple-%s lua fipple_fallback.lua %s %s %s")
-        :format(leg, leg, epoch, "fipple_fallback XML default"))
-    end
+    arm_fallback(leg, get(leg, "fipple_recovered_epoch"))
   elseif get(leg, "bridge_to") == "" then
     if Common.exists(partner) and waited_ms < BRIDGE_MAX_MS then
       return false

@@ -291,6 +291,18 @@ impl Switch {
         if self.config.mod_lua && self.config.lua_scripts.contains_key("fipple_credit.lua") {
             self.api_luarun(None, "fipple_credit.lua start");
         }
+        // The other one has nothing to do without calls on the disk.
+        let has_script = self.config.lua_scripts.contains_key("fipple_recovery.lua");
+        if self.config.mod_lua && has_script && !self.recoverable.is_empty() {
+            self.api_luarun(None, "fipple_recovery.lua start");
+        }
+    }
+
+    /// The calls that are on the disk, whether they have come back or not.
+    pub(crate) fn tracked_calls(&self) -> Vec<&str> {
+        let living = self.channels.iter().filter(|(_, channel)| channel.track.is_some());
+        let lost = self.recoverable.iter().map(|(uuid, _)| &**uuid);
+        living.map(|(uuid, _)| &**uuid).chain(lost).collect()
     }
 
     /// Writes a call to disk, if it is one that can come back.

@@ -204,6 +204,7 @@ impl Switch {
             Question::GatewayEvent { after } => {
                 self.gateway_event(after).map_or(Answer::Nothing, Answer::Text)
             }
+            Question::Tracked => Answer::Text(self.tracked_calls().join(" ")),
             Question::Leg { uuid } => {
                 match self.channels.get(&*uuid).filter(|it| it.hangup.is_none()) {
                     Some(leg) => Answer::Truth(leg.stack.len() > 1 || !leg.queue.is_empty()),

@@ -117,6 +117,11 @@ local freeswitch_ = {
     return {
       connected = function() return true end,
       query = function(_, sql, visit)
+        if sql == "select uuid, metadata from recovery" then
+          for leg in ask("tracked"):gmatch("%S+") do
+            visit({ uuid = leg, metadata = "" })
+          end
+        end
         local phone = sql:match("network_port from sip_registrations where sip_user ='(.*)'$")
         local contacts = phone and api:execute("sofia_contact", "*/" .. phone) or ""
         for uri, ip, port in contacts:gmatch("(sip:[^,]*@([^,]+):(%d+))") do

@@ -38,6 +38,8 @@ pub(crate) enum Question {
     Leg { uuid: String },
     /// For an `EventConsumer`: see [`Switch::gateway_event`](crate::Switch::gateway_event).
     GatewayEvent { after: Option<u64> },
+    /// The UUIDs in the table `recovery`, separated by spaces.
+    Tracked,
     /// `io` and `os`: see [`Disk::serve`](crate::disk::Disk::serve).
     File { act: String, path: String, data: Vec<u8> },
 }
@@ -77,6 +79,7 @@ impl Question {
             "script" | "dofile" => Self::Script { name: next(), runs: kind == "dofile" },
             "gateway" => Self::GatewayEvent { after: next().parse().ok() },
             "leg" => Self::Leg { uuid: next() },
+            "tracked" => Self::Tracked,
             "fire" => {
                 let (name, subclass, body) = (next(), next(), next());
                 let mut headers = Vec::new();
