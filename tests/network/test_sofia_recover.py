@@ -109,8 +109,9 @@ def test_without_a_node_a_recovered_caller_gets_the_fallback(firm):
     firm.flow(["700"], "play", {"id": "silence_stream://120000"})
     pbx.wait_until_applied()
     call = answered(firm.phone("106").call("700"))
-    os.kill(processes.find(pbx, "node"), signal.SIGKILL)
     crash(pbx)
-    assert "Recovered" in pbx.api("sofia recover")
+    # The lab reaches the switch only through the node.
+    pbx.api("sched_api +3 none sofia recover")
+    os.kill(processes.find(pbx, "node"), signal.SIGKILL)
     ear = ears.CallEar(call, "busy")
     wait_for("the caller hears a busy tone", lambda: len(ear.times) > 3, 30)

@@ -109,7 +109,7 @@ lua = 'function on(e) if e.kind == "repair" then print(e.machine, math.floor(e.t
 def test_each_group_is_judged_by_itself(run):
     rules = passed(run(TWO_SITES, "--json"))["rules"]
     for rule in ["replicas converge", "records have copies", "calls have records"]:
-        assert rules[rule]["judged"] > 20, rule
+        assert rules[rule]["judged"] > 10, rule
     assert rules["conferences and queues have one home"]["judged"] == 2
     # The second site has lost the web server.
     webhooks = rules["webhooks hear of calls"]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 
-use super::control::SharedControl;
+use super::control::{SharedControl, leg_of};
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases::{self, NOT_DUE};
 use crate::copies::Mark;
@@ -21,13 +21,15 @@ const WRITTEN: Duration = Duration::from_secs(1);
 
 pub(super) struct CallsHaveRecords {
     control: SharedControl,
-    /// The switch of each inbound leg, and when it ended. None if it died with the switch.
+    /// The office's inbound legs.
+    living: BTreeSet<String>,
+    /// The switch of each that has ended, and when. None if it died with the switch.
     ended: BTreeMap<String, (usize, Option<Time>)>,
 }
 
 impl CallsHaveRecords {
     pub(super) fn new(control: SharedControl) -> Self {
-        Self { control, ended: BTreeMap::new() }
+        Self { control, living: BTreeSet::new(), ended: BTreeMap::new() }
     }
 
     fn excuse(&self, switch: usize, ended: Option<Time>, rest: &Rest<'_>) -> Option<&'static str> {
@@ -52,9 +54,15 @@ impl Checker for CallsHaveRecords {
     }
 
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
-        if let Entry::HungUp { uuid, cause, .. } = entry
-            && seen.state.channel_variable(uuid, "fipple_account") == Some("office")
+        let Some(uuid) = leg_of(entry) else { return Ok(()) };
+        // A channel and its variables may be gone when its hangup is seen.
+        if seen.state.channel_variable(uuid, "fipple_account") == Some("office")
             && seen.state.ledger().call(uuid).is_some_and(|leg| !leg.outbound)
+        {
+            self.living.insert(uuid.to_owned());
+        }
+        if let Entry::HungUp { cause, .. } = entry
+            && self.living.remove(uuid)
         {
             let ended = (*cause != "CRASH").then_some(seen.at);
             self.ended.insert(uuid.to_string(), (seen.switch, ended));
