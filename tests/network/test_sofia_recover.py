@@ -109,6 +109,8 @@ def test_without_a_node_a_recovered_caller_gets_the_fallback(firm):
     firm.flow(["700"], "play", {"id": "silence_stream://120000"})
     pbx.wait_until_applied()
     call = answered(firm.phone("106").call("700"))
+    # The switch writes the row in the background.
+    time.sleep(3)
     crash(pbx)
     # The lab reaches the switch only through the node.
     pbx.api("sched_api +3 none sofia recover")
