@@ -3,7 +3,7 @@
 //! An event may be lost only in a takeover of its switch, or to a fault between the attached node
 //! and the client's. The client must then get a `missed` by the time that switch's events resume.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_emulator::Time;
@@ -34,6 +34,8 @@ pub(super) struct ProgramsHearOfCalls {
     control: SharedControl,
     /// The switch and the time of each event.
     events: BTreeMap<Event, (usize, Time)>,
+    /// Legs with the same UUID on two switches: both sides of a partition have placed the call.
+    twins: BTreeSet<String>,
     clients: Vec<Client>,
 }
 
@@ -58,7 +60,7 @@ fn is_in_takeover(control: &Control, switch: usize, at: Time) -> bool {
 
 impl ProgramsHearOfCalls {
     pub(super) fn new(control: SharedControl) -> Self {
-        Self { control, events: BTreeMap::new(), clients: Vec::new() }
+        Self { control, events: BTreeMap::new(), twins: BTreeSet::new(), clients: Vec::new() }
     }
 
     /// Why a client may lack an event, or why it must not. `steady` has the switch, the time and
@@ -103,7 +105,8 @@ impl ProgramsHearOfCalls {
 
     fn judge(&self, client: &Client, rest: &Rest<'_>) -> Verdict {
         let steady = client.heard.iter().filter_map(|(event, heard)| {
-            let (switch, at) = *self.events.get(event)?;
+            let (switch, at) =
+                *self.events.get(event).filter(|_| !self.twins.contains(&event.1))?;
             (!is_in_takeover(&self.control.borrow(), switch, at)).then_some((switch, at, *heard))
         });
         let steady: Vec<_> = steady.collect();
@@ -139,7 +142,10 @@ impl Checker for ProgramsHearOfCalls {
             _ => return Ok(()),
         };
         // A leg that is recovered after a crash has its events a second time.
-        self.events.entry((name.to_owned(), leg.to_string())).or_insert((seen.switch, seen.at));
+        let event = self.events.entry((name.to_owned(), leg.to_string()));
+        if event.or_insert((seen.switch, seen.at)).0 != seen.switch {
+            self.twins.insert(leg.to_string());
+        }
         Ok(())
     }
 
