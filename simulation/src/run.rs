@@ -309,6 +309,7 @@ fn play(
         }
         note_panics(&world, &mut checks);
     }
+    checks.conclude();
     let mut report = report(seed, &world, &checks, &workload, played.begun)?;
     report.calls += customer.map_or(0, |it| it.calls) + callers.map_or(0, |it| it.calls);
     report.calls += feature_calls + people.ties.take().map_or(0, ties::Ties::finish);

@@ -279,6 +279,7 @@ pub(crate) struct Checks {
     checkers: Vec<Box<dyn Checker>>,
     /// The indexes of those that have judged the end of the run.
     decided: BTreeSet<usize>,
+    found_at_rest: Option<(&'static str, Time, Finding)>,
     control: SharedControl,
     violation: Option<Violation>,
     switches: Switches,
@@ -291,7 +292,15 @@ impl Checks {
         let checkers = all(&control);
         checkers.iter().for_each(|checker| cases::declare(checker.invariant()));
         let (switches, reached) = Default::default();
-        Self { checkers, decided: BTreeSet::new(), control, violation: None, switches, reached }
+        Self {
+            checkers,
+            decided: BTreeSet::new(),
+            found_at_rest: None,
+            control,
+            violation: None,
+            switches,
+            reached,
+        }
     }
 
     /// The first rule that was broken.
@@ -340,10 +349,20 @@ impl Checks {
             match cases::decide(|| self.checkers[index].at_rest(rest)) {
                 Ok(true) => drop(self.decided.insert(index)),
                 Ok(false) => undecided = Some(rule),
-                Err(finding) => self.violated(rule, rest.world.now(), finding.what),
+                Err(finding) => {
+                    self.decided.insert(index);
+                    self.found_at_rest.get_or_insert((rule, rest.world.now(), finding));
+                }
             }
         }
         undecided
+    }
+
+    /// Reports what [`Self::at_rest`] has found, unless a more specific rule was broken too.
+    pub(crate) fn conclude(&mut self) {
+        if let Some((rule, at, finding)) = self.found_at_rest.take() {
+            self.violated(rule, at, finding.what);
+        }
     }
 
     pub(crate) fn listed(
