@@ -118,7 +118,7 @@ def test_each_group_is_judged_by_itself(run):
 
 @pytest.mark.parametrize(
     ("bug", "rule"),
-    [("forgotten-writes", "replicas converge"), ("lost-messages", "messages are stored once")],
+    [("forgotten-writes", "replicas converge"), ("doubled-messages", "messages are stored once")],
 )
 def test_a_permanent_fault_hides_no_bug(run, bug, rule):
     scenario = TWO_SITES.replace("texts_per_100_s = 30", "writes_per_100_s = 200")
