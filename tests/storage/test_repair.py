@@ -35,7 +35,7 @@ def wait_until_repaired(*nodes, seconds=120):
 
 def stored_cdrs(node):
     lines = [line for file in node.dir.glob("records-*.jsonl") for line in file.open("rb")]
-    return {json.loads(line)["uuid"] for line in lines if line.endswith(b"}\n")}
+    return {json.loads(line)["uuid"] for line in lines if line.endswith(b"\n")}
 
 
 def audio_files(*nodes):
@@ -220,6 +220,44 @@ def test_wiped_files_are_restored_while_the_node_runs(cluster):
         file.unlink()
     eventually("CDRs", lambda: sum(len(stored_cdrs(node)) for node in nodes) == 40, 180)
     eventually("audio", lambda: audio_files(*nodes) == before, 180)
+
+
+def with_rewritten_cdrs(cluster):
+    """The nodes, and first the one whose CDRs all have checksums, because they were repaired."""
+    nodes = sorted(cluster.unpack(), key=lambda node: -len(stored_cdrs(node)))
+    for file in nodes[0].dir.glob("records-*"):
+        file.unlink()
+    start_all(nodes[:2])
+    eventually("the CDRs are back", lambda: len(stored_cdrs(nodes[0])) == 20)
+    return nodes[:2]
+
+
+def cdrs(node):
+    listed = node.ask("GET", "/v2/records?since_ms=0&limit=1000")
+    return sorted((it["uuid"], it["billing_seconds"]) for it in listed)
+
+
+def test_a_cdr_with_a_flipped_bit_is_never_listed_and_is_repaired(cluster):
+    node, _ = with_rewritten_cdrs(cluster)
+    before = cdrs(node)
+    (file,) = node.dir.glob("records-*.jsonl")
+    place = file.read_bytes().index(b'"billing_seconds":') + len('"billing_seconds":')
+    with file.open("r+b") as out:
+        os.pwrite(out.fileno(), bytes([os.pread(out.fileno(), 1, place)[0] ^ 1]), place)
+    assert cdrs(node) == before
+    eventually("it has the CDR again", lambda: file.read_bytes().count(b"\n") == 21, 20)
+    assert cdrs(node) == before
+
+
+def test_the_previous_release_reads_lines_with_checksums(cluster, previous):
+    node, other = with_rewritten_cdrs(cluster)
+    before = cdrs(node)
+    other.stop()
+    for binary in (previous, FIPPLE):
+        node.stop()
+        node.binary = binary
+        node.start()
+        assert cdrs(node) == before
 
 
 @pytest.mark.root

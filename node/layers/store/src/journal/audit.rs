@@ -11,6 +11,7 @@ use minicbor::{Decode, Encode};
 
 use super::days::Days;
 use super::series::Series;
+use super::trailer;
 use super::transfer::{DayFile, PART_BYTES};
 
 /// The latest days get a new generation at each start. They are the ones that a disk image taken
@@ -35,6 +36,14 @@ impl Checksum {
         let add = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(FNV_PRIME);
         Ok(Self { bytes: self.bytes + part.len() as u64, hash: part.iter().fold(self.hash, add) })
     }
+}
+
+/// How far a day has been verified: first its lines, then its index.
+#[derive(Clone, Debug)]
+pub(super) enum Scrubbed {
+    Lines(Checksum),
+    /// The key of the last row.
+    Index(Vec<u8>),
 }
 
 /// A member that has copies of some of a day's entries.
@@ -107,7 +116,8 @@ impl Audits {
 
     fn all(&mut self) -> io::Result<&mut BTreeMap<u32, Audit>> {
         if self.all.is_none() {
-            let bytes = self.disk.read(&self.file).ok().flatten().unwrap_or_default();
+            let bytes =
+                trailer::read_file(&*self.disk, &self.file).ok().flatten().unwrap_or_default();
             let mut all: BTreeMap<u32, Audit> = minicbor::decode(&bytes).unwrap_or_default();
             for audit in all.values_mut().rev().take(RENEWED_DAYS) {
                 audit.generation = new_generation(&*self.random)?;
@@ -138,7 +148,7 @@ impl Audits {
             return;
         };
         let bytes = minicbor::to_vec(all).unwrap_or_default();
-        if bytes != self.saved && self.disk.replace(&self.file, &bytes).is_ok() {
+        if bytes != self.saved && trailer::replace_file(&*self.disk, &self.file, &bytes).is_ok() {
             self.saved = bytes;
         }
     }
@@ -164,6 +174,7 @@ impl Days {
     pub(super) fn damaged(&mut self, day: u32) -> io::Result<()> {
         let file = self.series.lines(day);
         tracing::error!(file, "a log file is damaged: other members will restore missing entries");
+        self.has_new_damage = true;
         self.rewritten(day)
     }
 
@@ -172,24 +183,39 @@ impl Days {
         if self.audits.of(file.day)?.generation != file.generation {
             return Ok(false);
         }
-        let storage = self.open(file.day)?;
-        let audit = self.audits.of(file.day)?;
-        while audit.checksum.bytes < coverage.bytes {
-            audit.checksum = audit.checksum.extended(&storage, coverage.bytes)?;
-        }
-        audit.coverage = coverage;
+        while !self.extend_checksum(file.day, coverage.bytes)? {}
+        self.audits.of(file.day)?.coverage = coverage;
         Ok(true)
     }
 
-    /// Verifies the next part of a file. Returns how far that has come; none at the end.
-    pub(super) fn scrub(&mut self, file: DayFile, done: Checksum) -> io::Result<Option<Checksum>> {
+    /// Adds the next part of a file to its checksum. Returns whether that now reaches `end`, or the
+    /// end of the file.
+    pub(super) fn extend_checksum(&mut self, day: u32, end: u64) -> io::Result<bool> {
+        let storage = self.open(day)?;
+        let end = end.min(storage.len()?);
+        let checksum = &mut self.audits.of(day)?.checksum;
+        if checksum.bytes < end {
+            *checksum = checksum.extended(&storage, end)?;
+        }
+        Ok(checksum.bytes >= end)
+    }
+
+    /// Verifies the next part of a day. Returns how far that has come; none at the end.
+    pub(super) fn scrub(&mut self, file: DayFile, done: Scrubbed) -> io::Result<Option<Scrubbed>> {
         let Audit { generation, checksum, .. } = *self.audits.of(file.day)?;
         if generation != file.generation {
             return Ok(None);
         }
-        match done.extended(&self.open(file.day)?, checksum.bytes) {
-            Ok(done) if done.bytes < checksum.bytes => Ok(Some(done)),
-            Ok(done) if done == checksum => Ok(None),
+        let lines = match done {
+            Scrubbed::Lines(done) => done.extended(&self.open(file.day)?, checksum.bytes),
+            Scrubbed::Index(last) => {
+                let next = self.with_index(file.day, |index| index.verify_after(&last));
+                return Ok(next.flatten().map(Scrubbed::Index));
+            }
+        };
+        match lines {
+            Ok(done) if done.bytes < checksum.bytes => Ok(Some(Scrubbed::Lines(done))),
+            Ok(done) if done == checksum => Ok(Some(Scrubbed::Index(Vec::new()))),
             _ => self.damaged(file.day).map(|()| None),
         }
     }

@@ -1,28 +1,46 @@
-//! A file with the entries of a day: one line of JSON for each.
+//! A file with the entries of a day: one line of JSON for each, which ends with its checksum.
+//!
+//! Readers get the lines without it. A line that does not match its checksum reads as empty.
 
 use std::io;
 
 use fipple_cluster::net::BoxStorage;
 
+use super::trailer;
+
 /// How much of a file is read at once. Edges read all their files this way, and a router has
 /// little memory to spare.
 pub(super) const PART_BYTES: u64 = 64 * 1024;
 
-/// The longest line that is read. Anything longer is left from a power failure.
-pub(super) const LINE_MAX_BYTES: usize = 64 * 1024;
+/// The longest entry that is stored.
+pub(super) const ENTRY_MAX_BYTES: usize = 64 * 1024;
+
+/// The longest line that is read: an entry with its number and its checksum. Anything longer is
+/// left from a power failure.
+pub(super) const LINE_MAX_BYTES: usize = ENTRY_MAX_BYTES + 128;
+
+fn verified(line: &[u8]) -> &str {
+    let line = line.strip_suffix(b"\n").unwrap_or(line);
+    trailer::strip(line).and_then(|line| str::from_utf8(line).ok()).unwrap_or_default()
+}
 
 /// Adds lines to a file, and returns where they start. They are on the disk when this returns.
-pub(super) fn append(file: &BoxStorage, lines: &str) -> io::Result<u64> {
+pub(super) fn append(file: &BoxStorage, lines: &[String]) -> io::Result<u64> {
     let length = file.len()?;
     let mut last = [b'\n'];
     if length > 0 {
         file.read(length - 1, &mut last)?;
     }
     // A power failure can leave half a line at the end. It must not become part of a record.
-    let text = if last == [b'\n'] { lines.to_owned() } else { format!("\n{lines}") };
+    let mut text = if last == [b'\n'] { Vec::new() } else { vec![b'\n'] };
+    for line in lines {
+        text.extend(line.as_bytes());
+        text.extend(trailer::of(line.as_bytes()));
+        text.push(b'\n');
+    }
     let written = file
         .set_len(length + text.len() as u64)
-        .and_then(|()| file.write(length, text.as_bytes()))
+        .and_then(|()| file.write(length, &text))
         .and_then(|()| file.sync_data());
     if let Err(error) = written {
         // The next record has to start here, not after a gap. If this fails too, there is a gap,
@@ -73,10 +91,7 @@ impl Backwards {
             }
         }
         let lines = bytes.split(|byte| *byte == b'\n').rev();
-        lines
-            .filter_map(|line| str::from_utf8(line).ok())
-            .filter(|line| !line.is_empty())
-            .for_each(&mut take);
+        lines.map(verified).filter(|line| !line.is_empty()).for_each(&mut take);
         Ok(())
     }
 }
@@ -88,15 +103,9 @@ pub(super) fn read_from(
     start: u64,
     max_bytes: usize,
 ) -> io::Result<(Vec<String>, u64)> {
-    let length = file.len()?;
-    let available = usize::try_from(length.saturating_sub(start)).unwrap_or(usize::MAX);
-    let mut bytes = vec![0; available.min(max_bytes)];
-    file.read(start, &mut bytes)?;
-    // Without a line break, this is left from a power failure.
-    let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(bytes.len(), |index| index + 1);
-    let lines = bytes[..end].split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-    let lines = lines.filter_map(|line| str::from_utf8(line).ok()).map(str::to_owned).collect();
-    Ok((lines, start + end as u64))
+    let mut lines = Vec::new();
+    let next = read_places(file, start, max_bytes, |_, line| lines.push(line.to_owned()))?;
+    Ok((lines, next))
 }
 
 /// Hands over the complete lines from `start` on, at most `max_bytes` of them, each with the place
@@ -115,9 +124,7 @@ pub(super) fn read_places(
     let end = bytes.iter().rposition(|byte| *byte == b'\n').map_or(bytes.len(), |index| index + 1);
     let mut place = start;
     for line in bytes[..end].split_inclusive(|byte| *byte == b'\n') {
-        if let Ok(text) = str::from_utf8(line) {
-            take(place, text.trim_end());
-        }
+        take(place, verified(line));
         place += line.len() as u64;
     }
     Ok(place)
@@ -126,18 +133,31 @@ pub(super) fn read_places(
 /// Most lines are shorter, so that one read is enough.
 const LINE_USUAL_BYTES: usize = 2048;
 
-/// Reads the line that starts at a place. Empty if it is damaged.
-pub(super) fn line_at(file: &BoxStorage, place: u64) -> io::Result<String> {
+/// The bytes from a place to the end of its line; empty if it has no end.
+fn rest_of_line(file: &BoxStorage, place: u64) -> io::Result<Vec<u8>> {
     let length = usize::try_from(file.len()?.saturating_sub(place)).unwrap_or(usize::MAX);
+    if length == 0 {
+        return Ok(Vec::new());
+    }
     for size in [LINE_USUAL_BYTES, LINE_MAX_BYTES] {
         let mut bytes = vec![0; size.min(length)];
         file.read(place, &mut bytes)?;
         if let Some(end) = bytes.iter().position(|byte| *byte == b'\n') {
             bytes.truncate(end);
-            return Ok(String::from_utf8(bytes).unwrap_or_default());
+            return Ok(bytes);
         }
     }
-    Ok(String::new())
+    Ok(Vec::new())
+}
+
+/// Reads the line that starts at a place.
+pub(super) fn line_at(file: &BoxStorage, place: u64) -> io::Result<String> {
+    Ok(verified(&rest_of_line(file, place)?).to_owned())
+}
+
+/// Where the first line after a place starts.
+pub(super) fn next_line(file: &BoxStorage, place: u64) -> io::Result<u64> {
+    Ok(place + rest_of_line(file, place)?.len() as u64 + 1)
 }
 
 #[cfg(test)]
@@ -162,7 +182,7 @@ mod tests {
         let lines: Vec<_> =
             (0..700).map(|number| format!("{number}{}", "x".repeat(number * 7))).collect();
         for some in lines.chunks(100) {
-            append(&file, &(some.join("\n") + "\n")).unwrap();
+            append(&file, some).unwrap();
         }
         assert!(file.len().unwrap() > PART_BYTES);
         assert_eq!(all(&file), lines);
@@ -188,11 +208,11 @@ mod tests {
     fn what_a_power_failure_leaves_spoils_no_other_line() {
         let directory = TestDirectory::new("day-file-power");
         let file = directory.host().disk.open_storage("day").unwrap();
-        append(&file, "first\n").unwrap();
+        append(&file, &["first".to_owned()]).unwrap();
         let length = file.len().unwrap();
         file.set_len(length + 3 * PART_BYTES).unwrap();
         file.write(length, b"hal").unwrap();
-        append(&file, "second\n").unwrap();
+        append(&file, &["second".to_owned()]).unwrap();
         let lines = all(&file);
         assert_eq!(
             (lines.first().unwrap().as_str(), lines.last().unwrap().as_str()),

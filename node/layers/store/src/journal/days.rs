@@ -18,6 +18,7 @@ use super::day_file::{self, Backwards};
 use super::head::{Head, Identity, PROVISIONAL};
 use super::index::{DayIndex, Row};
 use super::listing::Listing;
+use super::lookup::Lookup;
 use super::series::Series;
 use super::terms::{self, CallTerms};
 
@@ -62,6 +63,8 @@ pub(super) struct Days {
     /// The same for each day that got entries since this node was started.
     newest: BTreeMap<u32, u64>,
     started_ms: u64,
+    /// Whether a file has been found damaged since the log last asked.
+    pub(super) has_new_damage: bool,
     bugs: Bugs,
 }
 
@@ -112,6 +115,7 @@ impl Days {
             last_number: 0,
             newest: BTreeMap::new(),
             started_ms: host.clock.unix_ms(),
+            has_new_damage: false,
             bugs: host.bugs(),
         }
     }
@@ -253,7 +257,7 @@ impl Days {
 
     /// Reads the index of a day. None if the node has no usable one: then entries are
     /// found by reading all lines.
-    fn with_index<T>(
+    pub(super) fn with_index<T>(
         &mut self,
         day: u32,
         work: impl FnOnce(&mut DayIndex) -> io::Result<T>,
@@ -350,27 +354,24 @@ impl Days {
         Ok(if is_complete == Some(true) { self.with_index(day, work) } else { None })
     }
 
-    /// Where the latest line about something starts, if the day has an index, and its mark. None if
-    /// there is no such entry. The day must have been learned.
-    pub(super) fn latest_of(
+    /// Does something with the index of a day, which is first completed or, if it turns out to be
+    /// damaged, rebuilt. None if this node has no indexes.
+    pub(super) fn with_rebuilt_index<T>(
         &mut self,
         day: u32,
-        identity: &Identity,
-    ) -> Option<(Option<u64>, u64)> {
-        match self.with_index(day, |index| index.latest(identity)) {
-            Some(found) => found.map(|(place, mark)| (Some(place), mark)),
-            None => self.known.get(&day)?.marks.get(identity).map(|mark| (None, *mark)),
+        mut work: impl FnMut(&mut DayIndex) -> io::Result<T>,
+    ) -> io::Result<Option<T>> {
+        while !self.learn(day)? {}
+        if let Some(done) = self.with_complete_index(day, &mut work)? {
+            return Ok(Some(done));
         }
+        while !self.learn(day)? {}
+        self.with_complete_index(day, work)
     }
 
-    /// Whether a line is the latest about its entry. Call records have no later ones.
-    pub(super) fn is_latest(&mut self, day: u32, place: u64, line: &str) -> bool {
-        if self.series == Series::Calls {
-            return true;
-        }
-        let Some(head) = Head::read(line) else { return false };
-        let latest = self.with_index(day, |index| index.latest(&head.identity)).flatten();
-        latest.is_none_or(|(latest, _)| latest == place)
+    /// The marks of a day's entries, if they have been read into memory.
+    pub(super) fn known_marks(&self, day: u32) -> Option<&BTreeMap<Identity, u64>> {
+        self.known.get(&day).map(|known| &known.marks)
     }
 
     /// Stores the entries of a day, except those that are there already. They are on the disk when
@@ -381,12 +382,13 @@ impl Days {
         entries: Vec<Map<String, Value>>,
     ) -> io::Result<Appended> {
         while !self.learn(day)? {}
-        let (mut text, mut added) = (String::new(), BTreeMap::new());
+        let mut new_lines = Vec::new();
+        let mut added = BTreeMap::new();
         let mut appended = Appended { start: u64::MAX, lines: Vec::new(), added: 0 };
         let mut number = self.last_number;
         for mut entry in entries {
             let mut line = Value::Object(entry.clone()).to_string();
-            let Some(head) = Head::read(&line).filter(|_| line.len() < day_file::LINE_MAX_BYTES)
+            let Some(head) = Head::read(&line).filter(|_| line.len() < day_file::ENTRY_MAX_BYTES)
             else {
                 tracing::error!(
                     length = line.len(),
@@ -397,13 +399,12 @@ impl Days {
             if added.get(&head.identity).is_some_and(|mark| *mark >= head.known_from) {
                 continue;
             }
-            let known = self.latest_of(day, &head.identity);
-            if let Some((place, _)) = known.filter(|(_, mark)| *mark >= head.known_from) {
-                appended.start = appended.start.min(place.unwrap_or(0));
-                appended.lines.push(match place {
-                    Some(place) => day_file::line_at(&self.open(day)?, place)?,
-                    None => line,
-                });
+            if let Lookup::Found { mark, stored } = self.look_up_patiently(day, &head.identity)?
+                && mark >= head.known_from
+            {
+                let (place, line) = stored.unwrap_or((0, line));
+                appended.start = appended.start.min(place);
+                appended.lines.push(line);
                 continue;
             }
             let (own_number, unit) = match self.series {
@@ -416,8 +417,7 @@ impl Days {
                 entry.insert(own_number.to_owned(), number.into());
                 line = Value::Object(entry).to_string();
             }
-            text.push_str(&line);
-            text.push('\n');
+            new_lines.push(line.clone());
             appended.lines.push(line);
             added.insert(head.identity, head.mark);
         }
@@ -426,7 +426,7 @@ impl Days {
         }
         appended.added = added.len();
         self.add_day(day)?;
-        let start = day_file::append(&self.open(day)?, &text)?;
+        let start = day_file::append(&self.open(day)?, &new_lines)?;
         appended.start = appended.start.min(start);
         self.last_number = number;
         self.newest.insert(day, number);
@@ -473,8 +473,9 @@ impl Days {
         let identity = md5::compute(uuid).0;
         for day in days {
             while !self.learn(day)? {}
-            let latest = self.latest_of(day, &identity);
-            if latest.is_some_and(|(_, mark)| mark >= created_at_ms || mark == PROVISIONAL) {
+            if let Lookup::Found { mark, .. } = self.look_up_patiently(day, &identity)?
+                && (mark >= created_at_ms || mark == PROVISIONAL)
+            {
                 return Ok(true);
             }
         }

@@ -6,7 +6,7 @@ use std::io;
 use fipple_cluster::net::BoxStorage;
 use minicbor::{Decode, Encode};
 
-use super::day_file::{LINE_MAX_BYTES, line_at, read_places};
+use super::day_file::{LINE_MAX_BYTES, line_at, next_line, read_places};
 use super::days::Days;
 use super::head::Head;
 use super::search::{ANSWER_BYTES, PAGE_MAX, mark_of};
@@ -129,8 +129,7 @@ fn place_before(file: &BoxStorage, number: u64) -> io::Result<u64> {
     let (mut low, mut high) = (0, file.len()?);
     while high - low > NEAR_BYTES {
         let middle = low + (high - low) / 2;
-        // This is the rest of a line, or nothing in the middle of a letter.
-        let next = middle + line_at(file, middle)?.len() as u64 + 1;
+        let next = next_line(file, middle)?;
         let is_old = next < high
             && Head::read(&line_at(file, next)?).is_some_and(|head| head.number <= number);
         if is_old { low = next } else { high = middle }

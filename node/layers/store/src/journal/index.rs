@@ -4,13 +4,15 @@
 //! so after a crash the index lags behind the lines, and goes on from where it was.
 
 use std::io;
+use std::ops::Bound;
 
 use fipple_cluster::net::BoxStorage;
 use fipple_crdt::Backend;
 use redb::{
-    Builder, Database, Durability, ReadOnlyDatabase, ReadTransaction, ReadableDatabase,
-    ReadableTable, TableDefinition,
+    AccessGuard, Builder, Database, Durability, ReadOnlyDatabase, ReadTransaction,
+    ReadableDatabase, ReadableTable, TableDefinition,
 };
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::head::{Head, Identity};
 use super::terms::Word;
@@ -22,13 +24,17 @@ const CACHE_BYTES: usize = if cfg!(target_pointer_width = "64") { 1024 } else { 
 /// many again, about 0.2 s.
 const UNSYNCED_MAX: usize = 1_000;
 
+/// How many rows are verified at once: about as many bytes as a part of the lines.
+const VERIFIED_ROWS: usize = 5_000;
+
 /// Each other type of key or value would add its own copy of redb's code to the program.
 type Table = TableDefinition<'static, &'static [u8], &'static [u8]>;
 
 /// Where the latest line of each entry starts, and its mark: eight bytes each.
 const ENTRIES: Table = TableDefinition::new("entries");
 
-/// The words by which entries are found: see [`row`].
+/// The words by which entries are found: see [`row`]. The value is the key's [`checksum`], or empty
+/// if a release before 0.3.1 wrote it.
 const TERMS: Table = TableDefinition::new("terms");
 
 /// How much of the lines the index covers, in bytes. It has one row, with an empty key.
@@ -69,6 +75,22 @@ fn row(scope: Scope, term: &str, (order, place): Spot) -> Vec<u8> {
     key.extend(&order.min((1 << 56) - 1).to_be_bytes()[1..]);
     key.extend(&place.to_be_bytes()[3..]);
     key
+}
+
+/// redb verifies its own checksums only after a crash.
+fn checksum(key: &[u8]) -> [u8; 2] {
+    (xxh3_64(key) as u16).to_be_bytes()
+}
+
+type Bytes<'a> = AccessGuard<'a, &'static [u8]>;
+
+/// The key of a row of [`TERMS`], unless it is damaged.
+fn verified<'a>(row: redb::Result<(Bytes<'a>, Bytes<'a>)>) -> io::Result<Bytes<'a>> {
+    let (key, sum) = row.map_err(failed)?;
+    if sum.value().is_empty() || sum.value() == checksum(key.value()) {
+        return Ok(key);
+    }
+    Err(io::Error::new(io::ErrorKind::InvalidData, "a row does not match its checksum"))
 }
 
 fn number(bytes: &[u8]) -> u64 {
@@ -178,7 +200,7 @@ impl DayIndex {
                     let scopes = [Some(account), word.is_wide.then_some(EVERYBODY)];
                     for scope in scopes.into_iter().flatten() {
                         let row = row(scope, &word.text, (*order, *place));
-                        terms.insert(&row[..], EMPTY).map_err(failed)?;
+                        terms.insert(&row[..], &checksum(&row)[..]).map_err(failed)?;
                     }
                 }
             }
@@ -199,6 +221,24 @@ impl DayIndex {
         self.add(&[], done)
     }
 
+    /// Verifies the next rows after this key. Returns the last of them; none at the end.
+    pub(super) fn verify_after(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        let transaction = self.read()?;
+        let terms = transaction.open_table(TERMS).map_err(failed)?;
+        let rows = terms.range::<&[u8]>((Bound::Excluded(key), Bound::Unbounded));
+        let mut last = key.to_vec();
+        let mut count = 0;
+        for row in rows.map_err(failed)?.take(VERIFIED_ROWS) {
+            let row = verified(row)?;
+            if row.value() <= &last[..] {
+                return Err(io::Error::new(io::ErrorKind::InvalidData, "its rows are not sorted"));
+            }
+            row.value().clone_into(&mut last);
+            count += 1;
+        }
+        Ok((count == VERIFIED_ROWS).then_some(last))
+    }
+
     /// Where the latest line about something starts, and its mark.
     pub(super) fn latest(&self, identity: &Identity) -> io::Result<Option<(u64, u64)>> {
         let transaction = self.read()?;
@@ -217,7 +257,7 @@ impl DayIndex {
         let transaction = self.read()?;
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let found = terms.range(&first[..]..&last[..]).map_err(failed)?.rev().take(limit);
-        found.map(|found| Ok(spot_of(found.map_err(failed)?.0.value()))).collect()
+        found.map(|found| Ok(spot_of(verified(found)?.value()))).collect()
     }
 
     /// The spots of a term that come after `start`, the first first, at most so many.
@@ -232,7 +272,7 @@ impl DayIndex {
         let transaction = self.read()?;
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let found = terms.range(&first[..]..=&last[..]).map_err(failed)?.take(limit);
-        found.map(|found| Ok(spot_of(found.map_err(failed)?.0.value()))).collect()
+        found.map(|found| Ok(spot_of(verified(found)?.value()))).collect()
     }
 
     /// The spots of all terms that begin with this, in no useful order, at most so many.
@@ -246,7 +286,7 @@ impl DayIndex {
         let terms = transaction.open_table(TERMS).map_err(failed)?;
         let mut spots = Vec::new();
         for found in terms.range(&first[..]..).map_err(failed)?.take(limit) {
-            let (row, _) = found.map_err(failed)?;
+            let row = verified(found)?;
             if !row.value().starts_with(&first) {
                 break;
             }
@@ -262,8 +302,8 @@ impl DayIndex {
         let table = transaction.open_table(TERMS).map_err(failed)?;
         let (mut next, mut found) = (first.clone(), Vec::new());
         loop {
-            let row = table.range(&next[..]..).map_err(failed)?.next().transpose();
-            let Some((row, _)) = row.map_err(failed)? else { return Ok(found) };
+            let row = table.range(&next[..]..).map_err(failed)?.next();
+            let Some(row) = row.map(verified).transpose()? else { return Ok(found) };
             let row = row.value();
             if !row.starts_with(&first) {
                 return Ok(found);

@@ -7,6 +7,7 @@ use fipple_cluster::net::Disk;
 use serde::{Deserialize, Serialize};
 
 use super::series::Series;
+use super::trailer;
 
 /// How far back files are looked for if the listing is lost. Nobody keeps them for longer.
 const LOOKED_FOR_DAYS: u32 = 3_660;
@@ -25,7 +26,7 @@ pub(super) struct Listing {
 impl Listing {
     /// Reads the listing. If it is missing or damaged, looks for the files.
     pub(super) fn load(disk: &dyn Disk, series: Series, today: u32) -> io::Result<Self> {
-        let bytes = disk.read(&series.listing())?.unwrap_or_default();
+        let bytes = trailer::read_file(disk, &series.listing())?.unwrap_or_default();
         if let Ok(listing) = serde_json::from_slice(&bytes) {
             return Ok(listing);
         }
@@ -39,6 +40,10 @@ impl Listing {
 
     pub(super) fn save(&self, disk: &dyn Disk, series: Series) -> io::Result<()> {
         // Sets and numbers always serialise.
-        disk.replace(&series.listing(), &serde_json::to_vec(self).unwrap_or_default())
+        trailer::replace_file(
+            disk,
+            &series.listing(),
+            &serde_json::to_vec(self).unwrap_or_default(),
+        )
     }
 }

@@ -7,12 +7,15 @@
 //! `queue` holds what is to be sent, and `positions` how far its receivers are. `repair`
 //! replaces lost copies, `census` counts them, and `losses` remembers what was lost for good.
 //! `spooled` serves the switches, which keep a copy of what only one node has.
+//! `trailer`, `lookup` and `audit` detect damage.
 
 mod arrival;
 mod audit;
 mod calendar;
 mod census;
 mod copies;
+#[cfg(test)]
+mod damage_tests;
 mod day_file;
 mod days;
 mod entry;
@@ -21,6 +24,7 @@ mod follow;
 mod head;
 mod index;
 mod listing;
+mod lookup;
 mod losses;
 mod nodes;
 mod orphans;
@@ -41,6 +45,7 @@ mod terms;
 pub mod testing;
 #[cfg(test)]
 mod tests;
+mod trailer;
 mod transfer;
 
 use std::collections::BTreeSet;
@@ -81,6 +86,7 @@ pub(crate) use terms::CallTerms;
 pub use terms::Term;
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::AbortHandle;
+pub(crate) use trailer::read_file;
 
 /// Searches that run at a time, one of them for the operator alone. They share one thread with
 /// what is stored, so more would only make that wait.
@@ -97,6 +103,7 @@ struct Inner {
     node: NodeId,
     sieve: Mutex<Option<Arc<dyn Sieve>>>,
     adopted_at: Mutex<Option<tokio::time::Instant>>,
+    queue_damaged_at: Mutex<Option<tokio::time::Instant>>,
     call_terms: CallTerms,
     calls: Mutex<Days>,
     entries: Mutex<Days>,
@@ -146,6 +153,7 @@ impl Log {
             node,
             sieve: Mutex::default(),
             adopted_at: Mutex::default(),
+            queue_damaged_at: Mutex::default(),
             call_terms,
             calls: days(Series::Calls),
             entries: days(Series::Log),
@@ -221,16 +229,16 @@ impl Log {
     /// If the disk does not take it.
     pub async fn save(&self, name: impl Into<String>, bytes: Vec<u8>) -> Result<(), Error> {
         let (name, disk) = (name.into(), self.inner.host.disk.clone());
-        self.on_disk(Series::Calls, move |_| disk.replace(&name, &bytes)).await
+        self.on_disk(Series::Calls, move |_| trailer::replace_file(&*disk, &name, &bytes)).await
     }
 
-    /// Reads a small file beside the log; none if there is none.
+    /// Reads a small file beside the log; none if it is missing or damaged.
     ///
     /// # Errors
     /// If the disk cannot be read.
     pub async fn load(&self, name: impl Into<String>) -> Result<Option<Vec<u8>>, Error> {
         let (name, disk) = (name.into(), self.inner.host.disk.clone());
-        self.on_disk(Series::Calls, move |_| disk.read(&name)).await
+        self.on_disk(Series::Calls, move |_| read_file(&*disk, &name)).await
     }
 
     /// Deletes some of those files.
@@ -505,13 +513,20 @@ impl Log {
                 Series::Queue => &inner.queue,
             };
             let result = job(&mut days.locked());
+            let is_damaged = std::mem::take(&mut days.locked().has_new_damage);
             // The caller may close the log next, and expect its files to be free.
             drop(inner);
             // The caller may have stopped waiting.
-            let _ = sender.send(result);
+            let _ = sender.send((result, is_damaged));
         });
         self.inner.host.store_thread.log(job).map_err(|_| Error::StoreBusy)?;
-        let result = result.await.map_err(|_| Error::StoreBusy)?;
+        let (result, is_damaged) = result.await.map_err(|_| Error::StoreBusy)?;
+        if is_damaged {
+            self.repair_soon();
+            if series == Series::Queue {
+                *self.inner.queue_damaged_at.locked() = Some(tokio::time::Instant::now());
+            }
+        }
         result.map_err(Error::io("use the files of the log"))
     }
 }

@@ -34,6 +34,10 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// How long newer entries wait for orphans to be found, so that a call's events stay in order.
 const ORDER_WAIT: Duration = Duration::from_secs(3);
 
+/// How long nothing is sent after the queue was found damaged. Repair takes two rounds of about a
+/// second to bring an entry back, and one that returns after its successors is never sent.
+const REPAIR_WAIT: Duration = Duration::from_secs(10);
+
 /// The highest number of each absent node, by account.
 pub(super) type Ends = BTreeMap<String, Position>;
 
@@ -156,7 +160,7 @@ impl Log {
             let ends = self.on_disk(Series::Queue, move |days| {
                 let mut ends = Position::new();
                 for day in days.all()? {
-                    days.with_complete_index(day, |index| {
+                    days.with_rebuilt_index(day, |index| {
                         for word in index.terms((scope, &of_sender("")))? {
                             let last = index.before((scope, &word), (u64::MAX, u64::MAX), 1)?;
                             let end = ends.entry(word[of_sender("").len()..].into()).or_default();
@@ -223,7 +227,10 @@ impl Log {
     /// Whether nothing should be sent for a moment.
     pub fn holds_back(&self) -> bool {
         let outdated = self.inner.orphans.locked().outdated;
-        self.is_closed() || outdated.is_some_and(|since| since.elapsed() < ORDER_WAIT)
+        let damaged = *self.inner.queue_damaged_at.locked();
+        self.is_closed()
+            || outdated.is_some_and(|since| since.elapsed() < ORDER_WAIT)
+            || damaged.is_some_and(|since| since.elapsed() < REPAIR_WAIT)
     }
 
     /// Whether it is up to this node to send what a node has queued for an account.

@@ -11,6 +11,7 @@ use fipple_cluster::net::{Disk, Locked};
 use fipple_crdt::Backend;
 use minicbor::{Decode, Encode};
 use redb::{Builder, Database, ReadableDatabase, ReadableTable, TableDefinition};
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::Log;
 use super::days::Days;
@@ -69,6 +70,27 @@ impl Progress {
         }
         *self != before
     }
+
+    /// Its row in the file. A checksum follows, which releases before 0.3.1 neither write nor read.
+    fn to_row(&self, receiver: &str) -> Vec<u8> {
+        // Writing to a Vec cannot fail.
+        let mut row = minicbor::to_vec(self).unwrap_or_default();
+        row.extend(checksum(receiver, &row));
+        row
+    }
+
+    /// None if the row is damaged. A number that is too high would spread to all members, and every
+    /// later event would count as sent.
+    fn from_row(receiver: &str, row: &[u8]) -> Option<Self> {
+        let mut decoder = minicbor::Decoder::new(row);
+        let progress = decoder.decode().ok()?;
+        let (content, sum) = row.split_at_checked(decoder.position())?;
+        (sum.is_empty() || sum == checksum(receiver, content)).then_some(progress)
+    }
+}
+
+fn checksum(receiver: &str, content: &[u8]) -> [u8; 8] {
+    xxh3_64_with_seed(content, xxh3_64(receiver.as_bytes())).to_be_bytes()
 }
 
 /// Receivers and how far they are, as nodes tell each other.
@@ -138,10 +160,7 @@ impl Positions {
         {
             let mut table = transaction.open_table(TABLE).map_err(failed)?;
             for (receiver, progress) in &news {
-                let mut bytes = Vec::new();
-                // Writing to a Vec cannot fail.
-                let _infallible = minicbor::encode(progress, &mut bytes);
-                table.insert(&**receiver, &bytes[..]).map_err(failed)?;
+                table.insert(&**receiver, &progress.to_row(receiver)[..]).map_err(failed)?;
             }
             for receiver in &old {
                 table.remove(&**receiver).map_err(failed)?;
@@ -165,9 +184,8 @@ fn open(disk: &dyn Disk) -> io::Result<(Database, BTreeMap<String, Progress>)> {
     let table = database.begin_read().map_err(failed)?.open_table(TABLE).map_err(failed)?;
     for row in table.iter().map_err(failed)? {
         let (receiver, bytes) = row.map_err(failed)?;
-        if let Ok(progress) = minicbor::decode(bytes.value()) {
-            all.insert(receiver.value().to_owned(), progress);
-        }
+        let progress = Progress::from_row(receiver.value(), bytes.value());
+        all.insert(receiver.value().to_owned(), progress.ok_or(io::ErrorKind::InvalidData)?);
     }
     Ok((database, all))
 }
@@ -332,6 +350,22 @@ mod tests {
             assert_eq!(joined, expected);
             assert!(!joined.join(&reports[0]));
         }
+    }
+
+    #[test]
+    fn a_damaged_position_is_not_believed() {
+        let progress = progress(&[("a", 1_797_764_400_000_000)], 10, None);
+        let row = progress.to_row("acme/hook");
+        assert_eq!(Progress::from_row("acme/hook", &row), Some(progress.clone()));
+        assert_eq!(Progress::from_row("acme/look", &row), None);
+        for bit in 0..row.len() * 8 {
+            let mut damaged = row.clone();
+            damaged[bit / 8] ^= 1 << (bit % 8);
+            assert_eq!(Progress::from_row("acme/hook", &damaged), None, "bit {bit}");
+        }
+        let older = minicbor::to_vec(&progress).unwrap();
+        assert_eq!(Progress::from_row("acme/hook", &older), Some(progress.clone()));
+        assert_eq!(minicbor::decode::<Progress>(&row).unwrap(), progress, "after a rollback");
     }
 
     #[test]

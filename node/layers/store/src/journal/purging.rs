@@ -43,14 +43,14 @@ impl Rewrite {
     /// Copies the next part. The last step also replaces the file, so no new line is lost.
     fn step(&mut self, days: &mut Days) -> io::Result<bool> {
         let (part, end) = days.part(self.day, self.read_bytes)?;
-        let kept = part.lines.iter().filter_map(|line| (self.keep)(line));
-        let text: String = kept.map(|line| line + "\n").collect();
-        if !text.is_empty() {
+        let intact = part.lines.iter().filter(|line| !line.is_empty());
+        let kept: Vec<_> = intact.filter_map(|line| (self.keep)(line)).collect();
+        if !kept.is_empty() {
             if days.disk.room().is_some_and(|room| room.free_bytes < 2 * PART_BYTES as u64) {
                 // The index makes room, and has to be rebuilt anyway.
                 days.rewritten(self.day)?;
             }
-            day_file::append(&days.disk.open_storage(NEW_FILE)?, &text)?;
+            day_file::append(&days.disk.open_storage(NEW_FILE)?, &kept)?;
             self.has_lines = true;
         }
         self.read_bytes = end;
@@ -91,7 +91,7 @@ impl Log {
         Ok(all)
     }
 
-    /// The next lines as they are on the disk, and where the rest starts.
+    /// The next lines as they are on the disk, and where the rest starts. Damaged ones are empty.
     pub async fn own_lines(
         &self,
         &OwnDay { series, day, .. }: &OwnDay,

@@ -14,6 +14,7 @@ use fipple_cluster::net::Locked;
 use fipple_protocol::NodeId;
 use tokio::sync::watch;
 
+use super::Log;
 use super::copies::{Fields, account_of, parts, read_fields, stored_by};
 use super::entry::Entry;
 use super::head::Head;
@@ -23,7 +24,6 @@ use super::orphans::Wanted;
 use super::search::{ANSWER_BYTES, PAGE_MAX};
 use super::series::Series;
 use super::terms::{RECEIVING_ACCOUNT, of_sender};
-use super::{Log, day_file};
 
 /// Up to which number of each node a receiver has everything.
 pub type Position = BTreeMap<String, u64>;
@@ -197,7 +197,7 @@ impl Log {
         for day in self.on_disk(Series::Queue, |days| days.all()).await? {
             while !self.on_disk(Series::Queue, move |days| days.learn(day)).await? {}
             let found = self.on_disk(Series::Queue, move |days| {
-                days.with_complete_index(day, |index| index.terms((EVERYBODY, RECEIVING_ACCOUNT)))
+                days.with_rebuilt_index(day, |index| index.terms((EVERYBODY, RECEIVING_ACCOUNT)))
             });
             let found = found.await?.unwrap_or_default();
             accounts
@@ -261,8 +261,7 @@ impl Log {
             let mut spots = BTreeSet::new();
             for day in days.all()? {
                 // Skipping a day whose index is being rebuilt would move positions past it.
-                while !days.learn(day)? {}
-                days.with_complete_index(day, |index| {
+                days.with_rebuilt_index(day, |index| {
                     for (node, sent) in &after {
                         let start = (*sent, u64::MAX - 1);
                         let found = index.after((scope, &of_sender(node)), start, limit)?;
@@ -273,7 +272,11 @@ impl Log {
             }
             let (mut lines, mut bytes, mut next) = (Vec::new(), 0, after.clone());
             for ((number, place), day, node) in spots {
-                let line = day_file::line_at(&days.open(day)?, place)?;
+                let file = days.open(day)?;
+                // Later entries would move positions past this one before its copy is back.
+                let Some((_, line)) = days.indexed_line(day, &file, place)? else {
+                    return Ok(Answer::Failed);
+                };
                 bytes += line.len();
                 lines.push(line);
                 next.insert(node.clone(), number);

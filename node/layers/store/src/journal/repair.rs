@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::Log;
-use super::audit::{Checksum, Coverage, Partner};
+use super::audit::{Checksum, Coverage, Partner, Scrubbed};
 use super::census::{CopyReport, Counts, Survey, digest_of};
 use super::nodes::{Answer, Holder, Question};
 use super::placement::Peers;
@@ -51,7 +51,17 @@ const REOFFER_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
 /// Parts that are verified against their checksums in each round: 64 MB, or 90 GB a day.
 const SCRUBBED_PARTS: usize = 256;
-const SCRUB_INTERVAL: Duration = Duration::from_secs(24 * 3_600);
+
+/// A small journal is verified more often, at this pace. More would keep an idle router busy.
+const SCRUBBED_BYTES_PER_S: u64 = 64 * 1024;
+const SCRUB_INTERVAL_MAX: Duration = Duration::from_secs(24 * 3_600);
+
+/// The time between two passes over these files. Opening one costs about as much as a second's
+/// bytes.
+fn scrub_interval(files: &[DayFile]) -> Duration {
+    let seconds = files.iter().map(|file| 1 + file.bytes / SCRUBBED_BYTES_PER_S).sum();
+    Duration::from_secs(seconds).min(SCRUB_INTERVAL_MAX)
+}
 
 /// What a node remembers from one round to the next.
 #[derive(Default)]
@@ -63,8 +73,8 @@ pub(super) struct Repair {
     /// To which members entries without a copy were last offered, and when.
     offered: Option<(Vec<Holder>, Instant)>,
     /// The files that are left to verify, the next one last.
-    unscrubbed: Vec<(DayFile, Checksum)>,
-    scrubbed: Option<Instant>,
+    unscrubbed: Vec<(DayFile, Scrubbed)>,
+    next_scrub: Option<Instant>,
 }
 
 /// Why a round is run.
@@ -322,11 +332,12 @@ impl Log {
 
     /// Verifies the next few parts of this node's files.
     async fn scrub(&self, repair: &mut Repair) -> Result<(), Error> {
-        let is_due = repair.scrubbed.is_none_or(|at| at.elapsed() >= SCRUB_INTERVAL);
+        let is_due = repair.next_scrub.is_none_or(|at| Instant::now() >= at);
         if is_due && repair.unscrubbed.is_empty() {
-            let files = self.own_inventory().await?.into_iter();
-            repair.unscrubbed = files.map(|file| (file, Checksum::default())).collect();
-            repair.scrubbed = Some(Instant::now());
+            let files = self.own_inventory().await?;
+            repair.next_scrub = Some(Instant::now() + scrub_interval(&files));
+            let start = |file| (file, Scrubbed::Lines(Checksum::default()));
+            repair.unscrubbed = files.into_iter().map(start).collect();
         }
         for _ in 0..SCRUBBED_PARTS {
             let Some((file, done)) = repair.unscrubbed.pop() else { break };

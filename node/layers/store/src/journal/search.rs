@@ -8,7 +8,7 @@ use std::{fmt, io};
 use minicbor::{Decode, Encode};
 
 use super::calendar::{day_of, start_of};
-use super::day_file::{Backwards, PART_BYTES, line_at};
+use super::day_file::{Backwards, PART_BYTES};
 use super::days::Days;
 use super::entry::Kind;
 use super::head::Head;
@@ -293,9 +293,16 @@ impl Scan {
             if spot.0 < self.search.since_ms || (is_full && spot.0 < oldest_ms) {
                 return Ok(None);
             }
-            let line = line_at(&file, spot.1)?;
-            if days.is_latest(day, spot.1, &line) {
-                self.take(line);
+            if let Some((head, line)) = days.indexed_line(day, &file, spot.1)?
+                && let Some(is_latest) = days.is_latest(day, &file, spot.1, &head)?
+            {
+                if is_latest {
+                    self.take(line);
+                }
+            } else {
+                // The damage has cost the day its index.
+                self.reader = Backwards::new(file.len()?);
+                return Ok(None);
             }
         }
         Ok(Some(floor).filter(|floor| *floor > (0, 0)))

@@ -11,6 +11,7 @@ use super::calendar::day_of;
 use super::copies::stored_by;
 use super::days::Days;
 use super::head::{Head, Identity};
+use super::lookup::Lookup;
 use super::nodes::{Answer, Holder};
 use super::series::{QUEUE_KEPT_DAYS, Series};
 use super::{Log, day_file};
@@ -89,21 +90,19 @@ impl Days {
         if self.latest(day)? != Some(day) {
             return Ok(Some(Held { flags: vec![false; entries.len()], generation: 0 }));
         }
-        if !self.learn(day)? {
+        // The asker will not ask again, so the scrub has to notice any later damage.
+        let is_summed = self.extend_checksum(day, u64::MAX)?;
+        if !self.learn(day)? || !is_summed {
             return Ok(None);
         }
-        let (file, mut flags) = (self.open(day)?, Vec::new());
+        let mut file = None;
+        let mut flags = Vec::new();
         for Fingerprint(identity, known_from) in entries {
-            let latest = self.latest_of(day, identity).filter(|(_, mark)| mark >= known_from);
-            // The index alone would vouch for a line that has been damaged since.
-            if let Some((Some(place), _)) = latest
-                && Head::read(&day_file::line_at(&file, place)?)
-                    .is_none_or(|head| head.identity != *identity)
-            {
-                drop(file);
-                return self.damaged(day).map(|()| None);
-            }
-            flags.push(latest.is_some());
+            flags.push(match self.look_up(day, &mut file, identity)? {
+                Lookup::Found { mark, .. } => mark >= *known_from,
+                Lookup::Absent => false,
+                Lookup::Unknown => return Ok(None),
+            });
         }
         Ok(Some(Held { flags, generation: self.audits.of(day)?.generation }))
     }

@@ -54,7 +54,8 @@ pub struct Retention {
 impl Retention {
     pub fn new(host: &Host, documents: Documents, log: Log, record_days: u16) -> Self {
         // The documents have the same orders.
-        let bytes = host.disk.read(ORDERS_FILE).ok().flatten().unwrap_or_default();
+        let bytes =
+            crate::journal::read_file(&*host.disk, ORDERS_FILE).ok().flatten().unwrap_or_default();
         let orders: BTreeMap<String, Order> = serde_json::from_slice(&bytes).unwrap_or_default();
         let saved = Arc::new(orders.len().into());
         let retention = Self { documents, log, rules: Arc::default(), saved };
