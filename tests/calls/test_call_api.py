@@ -1,6 +1,7 @@
 """An account's application places, fetches, redirects and ends calls on a real switch."""
 
 import json
+import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -136,6 +137,22 @@ def test_a_call_is_redirected_from_a_conversation_and_then_ended(office, app):
     with pytest.raises(TwilioRestException, match="ended"):
         live.update(url=f"{app.url}/next")
     assert not app.all("/after")
+
+
+def test_a_repeated_redirect_leaves_the_results_of_the_running_steps_alone(office, app, ask):
+    caller = office.call("customer", app.answers("<Dial>102</Dial>"))
+    talk(caller, office.phones["102"].gets_call())
+    switch = office.provider.switch
+    uuid = re.search(r"^([\w-]+),inbound,", switch.ask("show channels"), re.MULTILINE)[1]
+    steps = {"flow": step("user", id=office.users["103"])}
+    assert ask("POST", f"calls/{uuid}", steps, key="once")[0] == 200
+    talk(caller, phone := office.phones["103"].gets_call())
+    # As a <Record> leaves it for the next request.
+    switch.ask(f"uuid_setvar {uuid} fipple_result_recording kept")
+    assert ask("POST", f"calls/{uuid}", steps, key="once")[0] == 200
+    assert switch.ask(f"uuid_getvar {uuid} fipple_result_recording").strip() == "kept"
+    talk(caller, phone)
+    caller.hang_up()
 
 
 def test_a_ringing_call_is_canceled(office, app, trunk):

@@ -53,8 +53,8 @@ async fn run_in_turn(
 ) -> Result<String, Refusal> {
     let window = switch.attachment()?.connection().window().clone();
     let turn = window.turn(id, &switch.call_of(channel)).await?;
-    let outcome = switch.outcomes.observe(id, channel, command);
     let carried = async {
+        let outcome = switch.outcomes.observe(id, channel, command);
         let reply = command_channel(switch, from, channel, command, id).await?;
         // The outcome arrives on the event connection.
         drop(turn);
@@ -121,11 +121,6 @@ async fn carry_command(
         return attachment.command(id, channel, command, &facts).await;
     };
     let mut moving = Move { switch, attachment, channel, epoch, flow, stage: Stage::Begun };
-    if attachment.keeps_keys() && keyed::is_kept(switch, attachment, channel, id).await? {
-        // An earlier attempt, whose answer was lost, has moved the channel. It may be running
-        // another flow there, which must continue.
-        return Err(Refusal::Repeated { id, started: None });
-    }
     // End the flow first. A flow that the channel names afterwards is then a new one, and the next
     // attached node does not continue the old one somewhere else.
     moving.stage = Stage::EndsFlow;

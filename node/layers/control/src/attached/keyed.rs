@@ -1,4 +1,4 @@
-//! Idempotency on the attached node: a client's request with a key runs only once.
+//! Idempotency on the attached node: a repeated request is recognized before it has any effect.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -8,9 +8,9 @@ use fipple_protocol::peer::{
 };
 
 use super::switch::Switch;
-use crate::switch::answers::COMMAND_IDS_KEPT;
+use crate::switch::answers::{COMMAND_IDS_KEPT, still_running};
 use crate::switch::attachment::Attachment;
-use crate::switch::commands::name;
+use crate::switch::commands::{dials, moves_call, name};
 use crate::switch::originate::rings_one_phone;
 
 /// Recent requests with a key.
@@ -18,7 +18,7 @@ use crate::switch::originate::rings_one_phone;
 pub(super) struct Keys {
     by_id: BTreeMap<u64, Seen>,
     oldest_first: VecDeque<u64>,
-    /// Calls that are being started.
+    /// Calls and commands that are being started.
     starting: BTreeSet<u64>,
 }
 
@@ -61,7 +61,7 @@ impl Keys {
     }
 }
 
-/// Carries a command, unless it has a key and ran before.
+/// Carries a command, unless it ran before.
 ///
 /// # Errors
 /// `Repeated` if it ran before, `KeyReused` if another command used the key; otherwise the error of
@@ -74,7 +74,12 @@ pub(super) async fn once(
     carried: impl Future<Output = Result<String, Refusal>>,
 ) -> Result<String, Refusal> {
     if !is_keyed(id) {
-        let answer = carried.await;
+        // The fence refuses a repeat, but too late if the node has prepared for the command: it has
+        // then ended a flow, taken over another call, or disconnected a party.
+        let answer = match moves_call(command) || dials(command) {
+            true => unless_repeated(switch, id, channel, carried).await,
+            false => carried.await,
+        };
         // The answer to the first attempt was lost. If that attempt failed, so has the command.
         if matches!(answer, Err(Refusal::Repeated { .. }))
             && let Ok(attachment) = switch.attachment()
@@ -86,16 +91,11 @@ pub(super) async fn once(
     }
     let fingerprint = fingerprint(command);
     let was_done = switch.keys().was_done(id, fingerprint)?;
-    let attachment = switch.attachment()?;
     // A queued command may later have been refused as stale: only the channel knows.
-    let ran = match attachment.keeps_keys() {
-        true => is_kept(switch, &attachment, channel, id).await?,
-        false => was_done,
-    };
-    if ran {
+    if was_done && !switch.attachment()?.keeps_keys() {
         return Err(Refusal::Repeated { id, started: None });
     }
-    let answer = carried.await;
+    let answer = unless_repeated(switch, id, channel, carried).await;
     // After a refusal, the key may be reused for a different command.
     if let Ok(_) | Err(Refusal::Repeated { .. } | Refusal::TimedOut { .. }) = answer {
         let done = !matches!(answer, Err(Refusal::TimedOut { .. }));
@@ -104,8 +104,30 @@ pub(super) async fn once(
     answer
 }
 
+/// Carries a command, unless an earlier attempt has run it or is still at work.
+async fn unless_repeated(
+    switch: &Switch,
+    id: u64,
+    channel: &str,
+    carried: impl Future<Output = Result<String, Refusal>>,
+) -> Result<String, Refusal> {
+    // First, so that no other attempt can run the command after the switch has denied having it.
+    let starting = Starting::begin(switch, id);
+    let attachment = switch.attachment()?;
+    if let Some(answer) = attachment.earlier_answer(id) {
+        return answer;
+    }
+    if attachment.keeps_keys() && is_kept(switch, &attachment, channel, id).await? {
+        return Err(Refusal::Repeated { id, started: None });
+    }
+    match starting {
+        Some(_starting) => carried.await,
+        None => Err(still_running()),
+    }
+}
+
 /// Whether the channel remembers the id, or the call that it is a leg of.
-pub(super) async fn is_kept(
+async fn is_kept(
     switch: &Switch,
     attachment: &Attachment,
     channel: &str,
@@ -169,7 +191,7 @@ pub(crate) async fn originate(
     Ok(channel)
 }
 
-/// Marks a call as starting, until it has started or the request is canceled.
+/// Marks a call or a command as starting, until it has started or the request is canceled.
 struct Starting<'a> {
     switch: &'a Switch,
     id: u64,

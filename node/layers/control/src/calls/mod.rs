@@ -18,6 +18,7 @@ pub mod owned;
 #[cfg_attr(not(feature = "planted"), path = "unplanted.rs")]
 mod planted;
 pub mod recovered;
+mod repeats;
 pub mod route;
 mod scope;
 mod served;

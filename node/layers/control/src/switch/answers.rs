@@ -17,7 +17,17 @@ pub(crate) struct Answers {
     oldest_first: VecDeque<u64>,
 }
 
+/// The answer to a repeat while an earlier attempt has none yet.
+pub(crate) fn still_running() -> Refusal {
+    Refusal::Overloaded { detail: "the same command is still running".to_owned() }
+}
+
 impl Answers {
+    /// The reply to a command, if it has had one.
+    pub(super) fn get(&self, id: u64) -> Option<Result<String, Refusal>> {
+        self.by_id.get(&id)?.clone()
+    }
+
     /// Notes that a command starts. If it has started before, returns its reply, or that there is
     /// none yet.
     pub(super) fn begin(&mut self, id: u64) -> Option<Option<Result<String, Refusal>>> {

@@ -12,7 +12,7 @@ use fipple_protocol::peer::{ChannelCommand, OriginateCommand, Refusal};
 use fipple_protocol::{Inert, inert};
 
 use super::SwitchConfig;
-use super::answers::Answers;
+use super::answers::{Answers, still_running};
 use super::commands::{
     SwitchCommand, SwitchFacts, channels_of, explained, invalid, judge, name, translate, word,
 };
@@ -192,11 +192,7 @@ impl Attachment {
         }
         match self.answers().begin(id) {
             Some(Some(answer)) => return answer,
-            Some(None) => {
-                return Err(Refusal::Overloaded {
-                    detail: "the same command is still running".to_owned(),
-                });
-            }
+            Some(None) => return Err(still_running()),
             None => {}
         }
         let guard = Unanswered { attachment: self, id };
@@ -204,6 +200,11 @@ impl Attachment {
         self.answers().end(id, &answer);
         std::mem::forget(guard);
         answer
+    }
+
+    /// The reply that a command has had, if the switch does not remember commands itself.
+    pub(crate) fn earlier_answer(&self, id: u64) -> Option<Result<String, Refusal>> {
+        self.answers().get(id).filter(|_| self.fence != Fence::Strict)
     }
 
     async fn run(

@@ -8,6 +8,12 @@ use super::commands::{judge, word};
 use super::fence::{Fence, key};
 use super::variables::{COLLECTED_VARIABLE, FAILED_VARIABLE, KEYS_VARIABLE};
 
+/// Whether the value of [`KEYS_VARIABLE`] names a command.
+pub(crate) fn has_key(keys: &str, id: u64) -> bool {
+    let key = key(id);
+    keys.split(' ').any(|kept| key.strip_prefix('k') == Some(kept))
+}
+
 impl Attachment {
     /// Whether the switch itself remembers commands by their keys, whichever node is attached.
     pub(crate) fn keeps_keys(&self) -> bool {
@@ -22,8 +28,7 @@ impl Attachment {
         word("channel", channel)?;
         let reply =
             self.connection().api(inert!("uuid_getvar {} {}", channel, KEYS_VARIABLE)).await?;
-        let (keys, key) = (judge(channel, &reply)?, key(id));
-        Ok(keys.split(' ').any(|kept| key.strip_prefix('k') == Some(kept)))
+        Ok(has_key(&judge(channel, &reply)?, id))
     }
 
     /// The digits that a command has collected; none if it has not ended.

@@ -25,7 +25,7 @@ pub(crate) mod gateways;
 pub mod handwritten;
 pub(crate) mod held_gate;
 pub(crate) mod identifiers;
-mod keys;
+pub(crate) mod keys;
 pub mod login;
 pub(crate) mod loss;
 mod mend;

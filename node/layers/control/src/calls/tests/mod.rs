@@ -12,6 +12,7 @@ mod leases;
 mod legs;
 mod merging;
 mod outcomes;
+mod repeats;
 mod runs;
 mod slow;
 mod trace;

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use fipple_cluster::Handler;
-use fipple_protocol::peer::{ChannelCommand, Refusal, Request, Response};
+use fipple_protocol::peer::ChannelCommand;
 use tokio::time::{sleep, timeout};
 
 use super::world::{FENCES, World, applications, id};
@@ -38,31 +37,6 @@ async fn no_step_follows_a_caller_whom_a_phone_has_transferred() {
             assert!(record.ended.is_none(), "{fence:?}: {transfer}: {}", record.cause);
         }
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_repeated_transfer_leaves_the_flow_that_it_led_to_alone() {
-    let world = World::new(2).await;
-    let attached = world.attached().await;
-    let uuid = world.call("park").await;
-    let owner = world.channel_when(&uuid, |info| info.owner.is_some()).await.owner.unwrap();
-    // As when the answer to the first attempt gets lost.
-    let transfer = || async {
-        let command = ChannelCommand::Transfer {
-            extension: "back".to_owned(),
-            dialplan: None,
-            context: None,
-        };
-        let (switch, channel) = ("pbx".to_owned(), uuid.clone());
-        let request = Request::CommandChannel { switch, channel, command, id: 7 };
-        Handler::request(&world.node(attached), owner, request).await
-    };
-    assert!(matches!(transfer().await, Response::Text(_)));
-    world.channel_when(&uuid, |info| info.application.as_deref() == Some("playback")).await;
-    let repeated = transfer().await;
-    assert!(matches!(repeated, Response::Refused(Refusal::Repeated { .. })), "{repeated:?}");
-    let record = world.record_at_end(&uuid).await;
-    assert_eq!(applications(&record), ["answer", "playback", "hangup"]);
 }
 
 #[tokio::test(start_paused = true)]

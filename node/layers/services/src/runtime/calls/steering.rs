@@ -70,6 +70,16 @@ pub async fn end(state: &ApiState, call: &CallState) -> Result<(), Failure> {
     Ok(())
 }
 
+async fn has_run(
+    state: &ApiState,
+    uuid: &str,
+    key: Option<IdempotencyKey>,
+) -> Result<bool, Failure> {
+    let Some(key) = key else { return Ok(false) };
+    let uuid = uuid.to_owned();
+    Ok(state.ask_calls(|calls: Calls| async move { calls.has_run(&uuid, &key).await }).await?)
+}
+
 /// Takes a call out of whatever it does, and runs these steps. Its peer is hung up.
 pub async fn redirect(
     state: &ApiState,
@@ -82,18 +92,22 @@ pub async fn redirect(
         return Err(not_in_progress());
     }
     spare_emergency(state, &call.switch, &call.id).await?;
-    pass_on_limits(state, caller, (&call.switch, &call.id)).await?;
     let country = state.accounts.country(account).await?;
-    let (switch, number) =
-        (Switch { state, name: call.switch.clone() }, normalized(&call.to, &country));
+    let switch = Switch { state, name: call.switch.clone() };
+    let number = normalized(&call.to, &country);
     let staged = state.router.stage((account, &call.id), &number, steps).await?;
-    staged.store(&switch).await?;
-    staged.tie_to_call(&switch).await?;
     let (uuid, name) = (call.id.clone(), Staged::VARIABLE);
-    let forgotten = Inert::join(fipple_callflow::application::unreported(&uuid), "=;");
-    switch
-        .api(inert!("uuid_setvar_multi {} {}=;{}={}", uuid, forgotten, name, staged.place()))
-        .await?;
+    // A repeat must leave the results of the running steps alone. Its command is still sent, since
+    // the attached node refuses a key that was used for something else.
+    let is_repeat = has_run(state, &uuid, key.clone()).await?;
+    if !is_repeat {
+        pass_on_limits(state, caller, (&call.switch, &call.id)).await?;
+        staged.store(&switch).await?;
+        staged.tie_to_call(&switch).await?;
+        let forgotten = Inert::join(fipple_callflow::application::unreported(&uuid), "=;");
+        let place = staged.place();
+        switch.api(inert!("uuid_setvar_multi {} {}=;{}={}", uuid, forgotten, name, place)).await?;
+    }
     // Lists show the extension, and the dialplan looks at it before it reads the variable.
     let is_plain = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'+');
     let is_harmless = is_plain && !number.is_empty() && !may_be_emergency(&number, &country);
@@ -102,7 +116,7 @@ pub async fn redirect(
     let command = ChannelCommand::Transfer { extension, dialplan: None, context };
     let run = |calls: Calls| async move { calls.command_once(&uuid, command, key.as_ref()).await };
     let moved = state.ask_calls(run).await;
-    if !moved.as_ref().is_ok_and(|it| !it.repeated) {
+    if !is_repeat && !moved.as_ref().is_ok_and(|it| !it.repeated) {
         // Otherwise the next transfer would run the steps.
         switch.api(inert!("uuid_setvar {} {}", call.id, name)).await?;
     }
