@@ -38,8 +38,8 @@ pub(crate) struct Texts {
     /// When the last fault ends. Nobody writes after that.
     end: Time,
     count: u64,
-    /// The messages that wait in files, each with its switch, the switch's run, and the file.
-    spooled: BTreeMap<String, (usize, String, String)>,
+    /// The messages that wait in files, each with its switch and the file.
+    spooled: BTreeMap<String, (usize, String)>,
     /// The messages that a node has accepted, and where they came in.
     accepted: BTreeMap<String, Place>,
     /// Where and when each message was written.
@@ -97,7 +97,7 @@ impl Texts {
         let number = self.switches[self.draw.in_range(0..=self.switches.len() as u64 - 1) as usize];
         let spooled = world.act(number, |switch, _| {
             let file = switch.spool_text("office", &device_of(CALLERS[0]), DESK, &body);
-            (number, switch.core_uuid().to_owned(), file)
+            (number, file)
         });
         if let Some(spooled) = spooled {
             note(Place::Switch(number), "written", &body, "a phone writes");
@@ -107,17 +107,14 @@ impl Texts {
         }
     }
 
-    /// A node has accepted a message when it deletes the file. A switch that dies may lose it.
+    /// A node has accepted a message when it deletes the file, which outlasts any restart.
     fn watch_files(&mut self, world: &World) {
-        self.spooled.retain(|body, (number, run, file)| {
+        self.spooled.retain(|body, (number, file)| {
             let Some(switch) = world.switch(*number) else { return true };
             let is_there = switch.stored_file(file).is_some();
-            if !is_there && switch.core_uuid() == run {
+            if !is_there {
                 self.accepted.insert(body.clone(), Place::Switch(*number));
-            } else if !is_there {
-                cases::excused(RULE, "switch lost its disk");
             }
-            switch.core_uuid().clone_into(run);
             is_there
         });
     }
