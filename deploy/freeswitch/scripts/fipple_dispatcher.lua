@@ -66,6 +66,17 @@ local features
 -- the account's file has had it.
 local callers, lamps, stored = {}, {}, {}
 
+-- The presence IDs of the logins that the account's file lacks.
+local looked_up = {}
+
+-- A lookup takes seconds while a node is away. Meanwhile no caller is offered, and the phones of
+-- one who has left keep ringing, so it is not repeated in each round.
+local function presence_id(login)
+  looked_up[login] = looked_up[login]
+    or api:execute("user_data", login .. " var presence_id"):match("^%w.*@.*")
+  return looked_up[login] or login
+end
+
 -- A queue's agents that take calls, in its order.
 local function agents_of(members, settings)
   local order, all, by_id = settings[2] or "", {}, {}
@@ -83,9 +94,7 @@ local function agents_of(members, settings)
     end
     if phone[3] ~= "dnd" then
       table.insert(by_id[id].logins, member.login)
-      table.insert(by_id[id].lamps,
-        phone[2] or api:execute("user_data", member.login .. " var presence_id"):match("^%w.*@.*")
-        or member.login)
+      table.insert(by_id[id].lamps, phone[2] or presence_id(member.login))
     end
   end
   table.sort(all, function(one, other) return one.rank < other.rank end)
