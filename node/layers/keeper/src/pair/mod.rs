@@ -75,6 +75,8 @@ pub(super) struct Half(Mutex<Shared>);
 #[derive(Default)]
 struct Shared {
     memory: Memory,
+    /// Whether this keeper knows by now which of its predecessor's legs are left.
+    has_settled: bool,
     sight: Sight,
     partner: Option<(Claim, Instant)>,
     /// The last moment of which both are known to have everything.
@@ -91,6 +93,10 @@ struct Shared {
 impl Shared {
     fn claim(&self) -> Claim {
         self.memory.pair.claim(&self.sight)
+    }
+
+    fn may_claim_lost_legs(&self) -> bool {
+        !self.has_settled && !self.memory.custody.taken().is_empty()
     }
 
     fn readiness(&self) -> Readiness {
@@ -137,13 +143,20 @@ pub(super) async fn run(keeper: &Keeper<'_>) -> Infallible {
     keeper.half.0.locked().memory = Memory { switch, ..known.unwrap_or_default() };
     let role = keeper.folder.read().ok().flatten().unwrap_or_default();
     let (began, certificate) = (Instant::now(), identity.certificate_pem.clone());
-    let mut driver =
-        Driver { keeper, address, certificate, began, has_settled: false, role, saved: None };
+    let mut driver = Driver { keeper, address, certificate, began, role, saved: None };
     books::adopt_held(keeper);
+    let talking = async {
+        // A session begins with the legs that this machine has taken over, and the partner deletes
+        // its CDRs of them. It must not hear of one that the restart has lost.
+        while keeper.half.0.locked().may_claim_lost_legs() {
+            sleep(ROUND).await;
+        }
+        link::run(keeper, address, &identity).await
+    };
     tokio::select! {
         biased;
         never = driver.run() => never,
-        never = Box::pin(link::run(keeper, address, &identity)) => never,
+        never = Box::pin(talking) => never,
         never = books::run(keeper) => never,
     }
 }
@@ -153,7 +166,6 @@ struct Driver<'a> {
     address: Ipv4Addr,
     certificate: String,
     began: Instant,
-    has_settled: bool,
     role: Role,
     /// What the files have.
     saved: Option<(Memory, Role)>,
@@ -259,6 +271,8 @@ impl Driver<'_> {
             wants_move: copy.moves_since.is_some(),
         };
         shared.sight = sight;
+        let settles_now = self.began.elapsed() >= SETTLING && !shared.has_settled;
+        shared.has_settled |= settles_now;
         let Memory { pair, custody, .. } = &mut shared.memory;
         let action = pair.step(&sight);
         // If the whole machine has gone, the calls are not to blame.
@@ -273,7 +287,7 @@ impl Driver<'_> {
             }
             _ => {}
         }
-        if self.began.elapsed() >= SETTLING && !std::mem::replace(&mut self.has_settled, true) {
+        if settles_now {
             custody.give_up_lost();
         }
         let (rank, term, abstains) = (pair.rank(&sight), pair.served(), pair.abstains());
