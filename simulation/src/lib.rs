@@ -63,7 +63,7 @@ pub use liveness::{
 };
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
-pub use pair::{Overspend, PairBug, PairPlan, PairReport, PairViolation, play_pair};
+pub use pair::{CdrLoss, Overspend, PairBug, PairPlan, PairReport, PairViolation, play_pair};
 pub use rules::Rule;
 pub use run::{Report, explain, run};
 pub use scenario::{

@@ -1,5 +1,6 @@
 //! `fipple-sim pair`: tests the terms of two machines that share a switch's address.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::process::ExitCode;
 
@@ -86,6 +87,13 @@ fn describe(reports: &[PairReport]) -> String {
         sum(|it| it.corrected),
         sum(|it| it.unrecorded),
     );
+    let mut losses = BTreeMap::new();
+    for (loss, count) in reports.iter().flat_map(|report| &report.losses) {
+        *losses.entry(loss).or_insert(0) += count;
+    }
+    for (loss, count) in losses {
+        let _ = writeln!(text, "{count:>6} of those {}", loss.description());
+    }
     let splits = reports.iter().filter_map(|report| Some((report.seed, report.overspend?)));
     let worst = splits.max_by_key(|(_, it)| (it.amount * 1_000 / it.bound.max(1), it.amount));
     if let Some((seed, Overspend { amount, bound, reserved })) = worst {

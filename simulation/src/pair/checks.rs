@@ -3,6 +3,7 @@
 use fipple_protocol::pair::{COPY_VALID_MS, HOLD_MS};
 
 use super::faults::{Fault, Kind};
+use super::losses::{COPIED_MS, Losses};
 use super::machine::{Machine, Outside};
 use super::phones::Call;
 use super::pot::Totals;
@@ -17,11 +18,8 @@ const ONE_BOOKING: &str = "one booking a leg";
 const LEDGER: &str = "the ledger matches the balance";
 const OVERSPEND: &str = "overspending is bounded";
 
-/// A leg is in the partner's copy this long after its answer: a round trip and a batch.
-const COPIED_MS: u64 = 600;
-
 /// The patience for a hang, a restart of FreeSWITCH, and an ARP refresh.
-const SILENCE_MAX_MS: u64 = 9_500;
+pub(super) const SILENCE_MAX_MS: u64 = 9_500;
 
 pub(super) struct Checks {
     /// None if there are several.
@@ -30,13 +28,20 @@ pub(super) struct Checks {
     apart_ms: u64,
     /// Since when the machines have heard each other, without a switch or a new fault.
     idle_since_ms: u64,
+    losses: Losses,
     report: PairReport,
 }
 
 impl Checks {
     pub(super) fn new(faults: &[Fault]) -> Self {
         let only_fault = faults.first().copied().filter(|_| faults.len() == 1);
-        Self { only_fault, apart_ms: 0, idle_since_ms: 0, report: PairReport::default() }
+        Self {
+            only_fault,
+            apart_ms: 0,
+            idle_since_ms: 0,
+            losses: Losses::default(),
+            report: PairReport::default(),
+        }
     }
 
     fn require(&mut self, invariant: &'static str, holds: bool, detail: impl FnOnce() -> String) {
@@ -49,6 +54,7 @@ impl Checks {
     pub(super) fn watch(&mut self, machines: &[Machine; 2], outside: &mut Outside) {
         let (now_ms, phones) = (outside.now_ms, &mut outside.phones);
         self.apart_ms = self.apart_ms.max(now_ms - outside.contact_ms);
+        self.losses.watch(machines, outside.wire.has_path(), now_ms);
         let Some(fault) = self.only_fault else { return };
         let lasts_ms = fault.until_ms - fault.from_ms;
         let limit_ms = match fault.kind {
@@ -105,10 +111,15 @@ impl Checks {
         });
     }
 
-    pub(super) fn finish(mut self, machines: &[Machine; 2], outside: Outside) -> PairReport {
+    pub(super) fn finish(
+        mut self,
+        machines: &[Machine; 2],
+        faults: &[Fault],
+        outside: Outside,
+    ) -> PairReport {
         self.one_switch(machines);
         for (leg, call) in &outside.phones.calls {
-            self.records(&outside, leg, call);
+            self.records(&outside, faults, leg, call);
         }
         if let Some(survivor) = machines.iter().find(|it| it.answers()) {
             self.money(&outside, &survivor.disk.pot.totals());
@@ -118,13 +129,19 @@ impl Checks {
         PairReport { seed: outside.plan.seed, legs, takeovers, trace: outside.trace, ..self.report }
     }
 
-    fn records(&mut self, outside: &Outside, leg: &str, call: &Call) {
+    fn records(&mut self, outside: &Outside, faults: &[Fault], leg: &str, call: &Call) {
         let visible = outside.books.visible_records(leg);
         let mut terms = outside.books.records.get(leg).cloned().unwrap_or_default();
         // Running legs are only in memory. One fault loses just those that were not copied yet.
         let is_uncopied = |fault: Fault| call.answered_ms + COPIED_MS > fault.from_ms;
-        let is_lost = visible == 0 && call.is_forgotten && self.only_fault.is_none_or(is_uncopied);
-        self.require(ONE_RECORD, visible == 1 || is_lost, || {
+        let may_be_lost = visible == 0 && self.only_fault.is_none_or(is_uncopied);
+        let forgotten = call.forgotten.filter(|_| may_be_lost);
+        let loss = forgotten
+            .and_then(|forgotten| self.losses.excuse(leg, forgotten, faults, outside.has_router));
+        if let Some(loss) = loss {
+            *self.report.losses.entry(loss).or_default() += 1;
+        }
+        self.require(ONE_RECORD, visible == 1 || loss.is_some(), || {
             format!("{leg} has {visible} records after corrections, of the terms {terms:?}")
         });
         // A machine that takes a leg over does not wait for its partner, which may be dead.
@@ -150,9 +167,11 @@ impl Checks {
         self.require(LEDGER, sum == spent && held == 0, || {
             format!("the ledger has {sum}, and the switch has spent {spent} and holds {held}")
         });
-        // Each takeover can spend once more what its pot had not spent, reservations included.
-        let takeovers = outside.takeovers.iter().skip(1);
-        let bound = takeovers.clone().map(|it| books.paid.saturating_sub(it.spent)).sum();
+        // A takeover without contact can spend once more what its pot had not spent, reservations
+        // included. One with contact can overspend nothing.
+        let takeovers = outside.takeovers.iter().skip(1).filter(|takeover| takeover.is_blind);
+        let takeovers = takeovers.map(|takeover| &takeover.pot);
+        let bound = takeovers.clone().map(|pot| books.paid.saturating_sub(pot.spent)).sum();
         let amount = spent.saturating_sub(books.paid);
         self.require(OVERSPEND, amount <= bound, || format!("{amount} is more than {bound}"));
         let is_split = self.only_fault.is_some_and(|fault| fault.kind == Kind::Split);

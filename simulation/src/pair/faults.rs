@@ -60,6 +60,11 @@ impl Fault {
     pub(super) fn is_active(&self, now_ms: u64) -> bool {
         (self.from_ms..self.until_ms).contains(&now_ms)
     }
+
+    pub(super) fn hits(&self, machine: usize) -> bool {
+        matches!(self.kind, Kind::BothCut { .. } | Kind::Split | Kind::VrrpBlocked)
+            || self.machine == Some(machine)
+    }
 }
 
 /// An even seed has one fault. An odd one has several, which often overlap.

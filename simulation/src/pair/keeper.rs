@@ -7,7 +7,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::PairBug;
-use super::machine::{Machine, Outside, Record};
+use super::losses::Forgotten;
+use super::machine::{Machine, Outside, Record, Takeover};
 use super::replication::Session;
 use super::switch::Leg;
 use super::wire::{Calls, Wire};
@@ -47,32 +48,37 @@ fn reloaded<T: Default + Serialize + DeserializeOwned>(state: &T) -> T {
 impl Machine {
     pub(super) fn stop_keeper(&mut self, outside: &mut Outside) {
         let Keeper { pair, custody, copy, .. } = std::mem::take(&mut self.keeper);
+        let forgotten = Forgotten { machine: self.index, at_ms: outside.now_ms };
         for (name, leg) in copy.unwrap_or_default().0.legs {
             if leg.term == pair.served() && !self.switch.calls.legs.contains_key(&name) {
-                outside.phones.update(&name, |call| call.is_forgotten = true);
+                outside.phones.update(&name, |call| call.forgotten = Some(forgotten));
             }
         }
         (self.keeper.pair, self.keeper.custody) = (reloaded(&pair), reloaded(&custody));
         outside.wire = Wire::default();
     }
 
-    fn start_keeper(&mut self) {
+    fn start_keeper(&mut self, outside: &Outside) {
         let keeper = &mut self.keeper;
         keeper.is_running = true;
         if let Some(term) = self.switch.term {
             keeper.pair.resume(term, self.rank);
         }
-        let running = self.switch.calls.legs.iter().map(|(name, leg)| (name, leg.term));
+        // A switch that hangs lists no legs.
+        let running = self.switch.calls.legs.iter().filter(|_| self.switch.works());
+        let running = running.map(|(name, leg)| (name, leg.term));
         let held = self.disk.held.iter().map(|(name, record)| (name, record.term));
         for (leg, term) in running.chain(held) {
             keeper.custody.share(leg, term);
         }
-        keeper.custody.give_up_lost();
+        if !outside.has(PairBug::ClaimsLostLegs) {
+            keeper.custody.give_up_lost();
+        }
     }
 
     pub(super) fn run_keeper(&mut self, outside: &mut Outside) -> mlua::Result<()> {
         if !self.keeper.is_running {
-            self.start_keeper();
+            self.start_keeper(outside);
         }
         self.watch_switch(outside);
         let is_routed = self.has_link && outside.has_router || outside.has(PairBug::NoRouterTest);
@@ -159,12 +165,13 @@ impl Machine {
             leg.term = term;
             outside.phones.update(name, |call| {
                 call.is_taken_twice |= call.taken_by.replace(self.index) == Some(1 - self.index);
-                call.is_forgotten = false;
+                call.forgotten = None;
             });
         }
         self.keeper.session.has_told = false;
         self.disk.owns_pot = true;
-        outside.takeovers.push(self.disk.pot.totals());
+        let is_blind = self.keeper.partner(outside.now_ms).is_none();
+        outside.takeovers.push(Takeover { pot: self.disk.pot.totals(), is_blind });
         self.restore(outside)?;
         let aside = std::mem::take(&mut self.disk.aside);
         aside.iter().try_for_each(|pot| self.change_pot(outside, ("inherit", &*pot.0)))

@@ -54,6 +54,13 @@ pub(super) struct Machine {
     pub(super) keeper: Keeper,
 }
 
+/// The beginning of a term.
+pub(super) struct Takeover {
+    pub(super) pot: Totals,
+    /// Whether the partner was silent, and so may have been spending too.
+    pub(super) is_blind: bool,
+}
+
 /// Everything but the machines.
 pub(super) struct Outside {
     pub(super) plan: PairPlan,
@@ -64,8 +71,7 @@ pub(super) struct Outside {
     pub(super) has_router: bool,
     pub(super) phones: Phones,
     pub(super) books: Books,
-    /// The pot with which each term began.
-    pub(super) takeovers: Vec<Totals>,
+    pub(super) takeovers: Vec<Takeover>,
     /// When a batch was last acknowledged.
     pub(super) contact_ms: u64,
     pub(super) trace: Vec<String>,

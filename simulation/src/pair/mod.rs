@@ -8,6 +8,7 @@ mod books;
 mod checks;
 mod faults;
 mod keeper;
+mod losses;
 mod machine;
 mod phones;
 mod pot;
@@ -17,9 +18,12 @@ mod vrrp;
 mod wire;
 mod world;
 
+use std::collections::BTreeMap;
+
 use clap::ValueEnum;
 use serde::Serialize;
 
+pub use self::losses::CdrLoss;
 use self::world::World;
 
 /// The step of the simulated clock: half the time between two claims.
@@ -36,6 +40,8 @@ pub enum PairBug {
     NoTerm,
     /// A machine that gets the address waits for the router, although it hears its partner
     NeedsRouter,
+    /// After a restart, a machine still claims the legs that it has taken over and lost
+    ClaimsLostLegs,
 }
 
 /// What to simulate.
@@ -78,6 +84,8 @@ pub struct PairReport {
     pub legs: usize,
     /// How many were lost with a machine's memory, and have no record.
     pub unrecorded: usize,
+    /// The same by cause, as far as the rules allow it.
+    pub losses: BTreeMap<CdrLoss, usize>,
     /// How many had records of two terms.
     pub corrected: usize,
     /// How often a machine took over from an earlier term.
@@ -113,6 +121,14 @@ mod tests {
             assert_eq!(play(seed, None).violations, [], "seed {seed}");
         }
         assert_eq!(play(1, None), play(1, None));
+    }
+
+    /// One machine takes a leg over during a split, and loses it. The other one has its CDR.
+    #[test]
+    fn a_leg_that_a_restart_has_lost_keeps_the_partners_record() {
+        assert_eq!(play(23, None).violations, []);
+        let report = play(23, Some(PairBug::ClaimsLostLegs));
+        assert_eq!(report.violations[0].invariant, checks::ONE_RECORD);
     }
 
     #[test]

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::losses::Forgotten;
+
 const PHONES: usize = 8;
 
 /// What really happened to an answered call, whatever the switches believe.
@@ -14,8 +16,8 @@ pub(super) struct Call {
     /// When its party last had audio.
     pub(super) heard_ms: u64,
     pub(super) ran_out_of_credit: bool,
-    /// Whether a machine that answered for it has lost its memory since it was last restored.
-    pub(super) is_forgotten: bool,
+    /// Who has forgotten it last, unless it has been restored since.
+    pub(super) forgotten: Option<Forgotten>,
     /// Whether a machine took it over without having heard that the other had done so.
     pub(super) is_taken_twice: bool,
     /// The machine that took it over, until the other has heard of that.

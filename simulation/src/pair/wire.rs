@@ -65,6 +65,11 @@ impl Wire {
         has_path && self.worked_ms.replace(now_ms).is_none()
     }
 
+    /// Whether messages get through at this moment.
+    pub(super) fn has_path(&self) -> bool {
+        self.has_path
+    }
+
     pub(super) fn is_connected(&self) -> bool {
         self.worked_ms.is_some()
     }

@@ -78,7 +78,7 @@ impl World {
                 checks.one_switch(&self.machines);
             }
         }
-        Ok(checks.finish(&self.machines, self.outside))
+        Ok(checks.finish(&self.machines, &self.faults, self.outside))
     }
 
     fn tick(&mut self) -> mlua::Result<()> {
@@ -114,9 +114,8 @@ impl World {
     }
 
     fn is_hit(&self, machine: usize, kind: Kind) -> bool {
-        let hits_both = matches!(kind, Kind::BothCut { .. } | Kind::Split | Kind::VrrpBlocked);
         let mut active = self.faults.iter().filter(|it| it.is_active(self.outside.now_ms));
-        active.any(|fault| fault.kind == kind && (hits_both || fault.machine == Some(machine)))
+        active.any(|fault| fault.kind == kind && fault.hits(machine))
     }
 
     fn is_cut(&self, machine: usize, has_carrier: bool) -> bool {
