@@ -99,7 +99,7 @@ impl Switch {
             let own = globals.find(|(key, _)| key == name).map(|(_, value)| value.as_str());
             own.or_else(|| self.config.xml_dialplan.global(name))
         };
-        channel.value_of(name).or_else(global).map(str::to_owned)
+        channel.value_of(name).or_else(global).map(str::to_owned).or_else(|| channel.time_of(name))
     }
 }
 
@@ -112,6 +112,18 @@ impl Channel {
             .map(|(_, value)| value.as_str());
         let value = scoped.chain(self.variables.get(name)).next();
         value.or_else(|| self.profile_field(name).filter(|value| !value.is_empty()))
+    }
+
+    /// A time in the caller profile, in microseconds since 1970; 0 if it has not come.
+    fn time_of(&self, name: &str) -> Option<String> {
+        let times = &self.profile.as_ref()?.times;
+        let time = match name {
+            "answered_time" => times.answered,
+            "progress_time" => times.progress,
+            "progress_media_time" => times.progress_media,
+            _ => return None,
+        };
+        Some(time.to_string())
     }
 
     /// A field of the caller profile, by its name in the dialplan.

@@ -1,6 +1,7 @@
 //! What the person at the far end of a leg hears. There is no sound here: it follows from what the
 //! channels do.
 
+use crate::applications::media::Tap;
 use crate::attempt::AttemptId;
 use crate::channel::{Channel, Doing, Frame, Uuid};
 use crate::switch::Switch;
@@ -45,9 +46,31 @@ fn rings(channel: &Channel) -> bool {
     channel.profile.as_ref().is_some_and(|profile| profile.times.progress > 0)
 }
 
+/// What a leg hears while its applications play nothing.
+fn background(channel: &Channel) -> Heard {
+    let is_dialling = channel.stack.iter().any(|it| matches!(it.doing, Doing::Dialling { .. }));
+    if rings(channel) && channel.answer_state == "ringing" && !channel.outbound && !is_dialling {
+        return Heard::Ringing;
+    }
+    // A file is mixed only into the frames that the channel writes.
+    let writes = channel.variables.get("send_silence_when_idle").is_some();
+    let displacing = channel.taps.iter().rfind(|(tap, _)| writes && *tap == Tap::Displace);
+    displacing.map_or(Heard::Silence, |(_, path)| file(path))
+}
+
 impl Switch {
     /// What the person at the far end of a leg hears now. Nothing, if the leg is gone.
     pub fn hears(&self, uuid: &str) -> Heard {
+        let channel = self.channels.get(uuid).filter(|channel| channel.hangup.is_none());
+        match self.plays(uuid) {
+            Heard::Silence => channel.map_or(Heard::Silence, background),
+            heard => heard,
+        }
+    }
+
+    /// What a leg's applications let it hear: without the ringback or the comfort tone of a caller
+    /// who only waits.
+    pub fn plays(&self, uuid: &str) -> Heard {
         let Some(channel) = self.channels.get(uuid).filter(|channel| channel.hangup.is_none())
         else {
             return Heard::Silence;

@@ -57,6 +57,11 @@ pub enum Entry {
         /// Which.
         uuid: Uuid,
     },
+    /// A leg began to hear something that no application plays: ringback, or a displacing file.
+    Hears {
+        /// Which.
+        uuid: Uuid,
+    },
     /// An application began.
     Started {
         /// On which leg.

@@ -287,9 +287,11 @@ impl Switch {
         self.forget_timers();
         self.restart_gateways();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
-        // The startup-script that `fipple switch install` adds to lua.conf.xml.
-        if self.config.mod_lua && self.config.lua_scripts.contains_key("fipple_credit.lua") {
-            self.api_luarun(None, "fipple_credit.lua start");
+        // The startup scripts that `fipple switch install` adds to lua.conf.xml.
+        for script in ["fipple_credit.lua", "fipple_comfort.lua"] {
+            if self.config.mod_lua && self.config.lua_scripts.contains_key(script) {
+                self.api_luarun(None, &format!("{script} start"));
+            }
         }
         // The other one has nothing to do without calls on the disk.
         let has_script = self.config.lua_scripts.contains_key("fipple_recovery.lua");

@@ -237,13 +237,14 @@ impl Switch {
     /// `<path or app::arguments> [aleg|bleg|both]`. What is played waits behind what was queued,
     /// and nothing runs inside it.
     fn api_broadcast(&mut self, uuid: &Uuid, rest: &str, by: Option<ConnectionId>) -> String {
-        let (what, legs) = split_word(rest);
+        let words = separate::words(rest, 3);
+        let [what, legs] = [0, 1].map(|index| words.get(index).map_or("", String::as_str));
         // Only the first colon can be part of the mark.
         let named =
             what.split_once(':').and_then(|(name, rest)| Some((name, rest.strip_prefix(':')?)));
         let (application, argument) = named.unwrap_or(("playback", what));
         let partner = self.channels[uuid].bridge_partner().map(Uuid::from);
-        let targets = match legs.trim() {
+        let targets = match legs {
             "bleg" => vec![partner],
             "both" => vec![Some(uuid.clone()), partner],
             _ => vec![Some(uuid.clone())],

@@ -8,6 +8,7 @@ use crate::channel::{Doing, Uuid};
 use crate::config::Config;
 use crate::custom::{Contents, Origin};
 use crate::event::EventName;
+use crate::journal::Entry;
 use crate::ledger::HungUpBy;
 use crate::party::Note;
 use crate::switch::Switch;
@@ -51,6 +52,9 @@ impl Switch {
             self.modify(uuid, |channel| channel.taps.push((tap, path.to_owned())));
             let origin = ("switch_core_media_bug.c", "switch_core_media_bug_add", "1014");
             self.tell_tap(uuid, "MEDIA_BUG_START", origin, tap, path);
+            if tap == Tap::Displace {
+                self.ledger.journal.add(|| Entry::Hears { uuid: uuid.clone() });
+            }
         }
     }
 

@@ -8,6 +8,7 @@ use crate::channel::{CallState, Channel, Doing, Endpoint, Frame, Uuid};
 use crate::connection::split_word;
 use crate::dialplan::Action;
 use crate::hooks::Destination;
+use crate::journal::Entry;
 use crate::ledger::HungUpBy;
 use crate::sip;
 use crate::switch::Switch;
@@ -161,6 +162,7 @@ impl Switch {
             }
             self.fire_channel(uuid, "CHANNEL_PROGRESS", &[], &[]);
             self.set_call_state(uuid, CallState::Ringing);
+            self.ledger.journal.add(|| Entry::Hears { uuid: uuid.clone() });
         }
         self.progress_other_half(uuid, media);
     }
