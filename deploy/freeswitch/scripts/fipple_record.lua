@@ -19,6 +19,8 @@
 --          the call, the answer names the leg there.
 --   API: lua fipple_record.lua yield <uuid>
 --          Stops recording a call from another switch if that one has begun to.
+--   API: lua fipple_record.lua elsewhere <uuid>
+--          Whether what this leg hears is recorded beyond its tie line or loopback: true or false.
 --   API: lua fipple_record.lua next <uuid> <path> <number> <most>
 --          Begins a new file, if the file with this number is still being written.
 --   API: lua fipple_record.lua tell <uuid> <file>
@@ -355,6 +357,10 @@ elseif argv[1] == "leave" then
   stop(far and get(far, "signal_bond") == outer and { far } or {})
 elseif argv[1] == "yield" then
   stop(remote_writer({ argv[2] }) and pair_of(argv[2]) or {})
+elseif argv[1] == "elsewhere" then
+  local twin = get(argv[2], "other_loopback_leg_uuid")
+  local writer = remote_writer({ argv[2] }) or twin ~= "" and writer_among(pair_of(twin))
+  stream:write(writer and "true" or "false")
 elseif argv[1] == "tell" then
   tell(argv[2], argv[3])
 elseif argv[1] == "next" then

@@ -164,6 +164,17 @@ local function watch_clock(target, second)
   end
 end
 
+-- It has not started if the scripts were installed while the switch was running.
+local function watch_waiting_calls()
+  -- In this order, or the watcher could write a later tick in between.
+  local watched = hash("select", "fipplecomfort", "watched")
+  local tick = Common.tick() or 0
+  if watched == "" or Common.ms_since(watched, tick) > WATCHER_SILENCE_SECONDS_MAX * 1000 then
+    hash("insert", "fipplecomfort", "watched", string.format("%.0f", tick))
+    api:execute("luarun", "fipple_comfort.lua start")
+  end
+end
+
 local function renew(lease_text, target, nodes)
   local lease_seconds = seconds_of(lease_text)
   local look_seconds, second = look_seconds_of(lease_seconds), now()
@@ -179,6 +190,7 @@ local function renew(lease_text, target, nodes)
     end
   end
   watch_clock(target, second)
+  watch_waiting_calls()
   return "+OK " .. #nodes .. "\n"
 end
 

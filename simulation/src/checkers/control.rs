@@ -26,6 +26,14 @@ use crate::scenario::{Fault, Scenario};
 /// again twice, after 2 s each.
 const STEP: Duration = Duration::from_secs(4);
 
+/// How soon a waiting caller hears something, as docs/operator/failover.md promises.
+const COMFORT: Duration = Duration::from_secs(3);
+
+/// From this loss on, a gate holder is sure to notice its bad link. It then hands over in this
+/// time, if a node with a good link can hear of it.
+const PLAINLY_LOSSY_PPM: u32 = 200_000;
+const HANDOVER: Duration = Duration::from_secs(30);
+
 /// How long the takeover from a dead or frozen node takes, as docs/operator/failover.md promises.
 const TAKEOVER: Duration = Duration::from_secs(3);
 
@@ -95,6 +103,8 @@ struct SwitchControl {
     able: Vec<usize>,
     /// Why no takeover can help at the moment.
     blocked: Option<&'static str>,
+    /// Since when the gate holder has had a plainly lossy link, and a node to hand over to.
+    lossy_since: Option<Time>,
     /// These affect all calls.
     delays: Vec<Delay>,
     /// The gate holder is an edge without a full member. These affect the accounts that it lacks.
@@ -125,6 +135,10 @@ pub(super) struct Control {
     legs: BTreeMap<String, Leg>,
     /// [`STEP`] on this scenario's network and switches.
     step: Duration,
+    /// [`COMFORT`] with this scenario's script pauses.
+    pub(super) comfort_limit: Duration,
+    /// Whether a link without a fault can pass a node's probe, which tolerates no late reply.
+    has_clean_links: bool,
 }
 
 /// The leg whose state an entry changes.
@@ -132,6 +146,7 @@ pub(super) fn leg_of(entry: &Entry) -> Option<&str> {
     match entry {
         Entry::Created { uuid, .. }
         | Entry::Answered { uuid }
+        | Entry::Hears { uuid }
         | Entry::Started { uuid, .. }
         | Entry::Completed { uuid, .. }
         | Entry::StepRan { uuid, .. }
@@ -143,12 +158,23 @@ pub(super) fn leg_of(entry: &Entry) -> Option<&str> {
     }
 }
 
+/// The loss on a link while it has the fault `bad_link`: that of the latest, if it has several.
+fn loss_ppm(outages: &Outages, one: Place, other: Place, now: Time) -> Option<u32> {
+    let present = outages.during((now, now)).filter(|it| it.ended.is_none());
+    let losses = present.filter_map(|it| match &it.fault {
+        Fault::BadLink { quality, .. } if it.fault.degrades(one, other) => Some(quality.loss_ppm),
+        _ => None,
+    });
+    losses.last()
+}
+
 impl Control {
     pub(super) fn new(scenario: &Scenario) -> Self {
         let edges = scenario.edges.iter().filter(|_| !scenario.edges_keep_office);
         // Each percent of packet loss gets a second for retransmissions.
+        let pauses_ms = SCRIPT_COMMANDS * scenario.script_pause_ms;
         let slower_ms = PACKETS * scenario.network.latency_max_ms
-            + SCRIPT_COMMANDS * scenario.script_pause_ms
+            + pauses_ms
             + u64::from(scenario.network.loss_ppm) / 10;
         Self {
             outages: Outages::new(scenario),
@@ -159,6 +185,9 @@ impl Control {
             switches: (0..scenario.switches).map(|_| SwitchControl::default()).collect(),
             legs: BTreeMap::new(),
             step: STEP + Duration::from_millis(slower_ms),
+            comfort_limit: COMFORT + Duration::from_millis(pauses_ms),
+            has_clean_links: scenario.network.loss_ppm <= 1_000
+                && scenario.network.latency_max_ms < 100,
         }
     }
 
@@ -197,14 +226,22 @@ impl Control {
                 let reason = "edge cut off";
                 control.isolations.push(Delay { from: now, until: now + RECONNECTED, reason });
             }
-            // A holder keeps the gate for as long as some of its packets arrive.
-            let is_lossy = |fault: &Fault| {
-                matches!(fault, Fault::BadLink { .. })
-                    && holder.is_some_and(|holder| fault.degrades(Place::Node(holder), place))
-            };
+            let holder_loss_ppm =
+                holder.and_then(|it| loss_ppm(outages, Place::Node(it), place, now));
+            let can_hand_over = self.has_clean_links
+                && !outages
+                    .has(|it| matches!(it, Fault::SlowSwitch { .. } | Fault::FullDisk { .. }))
+                && holder.is_some_and(|holder| {
+                    let hears_of_it =
+                        |it: &usize| !outages.has(|f| outages.separates(f, *it, holder));
+                    control.able.iter().any(hears_of_it)
+                });
+            let must_hand_over = can_hand_over && holder_loss_ppm >= Some(PLAINLY_LOSSY_PPM);
+            control.lossy_since = must_hand_over.then(|| control.lossy_since.unwrap_or(now));
+            let is_overdue = control.lossy_since.is_some_and(|since| now > since + HANDOVER);
             let blocked = match control.able.is_empty() || world.switch(number).is_none() {
                 true => Some("no node in reach"),
-                false => outages.has(is_lossy).then_some("bad link"),
+                false => (holder_loss_ppm.is_some() && !is_overdue).then_some("bad link"),
             };
             if let Some(reason) = std::mem::replace(&mut control.blocked, blocked).or(blocked) {
                 control.delays.push(Delay { from: now, until: now + SLOW_TAKEOVER, reason });
@@ -297,6 +334,11 @@ impl Control {
             _ => None,
         });
         factors.max().unwrap_or(0)
+    }
+
+    /// Whether a switch was down or frozen in a period.
+    pub(super) fn was_stopped(&self, switch: usize, period: Period) -> bool {
+        self.outages.any(period, |fault| fault.stops(Place::Switch(switch)))
     }
 
     /// How long a step may take in a period, beyond any [`Delay`].

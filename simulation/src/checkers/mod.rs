@@ -113,6 +113,7 @@ fn all(control: &SharedControl) -> Vec<Box<dyn Checker>> {
         Box::new(nodes_stay_up::NodesStayUp::default()),
         Box::new(members_are_genuine::MembersAreGenuine),
         Box::new(no_call_is_trapped::NoCallIsTrapped::new(control.clone())),
+        Box::new(Silences::new(no_call_is_trapped::NEXT_STEP, control.clone())),
         Box::new(Silences::new(no_call_is_trapped::SILENCE, control.clone())),
         Box::new(no_ghost_calls::NoGhostCalls),
         Box::new(calls_are_served::CallsAreServed::new(control.clone())),

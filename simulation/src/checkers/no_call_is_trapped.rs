@@ -1,6 +1,6 @@
 //! If no node can control a switch, its waiting calls go to the fallback in time. No call goes
-//! there while nodes can control it, or take it over as quickly as they should. Nor does a caller
-//! wait in silence for the next step meanwhile.
+//! there while nodes can control it, or take it over as quickly as they should. Each step comes in
+//! time, unless a fault holds it up. Even then, a caller who waits for it hears something.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,7 +15,7 @@ use fipple_protocol::call::Flow;
 
 use super::control::SharedControl;
 use super::outages::before;
-use super::silences::SilenceRule;
+use super::silences::{Limit, SilenceRule};
 use super::{Checker, Finding, Verdict};
 use crate::cases;
 use crate::engine::{NodeState, Place, Seen, World};
@@ -24,12 +24,20 @@ use crate::scenario::Fault;
 
 const RULE: &str = "no call is trapped";
 
+pub(super) const NEXT_STEP: SilenceRule = SilenceRule {
+    invariant: RULE,
+    row: "no call is trapped (next step)",
+    complaint: "has waited for its next step",
+    is_silent: expects_step,
+    limit: Limit::NextStep,
+};
+
 pub(super) const SILENCE: SilenceRule = SilenceRule {
     invariant: RULE,
     row: "no call is trapped (silence)",
-    complaint: "has waited for its next step",
-    is_silent: expects_step,
-    intended: Duration::ZERO,
+    complaint: "has waited in silence",
+    is_silent: |switch, uuid| expects_step(switch, uuid) && switch.hears(uuid) == Heard::Silence,
+    limit: Limit::ComfortTone,
 };
 
 /// How long a call may wait with nobody who could control it: what an operator is promised, plus
@@ -181,7 +189,9 @@ fn expects_step(switch: &Switch, uuid: &str) -> bool {
     let value = |name| switch.channel_variable(uuid, name).unwrap_or_default();
     let is_with_fipple = switch.ledger().call(uuid).is_some_and(|record| {
         let is_idle = record.executions.iter().all(|it| {
-            let only_waits = it.application == "park" || it.argument.starts_with("fipple_step.lua");
+            let script = it.argument.split(' ').next().unwrap_or_default();
+            let only_waits = it.application == "park"
+                || ["fipple_step.lua", "fipple_beep.lua"].contains(&script);
             (it.ended.is_some() || only_waits) && it.argument != FALLBACK_REACHED
         });
         is_idle && (!record.outbound || record.answered.is_some())
@@ -191,5 +201,5 @@ fn expects_step(switch: &Switch, uuid: &str) -> bool {
         && value("fipple_run").is_empty()
         && value("fipple_flow") != Flow::PARK
         && value("bridge_to").is_empty()
-        && switch.hears(uuid) == Heard::Silence
+        && switch.plays(uuid) == Heard::Silence
 }

@@ -1,11 +1,11 @@
-//! A transferred party soon hears another party or some audio.
+//! A transferred party soon hears another party or some audio, even without a node.
 
 use std::time::Duration;
 
 use fipple_emulator::Switch;
 use fipple_emulator::hearing::Heard;
 
-use super::silences::SilenceRule;
+use super::silences::{Limit, SilenceRule};
 
 const NAME: &str = "nobody is left in silence";
 
@@ -15,7 +15,7 @@ pub(super) const RULE: SilenceRule = SilenceRule {
     complaint: "was transferred, and has heard nothing",
     is_silent: is_left,
     // The voicemail menu waits for a digit.
-    intended: Duration::from_secs(6),
+    limit: Limit::AfterPause(Duration::from_secs(6)),
 };
 
 /// Whether a phone has transferred this caller, who now hears nothing.

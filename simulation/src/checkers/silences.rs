@@ -1,4 +1,4 @@
-//! Times how long callers hear nothing, for the rules that limit it.
+//! Times how long callers wait or hear nothing, for the rules that limit it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,8 +19,18 @@ pub(super) struct SilenceRule {
     /// What the leg has done, in the words of a finding.
     pub(super) complaint: &'static str,
     pub(super) is_silent: fn(&Switch, &str) -> bool,
-    /// Silence that is part of the call itself.
-    pub(super) intended: Duration,
+    pub(super) limit: Limit,
+}
+
+/// How long it may last.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Limit {
+    /// Until the next step is due. A fault on the call's path postpones that.
+    NextStep,
+    /// Until the switch's comfort tone is due, which needs no node.
+    ComfortTone,
+    /// The time for a step, after this much silence that is part of the call itself.
+    AfterPause(Duration),
 }
 
 /// Judges each silence once a second while it lasts, and when it ends, be it with a hangup.
@@ -48,10 +58,21 @@ impl Silences {
         };
         let Some(since) = since.filter(|since| *since < now) else { return Ok(()) };
         let (control, row) = (self.control.borrow(), self.rule.row);
-        let limit = control.step_limit(switch, (since, now)) + self.rule.intended;
-        let delay = control.last_delay(uuid, (since, now));
-        let is_slow = control.slowness(switch, (since, now)) > 0;
-        let reason = if is_slow { "slow switch" } else { delay.map_or("no fault", |it| it.reason) };
+        let period = (since, now);
+        let is_slow = control.slowness(switch, period) > 0;
+        let limit = match self.rule.limit {
+            Limit::ComfortTone if !is_slow => control.comfort_limit,
+            Limit::NextStep | Limit::ComfortTone => control.step_limit(switch, period),
+            Limit::AfterPause(pause) => control.step_limit(switch, period) + pause,
+        };
+        let delay = control.last_delay(uuid, period);
+        // What a caller hears depends on the switch alone.
+        let (delay, reason) = match self.rule.limit {
+            Limit::NextStep => (delay, delay.map_or("no fault", |it| it.reason)),
+            _ if control.was_stopped(switch, period) => (delay, "switch crashed"),
+            _ => (None, "switch running"),
+        };
+        let reason = if is_slow { "slow switch" } else { reason };
         let due = delay.map_or(since, |delay| delay.until) + limit;
         let [waited, allowed] = [now, due].map(|it| Duration::from_micros(it.micros_since(since)));
         if now > due {
@@ -78,7 +99,8 @@ impl Checker for Silences {
     fn happened(&mut self, seen: &Seen<'_>, entry: &Entry) -> Verdict {
         let Some(uuid) = leg_of(entry) else { return Ok(()) };
         // A step can be over in the instant in which it began.
-        let has_step = matches!(entry, Entry::StepRan { .. }) && self.rule.intended.is_zero();
+        let has_step = matches!(entry, Entry::StepRan { .. })
+            && !matches!(self.rule.limit, Limit::AfterPause(_));
         self.follow(seen.switch, uuid, !has_step && self.is_silent(seen.state, uuid), seen.at)
     }
 

@@ -74,6 +74,7 @@
         <!-- Ends prepaid calls on time after a crash, even if no node is running. -->
         <param name="startup-script" value="fipple_credit.lua start"/>
         <param name="startup-script" value="fipple_state.lua start"/>
+        <param name="startup-script" value="fipple_comfort.lua start"/>
       </settings>
     </configuration>
     <configuration name="sofia.conf">

@@ -105,11 +105,12 @@ fn core(text: &str) -> String {
     insert_missing(&text, "</settings>", [(parameter(ports), line(ports, "true"))])
 }
 
-/// After a crash, these end prepaid calls on time, even if no node is running, and correct the
-/// calls that `sofia recover` is about to bring back.
+/// After a restart, these correct the calls that `sofia recover` is about to bring back, end
+/// prepaid calls on time, and give waiting callers a tone, even if no node is running.
 fn lua(text: &str) -> String {
     let line = |script| format!("{} value=\"{script} start\"/>", parameter("startup-script"));
-    insert(&undo(text), "</settings>", &["fipple_recovery.lua", "fipple_credit.lua"].map(line))
+    let scripts = ["fipple_recovery.lua", "fipple_credit.lua", "fipple_comfort.lua"];
+    insert(&undo(text), "</settings>", &scripts.map(line))
 }
 
 /// What an earlier release has added stays: flows may play `http_cache://` URLs.

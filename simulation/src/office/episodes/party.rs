@@ -129,7 +129,7 @@ impl Party {
         let variable = |name| switch.channel_variable(self.uuid(), name).unwrap_or_default();
         variable("fipple_flow") == "account"
             && variable("fipple_run").is_empty()
-            && switch.hears(self.uuid()) == Heard::Silence
+            && switch.plays(self.uuid()) == Heard::Silence
     }
 
     pub(super) fn fell_back(&self, switch: &Switch) -> bool {

@@ -1,0 +1,167 @@
+-- Lets a caller who waits for a node hear something within three seconds: ringback from their own
+-- phone if the call has no media yet, and otherwise a comfort tone (fipple_beep.lua). Neither
+-- answers the call.
+--
+--   luarun fipple_comfort.lua start
+--          Runs as the switch's watcher until another one starts. The switch starts one, and
+--          fipple_watchdog.lua does if fipplecomfort/watched shows that none is running.
+--
+-- Listing the channels would cost every call something each second. So whoever leaves a call idle
+-- inserts the key fipplewaiting/<uuid>, with the milliseconds that it has waited already. A call
+-- that no node has taken yet is found by its fallback timer.
+
+-- With a tick before and after it, and the 100 ms that a broadcast takes to start, under 3 s.
+local WAIT_MS = 2300
+
+-- The thread also has to end while the switch shuts down: see fipple_clock.lua.
+local TICK_MS = 250
+
+-- Reading the timers is an SQL query, and the database is up to 400 ms behind.
+local TIMERS_EVERY_TICKS = 4
+local TIMER_SEEN_AFTER_MS = TIMERS_EVERY_TICKS * TICK_MS + 400
+
+-- A thread keeps its code through an upgrade, so it starts a successor after a minute.
+local TERM_TICKS = 240
+
+-- A startup script may run before mod_hash is loaded. This is a minute, too.
+local STARTUP_TICKS = 240
+
+local api = freeswitch.API()
+
+-- Commands return nil while the switch starts or shuts down.
+---@param command string
+---@param argument string
+---@return string
+local function ask(command, argument)
+  return api:execute(command, argument) or ""
+end
+
+for _ = 1, STARTUP_TICKS do
+  if ask("module_exists", "mod_hash") == "true" then
+    break
+  end
+  freeswitch.msleep(TICK_MS)
+end
+
+local Common = dofile(ask("global_getvar", "script_dir") .. "/fipple_common.lua")
+local get = Common.variable_of
+
+---@class Wait
+---@field since number the tick at which the silence began
+---@field transfer string the call's last transfer when it was known to be with fipple
+
+---@type table<string, Wait>
+local waits = {}
+
+---@param uuid string
+---@param since number
+local function follow(uuid, since)
+  if Common.is_name(uuid) then
+    -- A step that was over in a moment has not ended the silence.
+    waits[uuid] = waits[uuid] or { since = since }
+    waits[uuid].transfer = get(uuid, "transfer_source")
+  end
+end
+
+---@param now number
+local function read_keys(now)
+  local keys = ask("hash_dump", "db fipplewaiting")
+  for uuid, waited_ms in keys:gmatch("D/fipplewaiting_([^/\n]+)/([^\n]*)") do
+    -- Before the call is examined: a step that ends after that inserts the key again.
+    Common.hash("delete", "fipplewaiting", uuid)
+    follow(uuid, now - (tonumber(waited_ms) or 0))
+  end
+end
+
+---@param now number
+local function read_timers(now)
+  for uuid in ask("show", "tasks as delim |"):gmatch("|fipple%-([^|\n]+)|%d+|") do
+    -- Each prepaid leg has a task too, which is not worth a lookup.
+    if not uuid:find("^credit%-") and get(uuid, "current_application") == "park" then
+      follow(uuid, now - TIMER_SEEN_AFTER_MS)
+    end
+  end
+end
+
+---@param uuid string
+---@param wait Wait
+---@return boolean
+local function expects_step(uuid, wait)
+  if get(uuid, "fipple_epoch") == "" or get(uuid, "fipple_flow") == "park"
+    or get(uuid, "bridge_to") ~= "" then
+    return false
+  elseif get(uuid, "current_application") == "park" then
+    -- It has just arrived, or `sofia recover` has left the mark of a step that no longer runs.
+    wait.transfer = get(uuid, "transfer_source")
+    return true
+  end
+  -- Without an owner it is in the fallback, and after a transfer in somebody else's dialplan.
+  return get(uuid, "fipple_run") == "" and get(uuid, "fipple_owner") ~= ""
+    and get(uuid, "transfer_source") == wait.transfer
+end
+
+---@param uuid string
+---@param name string
+---@return boolean
+local function has_time(uuid, name)
+  return get(uuid, name):find("^[1-9]") ~= nil
+end
+
+---@param uuid string
+local function comfort(uuid)
+  if has_time(uuid, "answered_time") or has_time(uuid, "progress_media_time") then
+    local epoch = get(uuid, "fipple_epoch"):match("^%d+$") or "0"
+    local done = get(uuid, "fipple_done"):match("^%d+$") or "0"
+    ask("uuid_broadcast",
+      ("%s 'lua::fipple_beep.lua %s %s ${current_application}' aleg"):format(uuid, epoch, done))
+  elseif not has_time(uuid, "progress_time") then
+    ask("uuid_ring_ready", uuid)
+  end
+end
+
+-- Returns whether any call is still waiting.
+---@param now number
+---@return boolean
+local function attend(now)
+  local is_busy
+  local has_waits = false
+  for uuid, wait in pairs(waits) do
+    if expects_step(uuid, wait) then
+      has_waits = true
+      -- current_loop is set while a command runs, such as audio that an application plays.
+      if Common.ms_since(wait.since, now) >= WAIT_MS and get(uuid, "current_loop") == "" then
+        wait.since = now
+        is_busy = is_busy or Common.script("fipple_busy.lua")
+        if not is_busy(uuid) and get(uuid, "fipple_comfort_tone") ~= "false" then
+          comfort(uuid)
+        end
+      end
+    else
+      waits[uuid] = nil
+    end
+  end
+  return has_waits
+end
+
+local token = ask("create_uuid", ""):match("%S+") or "none"
+local ticks = 0
+Common.hash("insert", "fipplecomfort", "watcher", token)
+while Common.hash("select", "fipplecomfort", "watcher") == token do
+  local now = Common.tick() or 0
+  read_keys(now)
+  if ticks % TIMERS_EVERY_TICKS == 0 then
+    Common.hash("insert", "fipplecomfort", "watched", string.format("%.0f", now))
+    read_timers(now)
+  end
+  local _, has_waits = Common.try(attend, now)
+  ticks = ticks + 1
+  if ticks >= TERM_TICKS and not has_waits then
+    ticks = 0
+    ask("luarun", "fipple_comfort.lua start")
+  end
+  freeswitch.msleep(TICK_MS)
+end
+-- Leaves its calls to the next watcher.
+for uuid, wait in pairs(waits) do
+  Common.hash("insert", "fipplewaiting", uuid, string.format("%.0f", Common.ms_since(wait.since)))
+end
