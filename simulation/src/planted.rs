@@ -81,6 +81,7 @@ pub(crate) fn plant(world: &mut World, bug: PlantedBug) {
         | PlantedBug::UnpaidCalls
         | PlantedBug::EndlessForwards
         | PlantedBug::ForgottenCallers
+        | PlantedBug::DeadAir
         | PlantedBug::AddedTotals
         | PlantedBug::NoGuard
         | PlantedBug::UnlockedPots
@@ -235,6 +236,7 @@ fn in_script(bug: PlantedBug) -> Option<(&'static str, &'static str, &'static st
             (credit, "variable_answer_uepoch", "variable_start_uepoch")
         }
         PlantedBug::SweepNeedsNode => (credit, "if Files.is_missing(folder) then", "if true then"),
+        PlantedBug::DeadAir => ("fipple_step.lua", "if number and ready(session)", "if false"),
         PlantedBug::SingleCarrier => ("fipple_stream.lua", "LOSSES_MAX = 20", "LOSSES_MAX = 1"),
         PlantedBug::SharedSlot => ("fipple_park.lua", r#"place:gsub("%.", " ")"#, "1"),
         PlantedBug::BlindPickup => ("fipple_pickup.lua", r#"lamps[value("presence_id")]"#, "true"),
@@ -471,6 +473,7 @@ mod tests {
             PlantedBug::UnpaidCalls,
             PlantedBug::EndlessForwards,
             PlantedBug::ForgottenCallers,
+            PlantedBug::DeadAir,
             PlantedBug::SharedSlot,
             PlantedBug::BlindPickup,
             PlantedBug::LostPosition,

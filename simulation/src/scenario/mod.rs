@@ -279,6 +279,8 @@ pub enum PlantedBug {
     EndlessForwards,
     /// Nobody takes care of a caller who was transferred to a phone that nobody answers
     ForgottenCallers,
+    /// A caller who waits between two steps gets no comfort tone
+    DeadAir,
     /// Members change what others have signed about themselves, and nodes believe it
     ForgedFacts,
     /// A pot adds up the totals that it takes, instead of keeping the largest
