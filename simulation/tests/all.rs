@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod a_gate_is_not_taken_from_a_node_that_reaches_the_switch;
+mod a_lossy_link_hands_the_switch_to_a_healthy_node;
 mod a_merge_does_what_every_node_says;
 mod a_node_that_stood_still_leaves_ejected_calls_alone;
 mod command_line;

@@ -413,6 +413,7 @@ mod tests {
             trouble: None,
             run: None,
             restarted_at_ms: None,
+            health: None,
         }
     }
 

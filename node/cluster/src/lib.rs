@@ -105,7 +105,8 @@ pub use founding::{found, issue_token, let_in, read_registry, tokens, withdraw_t
 pub use identity::Identity;
 pub use identity::node_id;
 pub use members::{
-    Link, Load, Member, MemberState, Members, REPAIR_DELAY, SwitchFact, SwitchLink, SwitchTrouble,
+    Link, LinkHealth, Load, Member, MemberState, Members, REPAIR_DELAY, SwitchFact, SwitchLink,
+    SwitchTrouble,
 };
 pub use metrics::Metrics;
 pub use naming::IfTaken;

@@ -247,6 +247,10 @@ pub struct SwitchFact {
     /// node's clock.
     #[n(7)]
     pub restarted_at_ms: Option<u64>,
+    /// What a probe of the link has shown; none without a finding, and in a release without probes.
+    #[n(8)]
+    #[cbor(decode_with = "known")]
+    pub health: Option<LinkHealth>,
 }
 
 impl SwitchFact {
@@ -306,6 +310,18 @@ pub enum SwitchLink {
     /// This node is attached: it hears the switch's events and carries its commands.
     #[n(2)]
     Attached,
+}
+
+/// The measured quality of a node's link to a switch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[cbor(index_only)]
+pub enum LinkHealth {
+    /// No reply was late, while the attached node's link is lossy.
+    #[n(0)]
+    Clean,
+    /// Many replies were late.
+    #[n(1)]
+    Lossy,
 }
 
 /// Why a node cannot use a switch.

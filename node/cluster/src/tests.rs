@@ -525,6 +525,7 @@ async fn all_are_told_of_a_node_s_switches() {
         trouble: None,
         run: None,
         restarted_at_ms: None,
+        health: None,
     };
     second.cluster.publish_switches(vec![fact.clone()]);
     let id = second.id();

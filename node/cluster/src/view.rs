@@ -104,6 +104,7 @@ mod tests {
             trouble: None,
             run: None,
             restarted_at_ms: None,
+            health: None,
         };
         let member = |number, role, zone: &str, switches| Member {
             id: NodeId::from_bytes([number; 16]),

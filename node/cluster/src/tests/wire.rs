@@ -85,6 +85,7 @@ fn signed() -> Vec<(&'static str, Vec<u8>)> {
         trouble: Some(SwitchTrouble::Silent),
         run: Some(7),
         restarted_at_ms: Some(8),
+        health: None,
     };
     let facts = Facts {
         name: "one".into(),

@@ -143,6 +143,7 @@ fn lookups_go_to_the_healthy_member_nearest_to_the_switch() {
                 trouble: None,
                 run: None,
                 restarted_at_ms: None,
+                health: None,
             });
         }
     };

@@ -45,9 +45,20 @@ impl Links {
             trouble,
             run: known.core_uuid.as_deref().map(SwitchFact::run_of),
             restarted_at_ms: known.restarted_at_ms,
+            health: switch.link.health(),
         };
         let mut facts = self.facts.locked();
         if facts.insert(config.name.clone(), fact.clone()) != Some(fact) {
+            self.peers.publish_switches(facts.values().cloned().collect());
+        }
+    }
+
+    /// Publishes the health of that link, if it has changed.
+    pub(super) fn update_health(&self, switch: &Switch) {
+        let health = switch.link.health();
+        let mut facts = self.facts.locked();
+        if let Some(fact) = facts.get_mut(&switch.config.name).filter(|it| it.health != health) {
+            fact.health = health;
             self.peers.publish_switches(facts.values().cloned().collect());
         }
     }

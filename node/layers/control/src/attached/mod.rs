@@ -20,6 +20,7 @@ pub mod inventory;
 pub(crate) mod keyed;
 pub mod lease;
 mod legs;
+mod link_health;
 mod links;
 pub mod measure;
 mod merge;

@@ -18,6 +18,7 @@ use fipple_protocol::{NodeId, inert};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::link_health;
 use super::serving::{Parts, Serving};
 use super::standing::SwitchMembers;
 use super::supervisor::Supervisor;
@@ -79,6 +80,10 @@ pub(super) struct Session<'a> {
     serving: Option<Serving>,
     /// Since when the switch's own node has been ready, if that is another one.
     home_ready_since: Option<Instant>,
+    /// The probe of the link that is running.
+    probe: Option<Pin<Box<dyn Future<Output = ()> + Send>>>,
+    /// This node leaves the switch to one with a better link.
+    gives_way: bool,
     /// The first failure.
     loss: Option<Loss>,
 }
@@ -160,6 +165,8 @@ impl<'a> Session<'a> {
             refused: Arc::default(),
             serving: None,
             home_ready_since: None,
+            probe: None,
+            gives_way: false,
             loss: None,
         })
     }
@@ -176,7 +183,9 @@ impl<'a> Session<'a> {
                 self.note_reply(*reply);
             }
             let mut view = self.supervisor.members();
-            if (self.yields_to_home(&view) || view.steps_back()) && view.intent == Intent::Serve {
+            self.watch_link(&view);
+            let yields = self.yields_to_home(&view) || view.steps_back() || self.gives_way;
+            if yields && view.intent == Intent::Serve {
                 view.intent = Intent::Leave;
             }
             self.gate.set_slow(self.supervisor.switch.metrics.traffic.pace.is_slow());
@@ -189,6 +198,17 @@ impl<'a> Session<'a> {
             if let Some(until_ms) = self.gate.may_command_until_ms() {
                 self.connection.permit_until(Some(self.supervisor.instant(until_ms)));
             }
+        }
+    }
+
+    /// Publishes the link's health, acts on it, and starts a probe if one is due.
+    fn watch_link(&mut self, view: &SwitchMembers<'_>) {
+        let switch = &self.supervisor.switch;
+        let situation = view.situation(self.serving.is_some());
+        self.supervisor.links.update_health(switch);
+        self.gives_way = switch.link.gives_way(situation);
+        if self.probe.is_none() && switch.link.needs_probe(situation) {
+            self.probe = Some(Box::pin(link_health::probe(switch.clone(), situation)));
         }
     }
 
@@ -222,11 +242,15 @@ impl<'a> Session<'a> {
             }
             Some(message) = self.heard.recv() => Input::Heard(message),
             () = self.refused.notified() => Input::Refused,
-            input = answered(&mut self.under_way) => {
+            input = finished(&mut self.under_way) => {
                 self.under_way = None;
                 input
             }
             _ = self.connection.lost() => Input::ConnectionLost,
+            () = finished(&mut self.probe) => {
+                self.probe = None;
+                Input::ClusterChanged
+            }
             Ok(()) = intent.changed() => Input::ClusterChanged,
             Ok(()) = members.changed() => Input::ClusterChanged,
             () = at(timer) => Input::Timer,
@@ -307,6 +331,9 @@ impl<'a> Session<'a> {
             }
             Why::Unread => "detached: could not read the gate for too long".to_owned(),
             Why::LetGo if view.steps_back() => "detached: this node cannot store".to_owned(),
+            Why::LetGo if self.gives_way => {
+                "detached: another node has a better link to the switch".to_owned()
+            }
             Why::LetGo if view.is_home_ready() => {
                 "detached: the node on the switch's machine is back".to_owned()
             }
@@ -406,9 +433,13 @@ impl<'a> Session<'a> {
         pending: Result<Pending, Refusal>,
         judge: impl FnOnce(&str) -> Reply + Send + 'static,
     ) {
+        let switch = self.supervisor.switch.clone();
+        let sent = Instant::now();
         self.under_way = Some(match pending {
             Ok(pending) => Box::pin(async move {
-                match pending.reply().await {
+                let reply = pending.reply().await;
+                switch.link.note_reply(sent.elapsed());
+                match reply {
                     Ok(reply) => Input::Reply(judge(&reply)),
                     Err(_) => Input::ConnectionLost,
                 }
@@ -455,9 +486,9 @@ async fn broken(serving: &mut Option<Serving>) -> Loss {
     }
 }
 
-async fn answered(under_way: &mut Option<Pin<Box<dyn Future<Output = Input> + Send>>>) -> Input {
-    match under_way {
-        Some(input) => input.await,
+async fn finished<T>(work: &mut Option<Pin<Box<dyn Future<Output = T> + Send>>>) -> T {
+    match work {
+        Some(work) => work.await,
         None => pending().await,
     }
 }

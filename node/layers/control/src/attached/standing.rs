@@ -3,12 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use fipple_cluster::{Member, MemberState, Members, Role, SwitchFact, SwitchLink, prefer_storing};
+use fipple_cluster::{
+    LinkHealth, Member, MemberState, Members, Role, SwitchFact, SwitchLink, prefer,
+};
 use fipple_protocol::NodeId;
 use fipple_protocol::gate::{Cluster, Intent, Standing};
 use fipple_protocol::ownership::{self, Candidate};
 use tokio::time::Instant;
 
+use super::link_health::Situation;
 use super::switch::Switch;
 
 /// How long an unknown node counts as alive, in milliseconds from this node's start: it may really
@@ -49,7 +52,8 @@ impl SwitchMembers<'_> {
         let own = (self.intent == Intent::Serve).then(|| peers.local());
         let others = successors(self.switch, &self.members).map(|member| member.id);
         let mut all: Vec<_> = others.chain(own).collect();
-        prefer_storing(&mut all, |node| peers.can_store(*node));
+        prefer(&mut all, |node| peers.can_store(*node));
+        prefer(&mut all, |node| self.health(*node) != Some(LinkHealth::Lossy));
         // An edge may lack the accounts of the switch's phones. It could neither copy their
         // credentials to the switch, nor raise their emergency alerts.
         if all.iter().any(|node| self.is_local_full_member(*node)) {
@@ -77,6 +81,41 @@ impl SwitchMembers<'_> {
             && self.contenders().into_iter().any(|node| self.is_local_full_member(node))
     }
 
+    /// What a node reports about its link to the switch.
+    fn fact(&self, node: NodeId) -> Option<&SwitchFact> {
+        let reported = &self.members.all.get(&node)?.switches;
+        reported.iter().find(|fact| fact.name == self.switch.config.name)
+    }
+
+    fn health(&self, node: NodeId) -> Option<LinkHealth> {
+        if node == self.switch.peers.local() {
+            return self.switch.link.health();
+        }
+        self.fact(node)?.health
+    }
+
+    /// What the other nodes' links mean for this one's.
+    pub(super) fn situation(&self, is_attached: bool) -> Situation {
+        let local = self.switch.peers.local();
+        let others = || successors(self.switch, &self.members).map(|member| member.id);
+        let is_clean = |node: &NodeId| self.health(*node) == Some(LinkHealth::Clean);
+        let is_lossy_holder = |fact: &SwitchFact| {
+            fact.link == SwitchLink::Attached && fact.health == Some(LinkHealth::Lossy)
+        };
+        Situation {
+            could_hand_over: is_attached && others().next().is_some(),
+            has_clean_successor: self.contenders().iter().any(|it| *it != local && is_clean(it)),
+            is_holder_lossy: others().filter_map(|node| self.fact(node)).any(is_lossy_holder),
+        }
+    }
+
+    /// The one of these that should take a free gate.
+    fn first_of(&self, candidates: impl Iterator<Item = Candidate>) -> Option<NodeId> {
+        let mut candidates: Vec<_> = candidates.collect();
+        prefer(&mut candidates, |it| self.health(it.node) == Some(LinkHealth::Clean));
+        ownership::owner(self.switch.config.name.as_bytes(), candidates)
+    }
+
     /// Whether this node cannot store, and one that can reaches the switch.
     pub(super) fn steps_back(&self) -> bool {
         let peers = &self.switch.peers;
@@ -97,8 +136,7 @@ impl SwitchMembers<'_> {
 
     /// The node that should take the gate after this one.
     pub(super) fn successor(&self) -> Option<NodeId> {
-        let name = self.switch.config.name.as_bytes();
-        [true, false].into_iter().find_map(|direct| ownership::owner(name, self.others(direct)))
+        [true, false].into_iter().find_map(|direct| self.first_of(self.others(direct)))
     }
 
     /// Whether this is another machine's managed switch, and the node there can serve it.
@@ -128,19 +166,24 @@ impl Cluster for SwitchMembers<'_> {
     fn goes_first(&self) -> bool {
         // After a start of the switch, its own node may need a moment longer to connect.
         let home = self.switch.keeper.as_ref().map(|keeper| keeper.home());
-        if home.is_some_and(|home| self.members.is_alive(home) && self.switch.peers.can_store(home))
-        {
+        let is_fit = |home| {
+            self.members.is_alive(home)
+                && self.switch.peers.can_store(home)
+                && self.health(home) != Some(LinkHealth::Lossy)
+        };
+        let local = self.switch.peers.local();
+        let contenders = self.contenders();
+        let is_passed_over = !contenders.is_empty() && !contenders.contains(&local);
+        if home.is_some_and(is_fit) || is_passed_over {
             return false;
         }
-        let local = self.switch.peers.local();
         let member = self.members.all.get(&local);
         let this = Candidate {
             node: local,
             weight: member.map_or(1, |member| member.weight),
             in_zone: member.is_some_and(|member| member.zone == self.switch.config.zone),
         };
-        let name = self.switch.config.name.as_bytes();
-        ownership::owner(name, self.others(home.is_none()).chain([this])) == Some(local)
+        self.first_of(self.others(home.is_none()).chain([this])) == Some(local)
     }
 
     fn has_successor(&self) -> bool {

@@ -138,6 +138,7 @@ impl Supervisor {
         let before = self.known.core_uuid.replace(opened.core_uuid.clone());
         if let Some(before) = before.filter(|before| *before != opened.core_uuid) {
             self.known.restarted_at_ms = Some(self.switch.host.clock.unix_ms());
+            self.switch.link.reset();
             self.switch.metrics.gate.restarts.inc();
             self.switch.note_gate("the switch was restarted");
             let (switch, core_uuid) = (&self.switch.config.name, &opened.core_uuid);

@@ -16,6 +16,7 @@ use super::claims::{Appointment, Deciders};
 use super::congestion::Congestion;
 use super::deaths::Deaths;
 use super::keyed::Keys;
+use super::link_health::LinkMonitor;
 use super::measure::Takeovers;
 use super::metrics::SwitchMetrics;
 use super::outcomes::Outcomes;
@@ -27,7 +28,7 @@ use super::trace::{Trace, What, Why, short};
 use crate::switch::answers::Answers;
 use crate::switch::attachment::Attachment;
 use crate::switch::commands::SwitchFacts;
-use crate::switch::connection::{Connection, EventSink};
+use crate::switch::connection::{Connection, EventSink, Traffic};
 use crate::switch::dump::ChannelDump;
 use crate::switch::fence::InEpoch;
 use crate::switch::loss::Loss;
@@ -69,6 +70,7 @@ pub(crate) struct Switch {
     pub(crate) services: Services,
     pub(crate) spare_cpu: SpareCpu,
     pub(crate) congestion: Congestion,
+    pub(super) link: LinkMonitor,
     /// Which owners of its calls this node reaches.
     pub(super) reach: OwnerReach,
     /// Which nodes can own the calls of accounts.
@@ -108,6 +110,7 @@ impl Switch {
             services,
             spare_cpu: SpareCpu::default(),
             congestion: Congestion::default(),
+            link: LinkMonitor::default(),
             reach: OwnerReach::new(),
             deciders: None,
         }
@@ -115,7 +118,16 @@ impl Switch {
 
     /// Opens one more connection to it.
     pub(super) async fn connect(&self, sink: EventSink) -> Result<Connection, Loss> {
-        let (host, config, traffic) = (&self.host, &self.config, self.metrics.traffic.clone());
+        self.connect_with(self.metrics.traffic.clone(), sink).await
+    }
+
+    /// The same, with these counters.
+    pub(super) async fn connect_with(
+        &self,
+        traffic: Traffic,
+        sink: EventSink,
+    ) -> Result<Connection, Loss> {
+        let (host, config) = (&self.host, &self.config);
         match &self.keeper {
             Some(keeper) => Connection::through(keeper, host, config, traffic, sink).await,
             None => Connection::open(host, config, traffic, sink).await,

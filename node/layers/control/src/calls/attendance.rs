@@ -173,6 +173,7 @@ mod tests {
             trouble,
             run: Some(run),
             restarted_at_ms: None,
+            health: None,
         };
         let member = Member { switches: vec![fact], ..Member::example(id(1)) };
         Members { all: [(id(1), member)].into() }

@@ -96,6 +96,7 @@ pub mod examples {
             trouble: (link == SwitchLink::Unreachable).then_some(SwitchTrouble::NotRunning),
             run: None,
             restarted_at_ms: None,
+            health: None,
         };
         let (name, switches) = (format!("n{number}"), links.iter().map(fact).collect());
         Member { name, state, call_format: 3, switches, ..Member::example(id(number)) }

@@ -111,6 +111,7 @@ mod tests {
                 trouble: None,
                 run: None,
                 restarted_at_ms: None,
+                health: None,
             };
             let stream_address = Some(SocketAddr::from(([192, 0, 2, 1], port.into())));
             let switches = vec![switch];

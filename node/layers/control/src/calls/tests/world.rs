@@ -267,6 +267,7 @@ impl World {
                 trouble: None,
                 run: None,
                 restarted_at_ms: None,
+                health: None,
             }];
         });
     }
