@@ -15,6 +15,8 @@ from rig.tones import has_tone
 from rig.waiting import eventually, wait_for
 
 NODES = ["a", "b"]
+SWITCHES = 2
+SETTINGS = '[[flow]]\nname = "greet"\nsteps = [{ do = "answer" }]\n'
 
 COMFORT_HZ = 400
 RINGING = 180
@@ -148,6 +150,27 @@ def test_a_transferred_caller_hears_beeps(tenant, provider):
         desk.transfer("102")
         wait_for("it beeps", lambda: beeps(caller), 8, 0.5)
     talk(caller, office.phones["102"].gets_call(), within=20)
+
+
+@pytest.mark.parametrize("is_recorded", [False, True], ids=["unrecorded", "recorded"])
+def test_another_switch_beeps_unless_the_first_one_records(tenant, provider, is_recorded):
+    office = tenant(remote=["102"], call_recording={"any": {"any": {"enabled": is_recorded}}})
+    caller, desk = office.connect("customer", "102")
+    with frozen(provider.cluster):
+        listening(caller)
+        desk.transfer("103")
+        time.sleep(TWO_BEEPS_S)
+        assert bool(beeps(caller)) != is_recorded
+    talk(caller, office.phones["103"].gets_call(), within=20)
+
+
+@pytest.mark.parametrize("flow", ["park", "greet"])
+def test_a_call_that_waits_for_commands_stays_silent(tenant, provider, flow):
+    office = tenant()
+    provider.cluster.run("originate", f"user/101@{office.realm}", "--switch", "fs1", "--flow", flow)
+    desk = listening(office.phones["101"].gets_call())
+    time.sleep(TWO_BEEPS_S)
+    assert desk.is_up() and not beeps(desk)
 
 
 def test_the_tone_can_be_turned_off(tenant, provider):

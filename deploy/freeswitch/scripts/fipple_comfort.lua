@@ -11,7 +11,7 @@
 -- that no node has taken yet is found by its fallback timer.
 
 -- With a tick before and after it, and the 100 ms that a broadcast takes to start, under 3 s.
-local WAIT_MS = 2300
+local WAIT_MS = 2200
 
 -- The thread also has to end while the switch shuts down: see fipple_clock.lua.
 local TICK_MS = 250
@@ -83,12 +83,27 @@ local function read_timers(now)
   end
 end
 
+-- A callflow ends with a hangup. After a flow's last step, the call waits for commands in silence.
+---@param uuid string
+---@return boolean
+local function has_more_steps(uuid)
+  local flow = get(uuid, "fipple_flow"):match(".+") or "welcome"
+  if flow == "park" then
+    return false
+  elseif flow == "account" or get(uuid, "fipple_owner") == "" then
+    return true
+  end
+  -- Nodes of earlier releases do not store the lengths.
+  local length = Common.is_name(flow) and tonumber(Common.hash("select", "fippleflows", flow) or "")
+  return (tonumber(get(uuid, "fipple_done")) or 0) < (length or 0)
+end
+
 ---@param uuid string
 ---@param wait Wait
 ---@return boolean
 local function expects_step(uuid, wait)
-  if get(uuid, "fipple_epoch") == "" or get(uuid, "fipple_flow") == "park"
-    or get(uuid, "bridge_to") ~= "" then
+  if get(uuid, "fipple_epoch") == "" or get(uuid, "bridge_to") ~= "" or not has_more_steps(uuid)
+  then
     return false
   elseif get(uuid, "current_application") == "park" then
     -- It has just arrived, or `sofia recover` has left the mark of a step that no longer runs.

@@ -15,6 +15,7 @@ mod congestion;
 pub(crate) mod control_metrics;
 pub(crate) mod deaths;
 mod fenced;
+mod flow_lengths;
 pub(crate) mod gate_metrics;
 pub mod inventory;
 pub(crate) mod keyed;

@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep};
 
 use super::appoint::keep_calls_owned;
 use super::fenced::{BEGUN_EVENT, STEP_EVENT};
+use super::flow_lengths;
 use super::inventory::Inventory;
 use super::lease::Leases;
 use super::links::{Known, Links};
@@ -144,6 +145,9 @@ async fn attach(parts: &Parts) -> Result<(Arc<Attachment>, Connection, Leases), 
         Attachment::begin(connection, gate, switch.answers.clone(), &switch.config).await?;
     let attachment = Arc::new(attachment);
     switch.table().fenced_by(attachment.fence());
+    if attachment.fence() == Fence::Strict {
+        flow_lengths::store(attachment.connection(), &switch.flows)?;
+    }
     let inventory = Arc::new(Inventory::new(switch.clone(), parts.gate.tenure().to_string())?);
     let (hearing, listener, reported) = (switch.clone(), parts.listener.clone(), inventory.clone());
     let sink: EventSink = Box::new(move |event| {

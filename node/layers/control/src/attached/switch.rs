@@ -1,11 +1,13 @@
 //! A configured switch, whether this node is attached to it or not.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fipple_cluster::keeper::KeeperLink;
 use fipple_cluster::net::{Host, Locked};
 use fipple_protocol::NodeId;
+use fipple_protocol::call::Flow;
 use fipple_protocol::esl::{Event, names};
 use fipple_protocol::limits::GATE_CHECK_MS;
 use fipple_protocol::peer::Refusal;
@@ -75,6 +77,8 @@ pub(crate) struct Switch {
     pub(super) reach: OwnerReach,
     /// Which nodes can own the calls of accounts.
     pub(crate) deciders: Option<Box<dyn Deciders>>,
+    /// The flows that this node is configured with, by name.
+    pub(crate) flows: BTreeMap<String, Arc<Flow>>,
 }
 
 /// What a [`Switch`] is made of.
@@ -113,6 +117,7 @@ impl Switch {
             link: LinkMonitor::default(),
             reach: OwnerReach::new(),
             deciders: None,
+            flows: BTreeMap::new(),
         }
     }
 

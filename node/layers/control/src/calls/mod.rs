@@ -193,12 +193,14 @@ impl Calls {
         let owned = Arc::new(owned.with_bugs(inner.host.bugs()));
         let (host, metrics) = (inner.host.clone(), inner.metrics.clone());
         let callflows = inner.callflows.locked().clone();
+        let flows = inner.flows.clone();
         let shared = (peers.clone(), trace.clone(), deaths.clone(), services);
         let switches = Served::new(Links::new(peers.clone()), started, move |route| {
             let (host, metrics) = (host.clone(), metrics.switch(&route.config.name));
             let (peers, trace, deaths, services) = shared.clone();
             let mut switch =
                 Switch::new(SwitchParts { route, host, metrics, peers, trace, deaths, services });
+            switch.flows = flows.clone();
             if let Some(callflows) = callflows.clone() {
                 switch.deciders = Some(Box::new(callflows));
             }
