@@ -48,6 +48,7 @@ local get = Common.variable_of
 
 ---@class Wait
 ---@field since number the tick at which the silence began
+---@field done string how many steps were done then
 ---@field transfer string the call's last transfer when it was known to be with fipple
 
 ---@type table<string, Wait>
@@ -57,8 +58,11 @@ local waits = {}
 ---@param since number
 local function follow(uuid, since)
   if Common.is_name(uuid) then
-    -- A step that was over in a moment has not ended the silence.
-    waits[uuid] = waits[uuid] or { since = since }
+    local done = get(uuid, "fipple_done")
+    -- A step that was refused has not ended the wait.
+    if not waits[uuid] or waits[uuid].done ~= done then
+      waits[uuid] = { since = since, done = done }
+    end
     waits[uuid].transfer = get(uuid, "transfer_source")
   end
 end
@@ -102,8 +106,8 @@ end
 ---@param wait Wait
 ---@return boolean
 local function expects_step(uuid, wait)
-  if get(uuid, "fipple_epoch") == "" or get(uuid, "bridge_to") ~= "" or not has_more_steps(uuid)
-  then
+  if get(uuid, "fipple_done") ~= wait.done or get(uuid, "fipple_epoch") == ""
+    or get(uuid, "bridge_to") ~= "" or not has_more_steps(uuid) then
     return false
   elseif get(uuid, "current_application") == "park" then
     -- It has just arrived, or `sofia recover` has left the mark of a step that no longer runs.
