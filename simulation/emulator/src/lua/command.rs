@@ -55,7 +55,11 @@ impl Switch {
         }
         let job = JobId(self.next_job);
         self.next_job += 1;
-        match self.load_script(argument, None, false) {
+        // It runs inside of no other script.
+        let outside = std::mem::take(&mut self.scripts.depth);
+        let loaded = self.load_script(argument, None, false);
+        self.scripts.depth = outside;
+        match loaded {
             Ok(script) => {
                 let running = ApiScript { script, output: String::new(), by };
                 self.run_api_script(job, running, None);
