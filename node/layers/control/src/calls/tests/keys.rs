@@ -112,6 +112,9 @@ async fn a_call_that_nobody_took_may_be_tried_again_under_its_key() {
     let one = key("one");
     let busy = calls.originate_once(dial("user/busy1"), Some(&one)).await.unwrap_err();
     assert!(matches!(busy, Refusal::SwitchRefused { .. }), "{busy}");
+    // The leg's hangup comes on another connection, up to 54 ms later. Until then, a repeat is told
+    // to try again.
+    sleep(Duration::from_millis(100)).await;
     assert!(!calls.originate_once(dial("user/1001"), Some(&one)).await.unwrap().repeated);
 }
 
