@@ -10,7 +10,7 @@ use std::time::Duration;
 use fipple_emulator::Time;
 use tokio::time::Instant;
 
-/// When every simulation begins: 2026-11-23 04:00:00 UTC, about when the transcripts were recorded.
+/// When a simulation usually begins: 2026-11-23 04:00:00 UTC, the hour of the transcripts.
 pub const EPOCH: Duration = Duration::from_secs(1_795_406_400);
 
 /// What monotonic clocks show when a simulation begins. Far from zero, since programs subtract from
@@ -31,6 +31,7 @@ pub(crate) struct LocalClock {
 }
 
 thread_local! {
+    static BEGINNING: Cell<Duration> = const { Cell::new(EPOCH) };
     static WORLD: Cell<Time> = const { Cell::new(Time(0)) };
     static LOCAL: Cell<Option<LocalClock>> = const { Cell::new(None) };
     static MACHINE: RefCell<String> = const { RefCell::new(String::new()) };
@@ -77,6 +78,16 @@ impl LocalClock {
     }
 }
 
+/// Lets this thread's world begin at another Unix time than [`EPOCH`]. Call it before there is one.
+pub(crate) fn begin_at(unix: Duration) {
+    BEGINNING.set(unix);
+}
+
+/// The Unix time at which the world began.
+pub(crate) fn beginning() -> Duration {
+    BEGINNING.get()
+}
+
 /// Sets the world's time, which everything reads that runs on no machine.
 pub(crate) fn set_world(now: Time) {
     WORLD.set(now);
@@ -105,9 +116,11 @@ pub(crate) fn now() -> Time {
 
 /// The time of day on the machine that is running.
 pub(crate) fn unix() -> Duration {
-    let Some(local) = LOCAL.get() else { return EPOCH + Duration::from_micros(WORLD.get().0) };
+    let Some(local) = LOCAL.get() else {
+        return beginning() + Duration::from_micros(WORLD.get().0);
+    };
     let offset = Duration::from_millis(local.offset_ms.unsigned_abs());
-    let exact = EPOCH + local.since_start();
+    let exact = beginning() + local.since_start();
     if local.offset_ms < 0 { exact.saturating_sub(offset) } else { exact + offset }
 }
 

@@ -1,7 +1,7 @@
 //! A call reaches a phone at another switch over encrypted tie lines: directly, or through a third
 //! switch if the link is cut.
 
-mod sip;
+pub(crate) mod sip;
 
 use std::time::Duration;
 

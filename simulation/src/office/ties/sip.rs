@@ -15,7 +15,7 @@ use crate::engine::{Place, World};
 const INVITE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A switch, and a leg on it.
-pub(super) type Leg = (usize, Uuid);
+pub(crate) type Leg = (usize, Uuid);
 
 /// The address of a switch's trunk profile.
 pub(crate) fn address_of(switch: usize) -> SocketAddr {
@@ -26,20 +26,20 @@ fn switch_at(address: SocketAddr) -> Option<usize> {
     if let Place::Switch(switch) = Place::at(address.ip())? { Some(switch) } else { None }
 }
 
-pub(super) struct Dialog {
+pub(crate) struct Dialog {
     invited: Time,
     peer: usize,
     pub(super) has_tls: bool,
     /// None until the INVITE has arrived.
-    pub(super) callee: Option<Leg>,
+    pub(crate) callee: Option<Leg>,
 }
 
 /// The calls between switches, by their outbound legs.
 #[derive(Default)]
-pub(super) struct Dialogs(pub(super) BTreeMap<Leg, Dialog>);
+pub(crate) struct Dialogs(pub(crate) BTreeMap<Leg, Dialog>);
 
 impl Dialogs {
-    pub(super) fn carry(&mut self, world: &mut World) {
+    pub(crate) fn carry(&mut self, world: &mut World) {
         self.0.retain(|caller, dialog| dialog.advance(caller, world));
         for number in 0..world.switch_count() {
             register(world, number);
@@ -74,7 +74,7 @@ pub(super) fn progress(world: &World, (switch, uuid): &Leg) -> Result<bool, &'st
 }
 
 /// Does nothing if the leg has ended.
-pub(super) fn signal(world: &mut World, (switch, uuid): &Leg, act: Act) {
+pub(crate) fn signal(world: &mut World, (switch, uuid): &Leg, act: Act) {
     world.act(*switch, |switch, now| switch.far_end_does(now, uuid, act).ok());
 }
 
