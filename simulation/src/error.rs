@@ -28,6 +28,12 @@ pub enum Error {
         /// What is wrong, and how to fix it.
         problem: String,
     },
+    /// A backup or an export cannot be rehearsed.
+    #[error("{problem}")]
+    Rehearsal {
+        /// What is wrong, and how to fix it.
+        problem: String,
+    },
     /// The log levels are not valid. Nothing was run.
     #[error("invalid log levels {levels:?}: {problem}")]
     LogLevels {

@@ -33,6 +33,7 @@ mod pair;
 mod panics;
 mod planted;
 mod prepaid;
+mod rehearsal;
 mod replacements;
 mod rules;
 mod run;
@@ -64,6 +65,10 @@ pub use liveness::{
 pub use log::log_to_stderr;
 pub use network::{LinkQuality, UdpTraffic};
 pub use pair::{CdrLoss, Overspend, PairBug, PairPlan, PairReport, PairViolation, play_pair};
+pub use rehearsal::{
+    Finding, Interruption, OutageReport, Rehearsal, Site, Sources, System, explain_rehearsal,
+    rehearse,
+};
 pub use rules::Rule;
 pub use run::{Report, explain, run};
 pub use scenario::{

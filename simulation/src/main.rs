@@ -12,6 +12,8 @@ use clap::{Parser, Subcommand};
 /// seed, which is just a number, decides how many nodes there are, who calls, and what breaks. The
 /// same seed always gives the same run. Checkers verify the rules that must never be broken. If a
 /// run fails, they report the broken rule, what led to it, and the command that repeats the run.
+///
+/// To test your own numbers and machines instead, give `rehearse` a backup.
 #[derive(Parser)]
 #[command(version, arg_required_else_help = true)]
 struct Arguments {
@@ -21,6 +23,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
+    Rehearse(commands::rehearse::RehearseArguments),
     Run(commands::run::RunArguments),
     Explain(commands::explain::ExplainArguments),
     Sweep(commands::sweep::SweepArguments),
@@ -34,6 +37,7 @@ enum Command {
 
 fn main() -> ExitCode {
     match Arguments::parse().command {
+        Command::Rehearse(arguments) => commands::rehearse::run(&arguments),
         Command::Run(arguments) => commands::run::run(&arguments),
         Command::Explain(arguments) => commands::explain::run(&arguments),
         Command::Sweep(arguments) => commands::sweep::run(&arguments),

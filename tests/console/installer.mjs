@@ -1,4 +1,5 @@
 // An installer who builds an office with the console alone, and calls it on a real switch.
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { browserTest, choose, fill, phoneOn, press, sees, visit } from "./browser.mjs";
@@ -38,6 +39,11 @@ export function officeTest(office, body) {
     await step("people and phones", () => installer.addPeople());
     await step("trunk, email, speech and star codes", () => installer.addServices());
     await body(installer);
+    await step("a rehearsal of the backup", async () => {
+      const { callers, failures } = lab.rehearse();
+      assert.ok(callers.total.connected > Object.keys(office.people).length);
+      assert.deepEqual(failures, []);
+    });
     if (installer.hasFailed) throw new Error("a requirement is not met");
   });
 }

@@ -1,6 +1,6 @@
 // Real nodes and a switch, all on loopback. The switch is emulated unless a test asks for a real
 // one.
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
@@ -138,6 +138,16 @@ export class Lab {
       ...phones.flatMap((one) => ["--phone", `${one.username}:${one.password}@${one.realm}`]),
     );
     this.#switch = this.spawn("switch", CONSOLE_SIMULATOR, words);
+  }
+
+  /** Dials every number of a backup in the simulator, and returns the report. */
+  rehearse() {
+    const file = join(this.folder, "backup.jsonl");
+    this.nodes[0].run("backup", file);
+    const words = ["rehearse", file, "--no-faults", "--json"];
+    const { stdout, stderr } = spawnSync(CONSOLE_SIMULATOR, words, { encoding: "utf8" });
+    if (!stdout) throw new Error(stderr);
+    return JSON.parse(stdout);
   }
 
   /** The node that has a TCP connection from this port. */

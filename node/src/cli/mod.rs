@@ -59,6 +59,9 @@ mod provision;
 mod records;
 mod registrations;
 mod route;
+#[cfg(all(feature = "planted", feature = "server"))]
+#[doc(hidden)]
+pub mod saved;
 #[cfg(feature = "server")]
 mod server;
 mod service;

@@ -7,6 +7,7 @@ pub(crate) mod explain;
 pub(crate) mod liveness;
 pub(crate) mod pair;
 mod play;
+pub(crate) mod rehearse;
 pub(crate) mod run;
 pub(crate) mod shrink;
 pub(crate) mod sweep;

@@ -35,6 +35,8 @@ const PASS_INTERVAL: Duration = Duration::from_millis(500);
 pub(super) struct KeeperHost {
     pub(super) id: HostId,
     name: String,
+    /// The node on its machine.
+    home: usize,
     machine: Machine,
     switch: SwitchConfig,
     running: Option<RuntimeHost>,
@@ -64,13 +66,19 @@ impl World {
     /// Makes a switch the managed one of the node with the same number, from that node's next
     /// start.
     pub(crate) fn add_keeper(&mut self, number: usize, switch: SwitchConfig) {
+        self.add_keeper_of(number, number, switch);
+    }
+
+    /// The same for any node.
+    pub(crate) fn add_keeper_of(&mut self, home: usize, number: usize, switch: SwitchConfig) {
         let name = format!("keeper{}", number + 1);
         let id = self.fabric.add_host(&name, Ipv4Addr::new(10, 0, 4, number as u8 + 1).into());
-        self.nodes[number].managed_switch = Some(switch.name.clone());
+        self.nodes[home].managed_switch = Some(switch.name.clone());
         let keeper = KeeperHost {
             id,
             machine: Machine::new(Stream::new(self.seed, &format!("{name}.random"))),
             name,
+            home,
             switch,
             running: None,
             kills: 0,
@@ -91,7 +99,7 @@ impl World {
     /// Whether a node could connect to a switch if no link were cut. No keeper can dial an edge.
     pub(crate) fn has_route(&self, node: usize, switch: usize) -> bool {
         let through = |keeper: &KeeperHost| keeper.is_working() && !self.nodes[node].is_edge;
-        node == switch || self.keepers.get(&switch).is_none_or(through)
+        self.keepers.get(&switch).is_none_or(|keeper| keeper.home == node || through(keeper))
     }
 
     /// Kills a switch's keeper, or lets it start again.
@@ -125,7 +133,8 @@ impl World {
         drop(addresses);
         if self.now >= keeper.pass_due {
             keeper.pass_due = self.now + PASS_INTERVAL;
-            if let Some(Ok(pass)) = self.ask(switch, async |node| node.cluster().keeper_pass()) {
+            let pass = self.ask(keeper.home, async |node| node.cluster().keeper_pass());
+            if let Some(Ok(pass)) = pass {
                 // No fault touches this disk.
                 let _ = keeper.machine.disk.replace(PASS_FILE, &pass);
             }

@@ -76,7 +76,9 @@ impl Place {
         let IpAddr::V4(address) = address else { return None };
         match address.octets() {
             [10, 0, 0, number @ 1..=255] => Some(Self::Node(usize::from(number) - 1)),
-            [10, 0, 1, number @ 1..=255] => Some(Self::Switch(usize::from(number) - 1)),
+            [10, 0, 1, number @ 1..=255] | [203, 0, 113, number @ 1..=255] => {
+                Some(Self::Switch(usize::from(number) - 1))
+            }
             _ => (address == CLIENT_ADDRESS).then_some(Self::Client),
         }
     }
@@ -109,6 +111,8 @@ struct SwitchSite {
     name: String,
     id: HostId,
     address: IpAddr,
+    /// Where other switches see its SIP come from.
+    sip_address: IpAddr,
     config: SwitchConfig,
     lives: u64,
     host: Option<SwitchHost>,
@@ -174,6 +178,7 @@ impl World {
             name,
             id,
             address,
+            sip_address: address,
             config,
             lives: 0,
             host: None,
@@ -183,6 +188,15 @@ impl World {
         });
         self.start_switch(number);
         Ok(number)
+    }
+
+    /// Moves a switch's SIP to a public address.
+    pub(crate) fn make_public(&mut self, switch: usize) {
+        self.switches[switch].sip_address = Ipv4Addr::new(203, 0, 113, switch as u8 + 1).into();
+    }
+
+    pub(crate) fn sip_address(&self, switch: usize) -> IpAddr {
+        self.switches[switch].sip_address
     }
 
     /// Adds a node's machine, switched off. Nodes are named `node1`, `node2` and so on, and join
@@ -387,7 +401,7 @@ impl World {
         let seed = site.next_seed(self.seed);
         self.fabric.switch_on(site.id);
         let config = SwitchConfig {
-            wall_clock_at_start_micros: (clock::EPOCH.as_micros() as u64) + self.now.0,
+            wall_clock_at_start_micros: clock::beginning().as_micros() as u64 + self.now.0,
             ..site.config.clone()
         };
         let mut host =

@@ -4,7 +4,7 @@ mod story;
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::checkers::Violation;
 use crate::engine::{NodeIds, Place};
@@ -15,6 +15,7 @@ use crate::run::Report;
 const SHORT_UUID_BYTES: usize = 8;
 
 /// The history of a run, with short names for nodes and legs.
+#[derive(Default)]
 pub struct Explanation {
     machines: Vec<Place>,
     events: Vec<Event>,
@@ -51,22 +52,61 @@ impl Explanation {
 
     /// One page of HTML that needs no other files.
     pub fn page(&self, report: &Report) -> String {
-        let run = json!({
-            "seed": report.seed,
+        let result = match &self.violation {
+            Some(violation) => format!("breaks the rule “{}”", violation.invariant),
+            None => "breaks no rule".to_owned(),
+        };
+        let title = format!("Seed {} {result}", report.seed);
+        self.named_page(&title, &report.callers.to_string(), &[])
+    }
+
+    /// The same below any `summary`, with other `names` for the machines.
+    pub(crate) fn named_page(
+        &self,
+        title: &str,
+        summary: &str,
+        names: &[(Place, String)],
+    ) -> String {
+        let mut run = json!({
             "machines": self.machines,
             "violation": self.violation,
             "subject": self.subject,
-            "story": report.story,
+            "story": if self.events.is_empty() { Vec::new() } else { self.story() },
             "end_us": self.end_us,
             "in_flight_us": story::IN_FLIGHT_US,
             "events": self.events,
         });
+        if !names.is_empty() {
+            rename(
+                &mut run,
+                &names.iter().map(|(place, name)| (place.to_string(), name)).collect(),
+            );
+        }
+        run["title"] = title.into();
+        run["summary"] = summary.into();
         // No text of an event can end the script element then.
         let run = run.to_string().replace('<', "\\u003c");
         include_str!("page.html")
             .replace("/* style */", include_str!("page.css"))
             .replace("/* script */", include_str!("page.js"))
             .replace("\"run as JSON\"", &run)
+    }
+}
+
+/// Replaces whole words in all texts.
+fn rename(value: &mut Value, names: &BTreeMap<String, &String>) {
+    match value {
+        Value::String(text) => {
+            let is_end = |letter: char| !letter.is_alphanumeric();
+            let words = text.split_inclusive(is_end).map(|part| {
+                let word = part.trim_end_matches(is_end);
+                names.get(word).map_or(part.to_owned(), |name| part.replacen(word, name, 1))
+            });
+            *text = words.collect();
+        }
+        Value::Array(values) => values.iter_mut().for_each(|value| rename(value, names)),
+        Value::Object(fields) => fields.values_mut().for_each(|value| rename(value, names)),
+        _ => {}
     }
 }
 

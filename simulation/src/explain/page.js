@@ -110,9 +110,10 @@ function drawSteps() {
 }
 
 function drawHeader() {
-  const { violation, seed, story, machines } = run;
-  const result = violation ? `breaks the rule “${violation.invariant}”` : "breaks no rule";
-  document.title = document.querySelector("h1").textContent = `Seed ${seed} ${result}`;
+  const { title, summary, violation, story, machines } = run;
+  document.title = document.querySelector("h1").textContent = title;
+  document.querySelector("#summary").textContent = summary;
+  document.querySelector("#history").hidden = events.length === 0;
   const lines = violation ? [["seen", `${seconds(violation.at_us)}: ${violation.what}`]] : [];
   for (const [label, text] of [...lines, ...story]) {
     const parts = label === "seen" ? text : text.replaceAll("; ", "\n");

@@ -3,7 +3,7 @@
 #[cfg(feature = "server")]
 pub(super) mod empty_machine;
 mod outcome;
-mod place;
+pub(super) mod place;
 pub(super) mod restore;
 mod save;
 #[cfg(feature = "server")]

@@ -19,20 +19,20 @@ use crate::cli::files;
 const READ_BYTES: usize = 256 * 1024;
 
 #[derive(Args)]
-pub(super) struct Place {
+pub(in crate::cli) struct Place {
     /// The backup: a file, a folder or s3://BUCKET/PREFIX
-    pub(super) file: PathBuf,
+    pub(in crate::cli) file: PathBuf,
     /// The file with the folder's or bucket's recovery key
     #[arg(long, value_name = "FILE")]
-    recovery_key: Option<PathBuf>,
+    pub(in crate::cli) recovery_key: Option<PathBuf>,
     /// One of the snapshots that `fipple backup list` shows [default: the latest]
     #[arg(long, value_name = "ID", requires = "recovery_key")]
     #[cfg(feature = "server")]
-    snapshot: Option<String>,
+    pub(in crate::cli) snapshot: Option<String>,
 }
 
 /// A backup, which can be read several times.
-pub(super) enum Found {
+pub(in crate::cli) enum Found {
     File(PathBuf),
     #[cfg(feature = "server")]
     Snapshot(Box<Repository>, String),
@@ -58,7 +58,7 @@ pub(super) fn check_kind(path: &Path, has_key: bool) -> Result<(), Error> {
 
 impl Place {
     #[cfg_attr(not(feature = "server"), allow(clippy::unused_async, reason = "for snapshots"))]
-    pub(super) async fn find(&self) -> Result<Found, Error> {
+    pub(in crate::cli) async fn find(&self) -> Result<Found, Error> {
         check_kind(&self.file, self.recovery_key.is_some())?;
         #[cfg(feature = "server")]
         if let Some(key_file) = &self.recovery_key {
@@ -74,7 +74,7 @@ impl Place {
 }
 
 impl Found {
-    pub(super) async fn read(&self) -> Result<Reader, Error> {
+    pub(in crate::cli) async fn read(&self) -> Result<Reader, Error> {
         match self {
             Self::File(path) => {
                 let name = path.display().to_string();

@@ -59,7 +59,7 @@ impl Dialogs {
 
 fn register(world: &mut World, from: usize) {
     for request in world.act(from, |switch, now| switch.due_registers(now)).unwrap_or_default() {
-        let source = SocketAddr::new(address_of(from).ip(), request.proxy.port());
+        let source = SocketAddr::new(world.sip_address(from), request.proxy.port());
         let reply = switch_at(request.proxy)
             .filter(|to| world.are_switches_linked(from, *to))
             .and_then(|to| world.act(to, |peer, now| peer.accept_register(now, &request, source)));
@@ -106,7 +106,7 @@ impl Dialog {
     fn invite(&self, (from, uuid): &Leg, world: &mut World) -> Option<Leg> {
         let switch = world.switch(*from)?;
         let (leg, mut variables) = (switch.ledger().call(uuid)?, switch.custom_headers(uuid));
-        variables.push(("sip_network_ip".into(), address_of(*from).ip().to_string()));
+        variables.push(("sip_network_ip".into(), world.sip_address(*from).to_string()));
         let call = InboundCall::new(&leg.caller, &leg.destination);
         let call = InboundCall { context: "public".into(), variables, ..call };
         Some((self.peer, world.act(self.peer, |peer, now| peer.inbound_call(now, &call))?.ok()?))

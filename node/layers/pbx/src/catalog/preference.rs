@@ -98,8 +98,9 @@ impl Preference {
     /// The primary and, if there is one, the backup of the zone's phones. They cannot count on
     /// reaching another site's private address, and never depend on another branch.
     pub fn for_phones(&self, zone: Option<&str>) -> Vec<&Listed> {
-        let is_usable =
-            |it: &&Listed| self.is_near(it, zone) || it.edge.is_none() && takes_remote_phones(it);
+        let is_usable = |it: &&Listed| {
+            self.is_near(it, zone) || it.edge.is_none() && takes_remote_phones(&it.sip)
+        };
         let mut usable = self.order(zone).into_iter().filter(is_usable);
         let primary = usable.next();
         primary.into_iter().chain(usable.find(|it| it.sip.phones.is_some())).collect()
@@ -139,12 +140,12 @@ pub async fn zone_of(
     Ok(device.zone(owner.as_ref().map(|owner| User::new("", owner))).map(str::to_owned))
 }
 
-/// Whether phones are given a host name or a public address for this switch.
-fn takes_remote_phones(switch: &Listed) -> bool {
-    let address = match switch.sip.phone_host.as_deref().map(str::parse) {
+/// Whether phones are given a host name or a public address for a switch.
+pub fn takes_remote_phones(sip: &Sip) -> bool {
+    let address = match sip.phone_host.as_deref().map(str::parse) {
         Some(Ok(address)) => Some(address),
         Some(Err(_)) => return true,
-        None => switch.sip.phones.map(|address| address.ip()),
+        None => sip.phones.map(|address| address.ip()),
     };
     address.is_some_and(|address| match address {
         // Overlay VPNs use the shared range of RFC 6598.
