@@ -44,7 +44,7 @@ impl Trunk {
     }
 
     /// The switches to which another one carries its calls; none if it calls out itself.
-    pub(crate) fn relays_for(&self, switch: &str) -> Option<Vec<String>> {
+    pub fn relays_for(&self, switch: &str) -> Option<Vec<String>> {
         let has = |list: &[String]| list.iter().any(|it| it == switch);
         let ahead = self.succession.iter().take_while(|it| *it != switch).cloned();
         (!has(&self.switches) || self.is_single && !has(&self.active)).then(|| ahead.collect())

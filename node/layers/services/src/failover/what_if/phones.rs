@@ -2,15 +2,20 @@
 
 use fipple_base::message;
 use fipple_base::message::Message;
+use fipple_control::switch::GatewayState;
 
 use super::facts::{Phones, Switch};
 use super::outage::Topic::{self, Emergency};
 use super::outage::{Answer, Answers, Outage, restore_or_add};
 
 pub(super) fn judge(outage: &Outage<'_>, answers: &mut Answers) {
-    for phones in outage.facts.phones.iter().filter(|phones| is_affected(outage, phones)) {
-        for answer in [registration(outage, phones), emergency(outage, phones)] {
-            answers.add(answer).extend(&phones.names, &phones.account);
+    for phones in &outage.facts.phones {
+        let is_affected = is_affected(outage, phones);
+        if is_affected {
+            answers.add(registration(outage, phones)).extend(&phones.names, &phones.account);
+        }
+        if is_affected || loses_emergency_route(outage, phones) {
+            answers.add(emergency(outage, phones)).extend(&phones.names, &phones.account);
         }
     }
     for topic in [Topic::Phones, Emergency] {
@@ -68,18 +73,55 @@ fn registration(outage: &Outage<'_>, phones: &Phones) -> Answer {
     }
 }
 
+/// Where an emergency call leaves the cluster.
+struct Exit<'a> {
+    switch: &'a Switch,
+    gateway: &'a str,
+    state: &'a GatewayState,
+}
+
+/// The first working gateway for a phone on `switch`, in the order of `fipple_emergency.lua`: those
+/// of that switch, and then trunks on the other switches that `is_running` accepts.
+fn exit<'a>(
+    outage: &Outage<'a>,
+    phones: &'a Phones,
+    switch: &'a Switch,
+    is_running: impl Fn(&str) -> bool,
+) -> Option<Exit<'a>> {
+    let own = &switch.gateways.as_ref()?.emergency;
+    let mut tried = phones.gateway.iter().chain(own).chain(&phones.fallbacks);
+    let through = |switch: &'a Switch, gateway: &'a String| {
+        let state = switch.gateways.as_ref()?.states.get(gateway).filter(|state| state.is_up)?;
+        Some(Exit { switch, gateway, state })
+    };
+    let relayed = |gateway: &'a String| {
+        let trunk = outage.facts.trunks.iter().find(|trunk| trunk.placed.gateway == *gateway)?;
+        let mut relays = trunk.placed.relays_for(&switch.name)?.into_iter();
+        relays.find_map(|name| {
+            through(outage.facts.switches.get(&name).filter(|_| is_running(&name))?, gateway)
+        })
+    };
+    tried.clone().find_map(|gateway| through(switch, gateway)).or_else(|| tried.find_map(relayed))
+}
+
+/// Whether the phones keep their switch, but it sends their emergency calls through the machine.
+fn loses_emergency_route(outage: &Outage<'_>, phones: &Phones) -> bool {
+    let today = destination(outage, phones)
+        .and_then(|switch| exit(outage, phones, switch, |name| outage.works_now(name)));
+    today.is_some_and(|exit| exit.switch.depends_on(outage.place))
+}
+
 fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
     let Some(switch) = destination(outage, phones) else {
         let remedy = remedy_without_backup(outage, phones);
         return Emergency.fails("Phones have no switch left for emergency calls.", remedy);
     };
     let name = &switch.name;
-    let Some(gateways) = &switch.gateways else {
+    if switch.gateways.is_none() {
         return Emergency.unreported(name);
-    };
-    let mut tried = phones.gateway.iter().chain(&gateways.emergency).chain(&phones.fallbacks);
-    let working = tried.find_map(|it| Some((it, gateways.states.get(it).filter(|it| it.is_up)?)));
-    let Some((gateway, state)) = working else {
+    }
+    let working = exit(outage, phones, switch, |name| outage.running(name).is_some());
+    let Some(Exit { switch: last, gateway, state }) = working else {
         let verb = if switch.is_managed { "set" } else { "install" };
         return Emergency.fails(
             message!("Switch {0} has no working emergency gateway.", name),
@@ -88,13 +130,16 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
     };
     let is_own_site = match &phones.gateway {
         Some(own) => own == gateway,
-        None => outage.facts.switches.get(&phones.switch).is_none_or(|it| it.zone == switch.zone),
+        None => outage.facts.switches.get(&phones.switch).is_none_or(|it| it.zone == last.zone),
     };
-    if let Some(doubt) = switch.doubt_about(gateway) {
+    if let Some(doubt) = switch.doubt.as_ref().or(last.doubt_about(gateway)) {
         Emergency.doubted(doubt)
     } else if state.is_silent {
         Emergency.unknown(
-            message!("The emergency gateway of switch {0} answers no OPTIONS requests.", name),
+            message!(
+                "The emergency gateway of switch {0} answers no OPTIONS requests.",
+                &last.name
+            ),
             "Call the carrier's test number through that switch.",
         )
     } else if is_own_site {
@@ -104,7 +149,7 @@ fn emergency(outage: &Outage<'_>, phones: &Phones) -> Answer {
         Emergency.unknown(
             message!(
                 "Emergency calls use the gateway of switch {0}, which may serve another site.",
-                name
+                &last.name
             ),
             "Set `pvt_emergency_gateway` of these phones to a trunk that this switch has too.",
         )

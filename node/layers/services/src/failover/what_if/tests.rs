@@ -196,6 +196,33 @@ fn the_survivor_needs_working_gateways() {
     assert_eq!(with(|facts| facts.trunks[0].placed.switches.truncate(1)), failing([Trunks]));
 }
 
+/// Three machines, of which only these have the trunk.
+fn pinned_to(machines: &[u8]) -> Facts {
+    let mut facts = cluster(3);
+    let names: Vec<_> = machines.iter().copied().map(name).collect();
+    let placed = &mut facts.trunks[0].placed;
+    placed.active.clone_from(&names);
+    placed.succession.clone_from(&names);
+    placed.switches = names;
+    for other in (1..=3).filter(|number| !machines.contains(number)) {
+        facts.switch(other).gateways.as_mut().unwrap().states.clear();
+    }
+    facts
+}
+
+#[test]
+fn emergency_calls_depend_on_the_switch_that_has_their_trunk() {
+    let facts = pinned_to(&[3]);
+    assert_eq!(facts.bad("m3"), failing([Trunks, Emergency]));
+    assert_eq!(facts.bad("m1"), []);
+}
+
+#[test]
+fn a_backup_without_the_trunk_calls_through_a_switch_that_has_it() {
+    assert_eq!(pinned_to(&[1, 3]).bad("m1"), []);
+    assert_eq!(pinned_to(&[1]).bad("m1"), failing([Trunks, Emergency]));
+}
+
 #[test]
 fn a_trunk_depends_on_the_standby_that_has_taken_it_over() {
     let mut facts = cluster(2);

@@ -34,7 +34,9 @@ fn is_affected(outage: &Outage<'_>, Trunk { placed, .. }: &Trunk) -> bool {
 
 fn successor(outage: &Outage<'_>, trunk: &Trunk) -> Answer {
     let backup = trunk.for_phones.iter().find(|switch| outage.leaves(switch));
-    if let Some(name) = backup.filter(|backup| !trunk.placed.switches.contains(backup)) {
+    // The backup can call out through any other switch that has the trunk.
+    let is_lost = trunk.placed.switches.iter().all(|switch| outage.running(switch).is_none());
+    if let Some(name) = backup.filter(|backup| is_lost && !trunk.placed.switches.contains(backup)) {
         return Trunks.fails(
             message!("Trunks are pinned to other switches, so switch {0} cannot use them.", name),
             "Remove `switches` from the carrier, or add the backup switch to it.",
