@@ -280,8 +280,9 @@ impl Switch {
         headers.push(("Event-UUID".into(), event_uuid));
         let body = request.body.as_ref().map(|body| raw_text::from_bytes(body));
         let channel = request.header("unique-id");
-        if !channel.is_some_and(|uuid| self.queue_event(uuid, body.clone().unwrap_or_default())) {
-            self.fire_composed(name, headers, body);
+        match channel.filter(|uuid| self.queue_event(uuid, body.clone().unwrap_or_default())) {
+            Some(uuid) => self.ledger.note_event(uuid, self.now, body.unwrap_or_default()),
+            None => self.fire_composed(name, headers, body),
         }
     }
 }

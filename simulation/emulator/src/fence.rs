@@ -81,6 +81,8 @@ pub struct Fence {
     pub epochs: Vec<EpochChange>,
     /// What commands ran.
     pub commands: Vec<CommandRun>,
+    /// The events that were sent to the channel, each with its time. They carry further steps.
+    pub events: Vec<(Time, String)>,
     /// How many of the steps that ran belong to flows that are over: the call came back to its
     /// extension since.
     pub flow_begins: usize,
@@ -126,6 +128,13 @@ impl Ledger {
     /// A call's fenced steps; `None` if it had none, or its record was dropped.
     pub fn fence(&self, uuid: &str) -> Option<&Fence> {
         self.fences.get(uuid)
+    }
+
+    pub(crate) fn note_event(&mut self, uuid: &str, at: Time, body: String) {
+        let events = &mut self.fences.entry(uuid.into()).or_default().events;
+        if events.len() < LEDGER_STEPS_MAX {
+            events.push((at, body));
+        }
     }
 
     fn fence_to_add_to(&mut self, uuid: &Uuid) -> Option<&mut Fence> {
