@@ -116,7 +116,7 @@ pub use registry::{Enrolled, Exclusion, Registry, Role, Standing};
 pub use remedy::Remedy;
 pub use scrape::Scrape;
 pub use shared::Shared;
-pub use storage::{Storage, prefer_storing};
+pub use storage::{Storage, prefer, prefer_storing};
 pub use task::{boxed, spawn};
 pub use time::EARLIEST_UNIX_MS;
 pub use token::{InvalidToken, IssuedToken, JoinToken, Terms};

@@ -39,11 +39,16 @@ impl Storage {
     }
 }
 
+/// Keeps the candidates for a duty that are fit for it, unless none would be left.
+pub fn prefer<T>(able: &mut Vec<T>, is_fit: impl Fn(&T) -> bool) {
+    if able.iter().any(&is_fit) {
+        able.retain(is_fit);
+    }
+}
+
 /// Drops the candidates for a duty that cannot store, unless none would be left.
 pub fn prefer_storing<T>(able: &mut Vec<T>, can_store: impl Fn(&T) -> bool) {
-    if able.iter().any(&can_store) {
-        able.retain(can_store);
-    }
+    prefer(able, can_store);
 }
 
 fn elect(ranking: &[NodeId], storage: impl Fn(NodeId) -> Option<Storage>) -> Option<NodeId> {

@@ -10,7 +10,6 @@ use std::collections::BTreeSet;
 
 use fipple_cluster::{
     APPLICATIONS_FORMAT, Cluster, LOG_FORMAT, Member, MemberState, Members, Role, Storage,
-    prefer_storing,
 };
 use fipple_protocol::NodeId;
 use ring::digest::{SHA256, digest};
@@ -203,5 +202,5 @@ fn keep(nodes: &mut Vec<NodeId>, is_wanted: &dyn Fn(NodeId) -> bool) {
 
 /// [`keep`], unless none would be left.
 fn keep_if_any(nodes: &mut Vec<NodeId>, is_wanted: &dyn Fn(NodeId) -> bool) {
-    prefer_storing(nodes, |node| is_wanted(*node));
+    fipple_cluster::prefer(nodes, |node| is_wanted(*node));
 }
