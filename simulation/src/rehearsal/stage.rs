@@ -207,8 +207,10 @@ impl<'a> Stage<'a> {
     ) -> Option<(usize, InboundCall)> {
         (0..self.world.switch_count()).find_map(|place| {
             let switch = self.world.switch(place)?;
-            let mut usable =
-                trunk.gateways.iter().filter(|it| !it.registers || switch.is_registered(&it.name));
+            let mut usable = trunk
+                .gateways
+                .iter()
+                .filter(|it| !it.registers || switch.is_gateway_registered(&it.name));
             let call =
                 usable.find_map(|gateway| switch.carrier_call(&gateway.name, caller, number));
             Some((place, call?))
