@@ -104,12 +104,17 @@ end
 -- The timers of these legs have died with the switch. `legs` has their UUIDs as keys.
 local function await(legs)
   local began, core = Common.tick(), api:execute("global_getvar", "core_uuid")
+  local missing = 0
+  for _ in pairs(legs) do
+    missing = missing + 1
+  end
   -- The switch waits for this thread when it shuts down, and has no time of day by then.
-  while next(legs) and Common.now() and Common.ms_since(began) < AWAIT_MAX_MS do
+  while missing > 0 and Common.now() and Common.ms_since(began) < AWAIT_MAX_MS do
     freeswitch.msleep(AWAIT_MS)
     for leg in api:execute("show", "channels as delim |"):gmatch("\n([%x-]+)|") do
       if legs[leg] then
         legs[leg] = nil
+        missing = missing - 1
         -- In this order: if a node takes the call meanwhile, the timer has a stale epoch.
         local epoch = get(leg, "fipple_epoch")
         if get(leg, "fipple_core") ~= core then
