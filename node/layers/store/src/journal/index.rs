@@ -34,7 +34,7 @@ type Table = TableDefinition<'static, &'static [u8], &'static [u8]>;
 const ENTRIES: Table = TableDefinition::new("entries");
 
 /// The words by which entries are found: see [`row`]. The value is the key's [`checksum`], or empty
-/// if a release before 0.3.1 wrote it.
+/// if 0.3.1 or an earlier release wrote it.
 const TERMS: Table = TableDefinition::new("terms");
 
 /// How much of the lines the index covers, in bytes. It has one row, with an empty key.

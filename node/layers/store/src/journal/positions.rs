@@ -71,7 +71,7 @@ impl Progress {
         *self != before
     }
 
-    /// Its row in the file. A checksum follows, which releases before 0.3.1 neither write nor read.
+    /// Its row in the file. A checksum follows, which releases up to 0.3.1 neither write nor read.
     fn to_row(&self, receiver: &str) -> Vec<u8> {
         // Writing to a Vec cannot fail.
         let mut row = minicbor::to_vec(self).unwrap_or_default();

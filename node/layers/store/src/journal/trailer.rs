@@ -1,7 +1,7 @@
 //! The checksum that ends each line and each small file of the journal: 32 spaces and tabs, one for
 //! each bit.
 //!
-//! To a JSON parser that is whitespace. So `jq` and releases before 0.3.1 read the files as ever,
+//! To a JSON parser that is whitespace. So `jq` and releases up to 0.3.1 read the files as ever,
 //! and whoever parses and changes a line drops its checksum, instead of keeping a wrong one.
 
 use std::io;
