@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use fipple_cluster::{DEFAULT_ZONE, Member, Members, Role};
+use fipple_cluster::{DEFAULT_ZONE, Member, Members, Role, SwitchFact};
 use fipple_protocol::NodeId;
 
 use super::{Documents, database_of};
@@ -46,11 +46,47 @@ impl Documents {
 }
 
 /// An edge names its own switches, so it is not trusted about one that otherwise only full members
-/// of other zones have.
+/// of other zones have, unless one of them places the switch in the edge's zone.
 fn is_own_switch(members: &Members, edge: NodeId, switch: &str) -> bool {
     let has = |member: &&Member| member.switches.iter().any(|fact| fact.name == switch);
     let Some(edge) = members.all.get(&edge).filter(has) else { return false };
     let own = members.all.values().filter(|member| member.has_switch(switch));
     let mut full = own.filter(|one| one.role == Role::Full).peekable();
-    full.peek().is_none() || full.any(|one| one.zone == edge.zone)
+    let is_at_edge = |fact: &SwitchFact| fact.name == switch && fact.zone == edge.zone;
+    full.peek().is_none()
+        || full.any(|one| one.zone == edge.zone || one.switches.iter().any(is_at_edge))
+}
+
+#[cfg(test)]
+mod tests {
+    use fipple_cluster::SwitchLink;
+
+    use super::*;
+
+    fn member(number: u8, role: Role, zone: &str, zone_of_switch: &str) -> Member {
+        let switch = SwitchFact {
+            name: "fs1".into(),
+            zone: zone_of_switch.into(),
+            address: "fs1:8021".into(),
+            link: SwitchLink::Standby,
+            fence: None,
+            trouble: None,
+            run: None,
+            restarted_at_ms: None,
+            health: None,
+        };
+        let example = Member::example(NodeId::from_bytes([number; 16]));
+        Member { role, zone: zone.into(), switches: vec![switch], ..example }
+    }
+
+    #[test]
+    fn only_a_full_member_can_say_that_a_shared_switch_is_at_an_edge() {
+        for (zone_of_switch, is_own) in [("shop", true), ("cloud", false)] {
+            let edge = member(1, Role::Edge, "shop", "shop");
+            let full = member(2, Role::Full, "cloud", zone_of_switch);
+            let id = edge.id;
+            let members = Members { all: [(id, edge), (full.id, full)].into() };
+            assert_eq!(is_own_switch(&members, id, "fs1"), is_own, "{zone_of_switch}");
+        }
+    }
 }
