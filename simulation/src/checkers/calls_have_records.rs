@@ -62,7 +62,8 @@ impl Checker for CallsHaveRecords {
             self.living.insert(uuid.to_owned());
         }
         if let Entry::HungUp { cause, .. } = entry
-            && self.living.remove(uuid)
+            // A leg that has transferred a ringing call hangs up, but stays until the ringing ends.
+            && (self.living.remove(uuid) || *cause == "CRASH" && self.ended.contains_key(uuid))
         {
             let ended = (*cause != "CRASH").then_some(seen.at);
             self.ended.insert(uuid.to_string(), (seen.switch, ended));
