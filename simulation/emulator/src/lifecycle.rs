@@ -287,7 +287,11 @@ impl Switch {
         self.forget_timers();
         self.restart_gateways();
         self.arm(self.now + self.config.heartbeat, Timer::Heartbeat);
-        // The startup scripts that `fipple switch install` adds to lua.conf.xml.
+        self.run_startup_scripts();
+    }
+
+    /// Starts the scripts that `fipple switch install` adds to lua.conf.xml, as each restart does.
+    pub fn run_startup_scripts(&mut self) {
         for script in ["fipple_credit.lua", "fipple_comfort.lua"] {
             if self.config.mod_lua && self.config.lua_scripts.contains_key(script) {
                 self.api_luarun(None, &format!("{script} start"));

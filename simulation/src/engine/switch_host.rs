@@ -71,6 +71,7 @@ impl SwitchHost {
         let address = SocketAddr::new(address, EVENT_SOCKET_PORT);
         let mut switch = Switch::new(config, seed);
         switch.keep_journal();
+        switch.run_startup_scripts();
         let host = Self {
             fabric: fabric.clone(),
             id,
