@@ -171,7 +171,7 @@ impl World {
             return Err(Error::Scenario { problem: format!("at most {SWITCHES_MAX} switches") });
         }
         let name = format!("fs{}", number + 1);
-        let address = IpAddr::V4(Ipv4Addr::new(10, 0, 1, number as u8 + 1));
+        let address = Self::address_of_switch(number, false);
         let id = self.fabric.add_host(&name, address);
         let config = SwitchConfig { switch_name: name.clone(), ..config };
         self.switches.push(SwitchSite {
@@ -192,7 +192,12 @@ impl World {
 
     /// Moves a switch's SIP to a public address.
     pub(crate) fn make_public(&mut self, switch: usize) {
-        self.switches[switch].sip_address = Ipv4Addr::new(203, 0, 113, switch as u8 + 1).into();
+        self.switches[switch].sip_address = Self::address_of_switch(switch, true);
+    }
+
+    pub(crate) fn address_of_switch(switch: usize, is_public: bool) -> IpAddr {
+        let host = switch as u8 + 1;
+        if is_public { [203, 0, 113, host] } else { [10, 0, 1, host] }.into()
     }
 
     pub(crate) fn sip_address(&self, switch: usize) -> IpAddr {

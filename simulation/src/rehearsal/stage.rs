@@ -62,6 +62,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const PROMPT: Duration = Duration::from_millis(300);
 
 const EVENT_SOCKET_PASSWORD: &str = "ClueCon";
+const OWN_ADDRESS: &str = "local_ip_v4";
 const PHONE_PORT: u16 = 5060;
 const TRUNK_PORT: u16 = 5080;
 
@@ -371,6 +372,10 @@ fn emulated_switch(system: &System, number: usize) -> Result<Config, Error> {
     let phones = system.offices.iter().flat_map(|office| &office.phones);
     let peers = phones.map(|phone| format!("{}**", phone.id)).chain(["fipple~*".to_owned()]);
     config.habits = peers.map(|it| (it, vec![Step::new(Duration::ZERO, Act::Tries)])).collect();
+    // Nodes ask a self-managed switch for it, to tell phones and to see which machine it is on.
+    let address = World::address_of_switch(number, switch.is_public);
+    config.globals.retain(|(name, _)| name != OWN_ADDRESS);
+    config.globals.push((OWN_ADDRESS.to_owned(), address.to_string()));
     let variables = ["fipple_emergency_gateway", "fipple_second_emergency_gateway"];
     let variables = variables.map(str::to_owned).into_iter();
     config.globals.extend(variables.zip(switch.emergency_gateways.iter().cloned()));
