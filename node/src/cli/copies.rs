@@ -107,6 +107,9 @@ pub(super) fn status_line(copies: Copies) -> String {
     format!("copies       {}", parts.join(". "))
 }
 
+/// A member that stays silent costs 4 s twice, and then 1 s.
+const PAGE_ATTEMPTS: u32 = 3;
+
 /// Fails a command whose result may lack records, unless the user accepts that.
 pub(super) struct Completeness {
     accepts_part: bool,
@@ -118,7 +121,20 @@ impl Completeness {
         Self { accepts_part, warned: BTreeSet::new() }
     }
 
-    pub(super) fn check(&mut self, page: &Value) -> Result<(), Error> {
+    /// Gets a page of a list. A member's answer can be lost as its path changes, so a page that
+    /// must be whole is asked for again.
+    pub(super) async fn get(&mut self, client: &Client, path: &str) -> Result<Value, Error> {
+        let mut attempt = 1;
+        loop {
+            let page = client.get_envelope(path).await?;
+            match self.check(&page) {
+                Err(_) if attempt < PAGE_ATTEMPTS => attempt += 1,
+                checked => return checked.map(|()| page),
+            }
+        }
+    }
+
+    fn check(&mut self, page: &Value) -> Result<(), Error> {
         let Envelope { unanswered, .. } = read(page)?;
         let mut names: Vec<_> =
             unanswered.into_iter().map(|node| cell(&node.name.unwrap_or_default())).collect();

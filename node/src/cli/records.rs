@@ -271,8 +271,7 @@ async fn read_pages(
     let mut completeness = Completeness::new(accepts_part);
     let (mut count, mut after) = (0, String::new());
     loop {
-        let page = client.get_envelope(&format!("{path}&after={after}")).await?;
-        completeness.check(&page)?;
+        let page = completeness.get(client, &format!("{path}&after={after}")).await?;
         let records = entries(&page);
         let is_open = take(records)?;
         count += records.len();

@@ -113,8 +113,7 @@ pub(crate) async fn run(client: &Client, wanted: Options, json: bool) -> Result<
         }
         Some(Command::Ledger { account, limit, partial }) => {
             let path = format!("{}/ledgers?page_size={limit}", account.path(client).await?);
-            let page = client.get_envelope(&path).await?;
-            crate::cli::copies::Completeness::new(partial).check(&page)?;
+            let page = crate::cli::copies::Completeness::new(partial).get(client, &path).await?;
             return if json { print_json(&read_data(&page)?) } else { ledger(read_data(&page)?) };
         }
         Some(Command::Pay { payment, at }) => {

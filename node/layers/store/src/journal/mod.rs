@@ -52,6 +52,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 pub use calendar::{day_of, read_time, start_of, time_text};
 pub use census::{CopyReport, Counts};
@@ -91,6 +92,10 @@ pub(crate) use trailer::read_file;
 /// Searches that run at a time, one of them for the operator alone. They share one thread with
 /// what is stored, so more would only make that wait.
 const SEARCHES_MAX: usize = 4;
+
+/// How long a search waits for a member that keeps failing to answer. Its path may work again, but
+/// otherwise every list waits this long.
+const SILENT_PATIENCE: Duration = Duration::from_secs(1);
 
 /// The log of the cluster. Cloning is cheap: clones are the same log.
 #[derive(Clone)]
@@ -357,10 +362,19 @@ impl Log {
         Ok(known)
     }
 
-    #[boxed]
     async fn ask(&self, node: NodeId, question: Question) -> PeerResult<Answer> {
+        self.ask_within(node, question, None).await
+    }
+
+    #[boxed]
+    async fn ask_within(
+        &self,
+        node: NodeId,
+        question: Question,
+        patience: Option<Duration>,
+    ) -> PeerResult<Answer> {
         let Some(others) = self.others() else { return PeerResult::Unknown };
-        self.inner.rpc.ask(&*others, node, &question).await
+        self.inner.rpc.ask_within(&*others, node, &question, patience).await
     }
 
     /// Asks all other nodes that can answer. Returns their answers, and who did not answer.
@@ -383,10 +397,8 @@ impl Log {
         let wanted =
             questions.filter(|(question, other)| other.is_full || !question.is_for_full_members());
         let asked = wanted.map(|(question, other)| async move {
-            match self.inner.rpc.is_silent(other.node) {
-                true => (other.node, PeerResult::Unknown),
-                false => (other.node, self.ask(other.node, question).await),
-            }
+            let patience = self.inner.rpc.is_silent(other.node).then_some(SILENT_PATIENCE);
+            (other.node, self.ask_within(other.node, question, patience).await)
         });
         let mut answers = Vec::new();
         let mut unanswered = Vec::new();

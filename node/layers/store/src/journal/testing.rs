@@ -29,6 +29,8 @@ pub struct Wires {
     full_disks: Mutex<BTreeSet<NodeId>>,
     /// Those that are up, but get no messages.
     unreachable: Mutex<BTreeSet<NodeId>>,
+    /// Messages to these nodes are lost on the way.
+    pub(super) lossy: Mutex<BTreeSet<NodeId>>,
 }
 
 struct Endpoint {
@@ -45,6 +47,9 @@ impl Transport for Endpoint {
     fn transmit(&self, to: NodeId, message: Vec<u8>, _is_urgent: bool) -> bool {
         if self.wires.unreachable.locked().contains(&to) {
             return false;
+        }
+        if self.wires.lossy.locked().contains(&to) {
+            return true;
         }
         let log = self.wires.logs.locked().get(&to).cloned();
         let Some((log, (Topic::Log, rest))) = log.zip(Topic::split(&message)) else { return false };

@@ -1,9 +1,10 @@
 //! Entries, what is to be sent, and nodes that die.
 
 use fipple_base::testing::TestDirectory;
+use fipple_cluster::net::Locked;
 use serde_json::{Map, json};
 
-use super::testing::{Wires, host_at};
+use super::testing::{Wires, host_at, id};
 use super::*;
 
 const NOW_MS: u64 = 1_797_764_400_000;
@@ -65,6 +66,21 @@ async fn an_entry_is_not_absent_while_a_running_member_does_not_answer() {
     wires.make_unreachable(1);
     assert_eq!(get("single").await, PeerResult::Unknown);
     assert!(get("own").await.is_found());
+}
+
+#[tokio::test]
+async fn a_member_that_has_timed_out_is_asked_again_once_its_path_works() {
+    let directories = ["one", "two"].map(TestDirectory::new);
+    let wires = Arc::new(Wires::default());
+    let _other = wires.join(host_at(&directories[0], NOW_MS), 1, no_words);
+    let asker = wires.join(host_at(&directories[1], NOW_MS), 2, no_words);
+    let is_whole = async || asker.page(changes()).await.unwrap().unanswered.is_empty();
+    wires.lossy.locked().insert(id(1));
+    asker.inner.rpc.set_timeout(Duration::from_millis(10));
+    assert!(!is_whole().await && !is_whole().await && asker.inner.rpc.is_silent(id(1)));
+    wires.lossy.locked().clear();
+    // On a busy machine, one answer may take too long.
+    assert!(is_whole().await || is_whole().await || is_whole().await);
 }
 
 #[tokio::test]
