@@ -1,6 +1,6 @@
 //! One node has the switches make the calls of all probes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use fipple_base::Error;
@@ -13,6 +13,7 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use super::lines::Lines;
 use super::metrics::Known;
 use super::result::{DAY_MS, Measured, Verdict};
 use super::{ID_PREFIX, Path, ProbeResult, Probes, Stored};
@@ -22,10 +23,6 @@ const TIE_LINE_SETUP: Duration = Duration::from_secs(30);
 
 /// The name of the work for which one node is chosen.
 const CALLING: &str = "probes";
-
-/// How many calls run at a time: enough for the pairs of 30 switches each minute. An account has
-/// only one, because it takes a line.
-const CALLS_MAX: usize = 64;
 
 /// How often a switch is asked for the result, how long it may take to answer, and how long a call
 /// may take through all gateways.
@@ -44,11 +41,6 @@ const WAIT_MAX: Duration = Duration::from_secs(600);
 
 /// The paths by their keys, each with when to look at it again.
 type Schedule = BTreeMap<String, (Path, Instant)>;
-
-/// What a path keeps busy during its call.
-fn line_of(path: &Path) -> String {
-    if path.switches.is_some() { path.key() } else { path.of.account.clone() }
-}
 
 /// The switch that calls next. They take turns, so that both directions of a pair are tried, but
 /// one that has failed tries again.
@@ -76,7 +68,7 @@ impl Probes {
         sleep(SETTLES).await;
         let (mut changed, mut count) = (self.documents.changed(), None);
         let (mut schedule, mut switches) = (Schedule::new(), self.routes.catalog.watch());
-        let (mut calls, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
+        let (mut calls, mut lines) = (FuturesUnordered::new(), Lines::default());
         loop {
             changed.mark_unchanged();
             let (next, places) = self.documents.changed_since(count);
@@ -85,18 +77,17 @@ impl Probes {
             let mut waiting: Vec<_> = schedule.values().collect();
             waiting.sort_by_key(|(_, due)| *due);
             let now = Instant::now();
-            let mut wake = now + if count.is_some() { WAIT_MAX } else { RETRY_PAUSE };
-            for (path, due) in waiting {
-                if *due > now {
-                    wake = wake.min(*due);
-                } else if busy.len() < CALLS_MAX && busy.insert(line_of(path)) {
-                    calls.push(self.attend(path.clone()));
-                }
+            let (due, later) = waiting.split_at(waiting.partition_point(|(_, due)| *due <= now));
+            let latest = now + if count.is_some() { WAIT_MAX } else { RETRY_PAUSE };
+            let wake = later.first().map_or(latest, |(_, due)| latest.min(*due));
+            let (due, all) = (due.iter().map(|it| &it.0), waiting.iter().map(|it| &it.0));
+            for path in lines.seize(due, all, &self.routes.catalog.now()) {
+                calls.push(self.attend(path.clone()));
             }
             tokio::select! {
                 biased;
                 Some((path, pause)) = calls.next() => {
-                    busy.remove(&line_of(&path));
+                    lines.release(&path);
                     // A probe that was changed during its call stays due.
                     let same = schedule.get_mut(&path.key()).filter(|(known, _)| *known == path);
                     if let Some((_, due)) = same {

@@ -11,6 +11,7 @@ mod definition;
 mod feature;
 mod health;
 mod history;
+mod lines;
 mod metrics;
 pub(crate) mod outcomes;
 mod paths;
