@@ -209,8 +209,17 @@ impl Session {
                 tracing::debug!(%member, %error, "a member does not stand by");
             }
             sleep(pause).await;
-            pause = (pause * 2).min(DIAL_BACKOFF_MAX);
+            pause = (pause * 2).min(self.longest_pause());
         }
+    }
+
+    /// Each dial costs 10 KB, and members behind another NAT never answer. So while the switch has
+    /// a standby, the members that are down take turns.
+    fn longest_pause(&self) -> Duration {
+        let links = self.uplink.links.locked();
+        let down = links.values().filter(|link| matches!(link, Link::Down)).count();
+        let turns = if down < links.len() { down.max(1) } else { 1 };
+        DIAL_BACKOFF_MAX * turns as u32
     }
 
     fn set(&self, member: NodeId, link: Link) -> Option<Link> {
