@@ -71,7 +71,9 @@ impl Overlay {
         let mut page = vec![0; PAGE_BYTES].into_boxed_slice();
         let start = number * PAGE_BYTES as u64;
         let there = self.file.len()?.saturating_sub(start).min(PAGE_BYTES as u64) as usize;
-        self.file.read(start, &mut page[..there])?;
+        if there > 0 {
+            self.file.read(start, &mut page[..there])?;
+        }
         Ok(page)
     }
 }
@@ -163,5 +165,15 @@ mod tests {
         assert!(bytes == expected && overlay.len().unwrap() == 12_288);
         overlay.file.read(0, &mut bytes[..10_000]).unwrap();
         assert!(bytes[..10_000] == [1; 10_000]);
+    }
+
+    #[test]
+    fn an_empty_file_on_a_full_disk_can_grow() {
+        let overlay = Overlay::over(Box::new(InMemoryBackend::new()));
+        overlay.set_len(20_000).unwrap();
+        overlay.write(10_000, &[2]).unwrap();
+        let mut bytes = [9; 2];
+        overlay.read(10_000, &mut bytes).unwrap();
+        assert_eq!(bytes, [2, 0]);
     }
 }
