@@ -7,8 +7,8 @@
 //! A member that misses a ping is checked: pinged repeatedly, both directly and through others. If
 //! nothing comes back it is declared down, and every member is notified until it acknowledges. The
 //! accused can refute this with a higher incarnation, and a node that has just heard from it
-//! ignores the accusation. Only full members are trusted about others: an edge's report just makes
-//! the receiver check for itself.
+//! ignores the accusation. Only full members are trusted about others, and not right after they
+//! were down themselves. Any other report just makes the receiver check for itself.
 
 #[cfg(test)]
 mod tests;
@@ -51,6 +51,10 @@ pub const PROBE_DOWN_INTERVAL_MS: u64 = 1_000;
 /// A node ignores an accusation if it heard from the accused within this time, in milliseconds. A
 /// member that is really down has been silent for longer.
 pub const PROBE_RECENT_MS: u64 = 400;
+
+/// How long a member that was down is not believed about others, in milliseconds. If it was cut
+/// off, it has missed their answers, and repeats its accusations for this long.
+const PROBE_RETURN_MS: u64 = PROBE_RUMOUR_REPEATS as u64 * PROBE_INTERVAL_MS;
 
 /// How many times an unacknowledged accusation or refutation is sent, one interval apart. At 5%
 /// loss each way ten in a row are lost once in 10^10 times.
@@ -174,6 +178,8 @@ struct Member {
     is_full: bool,
     verdict: Verdict,
     verdict_since_ms: u64,
+    /// When it last came back after being down.
+    returned_at_ms: Option<u64>,
     heard_at_ms: Option<u64>,
     /// When it is to be pinged next, if it is watched; or by when a ping should have been answered.
     ping_at_ms: u64,
@@ -335,6 +341,9 @@ impl Prober {
         if member.verdict == verdict {
             return;
         }
+        if member.verdict == Verdict::Down {
+            member.returned_at_ms = Some(self.now_ms);
+        }
         member.verdict = verdict;
         member.verdict_since_ms = self.now_ms;
         member.check = None;
@@ -443,6 +452,11 @@ impl Prober {
         self.members.get(&node).is_some_and(|member| member.is_full)
     }
 
+    fn has_just_returned(&self, node: NodeId) -> bool {
+        let returned_at_ms = self.members.get(&node).and_then(|member| member.returned_at_ms);
+        returned_at_ms.is_some_and(|at_ms| self.now_ms < at_ms + PROBE_RETURN_MS)
+    }
+
     /// Hears `from` say that a member is down.
     fn accused(
         &mut self,
@@ -451,10 +465,10 @@ impl Prober {
         incarnation: u64,
         effects: &mut Vec<Effect>,
     ) {
-        let is_believed = self.is_full(from);
+        let is_believed = self.is_full(from) && !self.has_just_returned(from);
         if target == self.local {
             // One that this node never had could not be outbid for long.
-            if is_believed || incarnation <= self.incarnation {
+            if self.is_full(from) || incarnation <= self.incarnation {
                 self.refute(from, incarnation, effects);
             }
             return;
@@ -679,6 +693,7 @@ impl Member {
             is_full,
             verdict: Verdict::Unheard,
             verdict_since_ms: now_ms,
+            returned_at_ms: None,
             heard_at_ms: None,
             ping_at_ms: now_ms,
             is_silent: false,

@@ -317,6 +317,22 @@ fn an_edge_is_not_believed_about_others() {
 }
 
 #[test]
+fn a_member_that_was_just_down_is_not_believed_about_others() {
+    let (returned, accused) = (id(1), id(2));
+    let mut prober = Prober::new(id(0), 1);
+    for node in [returned, accused] {
+        prober.handle(0, Input::Joined { node, incarnation: 1, is_full: true });
+        prober.handle(0, Input::Heard(node));
+    }
+    prober.handle(0, Input::Stopped(returned));
+    pass(&mut prober, PROBE_RECENT_MS);
+    let message = ProbeMessage::Down { target: accused, incarnation: 1 };
+    prober.handle(PROBE_RECENT_MS, Input::Received { from: returned, message });
+    assert_eq!(prober.verdict(accused), Some(Verdict::Alive));
+    assert!(prober.members[&accused].check.is_some(), "this node looks for itself");
+}
+
+#[test]
 fn everybody_is_told_until_they_say_that_they_know() {
     let mut prober = Prober::new(id(0), 1);
     for node in [id(1), id(2), id(3)] {
