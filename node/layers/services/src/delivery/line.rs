@@ -1,8 +1,10 @@
 //! What waits for one receiver, in order.
 
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 
 use fipple_store::journal::{Entry, Position};
+use tokio::time::Instant;
 
 /// How many entries of a receiver are in memory. If so many wait behind one that fails, the
 /// receiver gets nothing else until that one is given up.
@@ -15,6 +17,10 @@ const LANES: usize = 4;
 /// How often an entry fails before it is given up, if others get through meanwhile.
 const FAILURES_MAX: u32 = 5;
 
+/// Failures count only this far apart. While other lanes succeed, an entry is retried at once, and
+/// a short overload would use up all its tries.
+const FAILURES_APART: Duration = Duration::from_secs(1);
+
 /// An entry that waits.
 #[derive(Debug)]
 struct Waiting {
@@ -22,6 +28,8 @@ struct Waiting {
     lane: usize,
     state: State,
     failures: u32,
+    /// When the last of those was.
+    failed_at: Option<Instant>,
     /// How many others had arrived when it failed first.
     arrived_before: u64,
 }
@@ -72,9 +80,14 @@ impl Line {
         let read = self.read.entry(entry.node.clone()).or_default();
         *read = entry.number.max(*read);
         if let Some(group) = group {
-            let lane = lane_of(group);
-            let (state, failures, arrived_before) = (State::Waits, 0, 0);
-            self.waiting.push_back(Waiting { entry, lane, state, failures, arrived_before });
+            self.waiting.push_back(Waiting {
+                entry,
+                lane: lane_of(group),
+                state: State::Waits,
+                failures: 0,
+                failed_at: None,
+                arrived_before: 0,
+            });
         }
     }
 
@@ -112,14 +125,17 @@ impl Line {
     }
 
     /// Notes that an entry did not arrive. Returns whether to give it up.
-    pub(super) fn failed(&mut self, id: &str) -> bool {
+    pub(super) fn failed(&mut self, id: &str, now: Instant) -> bool {
         let arrived = self.arrived;
         let Some(waiting) = self.find(id) else { return false };
         waiting.state = State::Waits;
         if waiting.failures == 0 {
             waiting.arrived_before = arrived;
         }
-        waiting.failures += 1;
+        if waiting.failed_at.is_none_or(|at| now >= at + FAILURES_APART) {
+            waiting.failures += 1;
+            waiting.failed_at = Some(now);
+        }
         waiting.failures >= FAILURES_MAX && arrived > waiting.arrived_before
     }
 
@@ -199,7 +215,7 @@ mod tests {
         line.done("b1", true);
         // After a restart, `b1` is sent again rather than `a1` forgotten.
         assert_eq!(settled(&line), 0);
-        line.failed("a1");
+        line.failed("a1", Instant::now());
         assert_eq!(next(&mut line).as_deref(), Some("a1"));
         line.done("a1", true);
         assert_eq!((next(&mut line).as_deref(), settled(&line)), (Some("a2"), 1));
@@ -210,10 +226,23 @@ mod tests {
     #[test]
     fn an_entry_is_given_up_only_if_others_arrive() {
         let mut line = line(&[("bad", "call-1", 1), ("good", "call-2", 2)]);
-        for _ in 0..100 {
-            assert!(!line.failed("bad"));
+        let start = Instant::now();
+        for second in 0..100 {
+            assert!(!line.failed("bad", start + FAILURES_APART * second));
         }
         line.done("good", true);
-        assert!(line.failed("bad"));
+        assert!(line.failed("bad", start + FAILURES_APART * 100));
+    }
+
+    #[test]
+    fn a_burst_of_failures_counts_once() {
+        let mut line = line(&[("unlucky", "call-1", 1), ("good", "call-2", 2)]);
+        let start = Instant::now();
+        line.failed("unlucky", start);
+        line.done("good", true);
+        for tenth in 1..40 {
+            assert!(!line.failed("unlucky", start + FAILURES_APART * tenth / 10));
+        }
+        assert!(line.failed("unlucky", start + FAILURES_APART * 4));
     }
 }

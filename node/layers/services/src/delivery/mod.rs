@@ -269,7 +269,7 @@ impl Deliveries {
         let now_ms = self.outbox.log.now_ms();
         match &outcome {
             // Only the entry is wrong, not the server.
-            Ok(()) | Err(Problem::Final(_)) => self.servers.succeeded(&server),
+            Ok(()) | Err(Problem::Final(_)) => self.servers.succeeded(&server, now),
             Err(Problem::Answered(_, pause)) => self.servers.failed(&server, *pause, now),
             Err(_) => self.servers.failed(&server, None, now),
         }
@@ -287,7 +287,7 @@ impl Deliveries {
             to.recovered();
             return;
         };
-        let is_given_up = matches!(problem, Problem::Final(_)) || to.line.failed(&entry.id);
+        let is_given_up = matches!(problem, Problem::Final(_)) || to.line.failed(&entry.id, now);
         if is_given_up {
             to.line.done(&entry.id, false);
         }

@@ -35,6 +35,8 @@ struct Failing {
     failures: u32,
     until: Instant,
     is_tried: bool,
+    /// Whether the server has asked for this pause.
+    is_asked: bool,
 }
 
 /// The servers that have failed last time.
@@ -82,9 +84,12 @@ impl Servers {
         self.emails = self.emails.saturating_sub(usize::from(*server == mail_server()));
     }
 
-    pub(super) fn succeeded(&mut self, server: &Server) {
+    /// Ends a server's pause, unless it has asked for that since this request began.
+    pub(super) fn succeeded(&mut self, server: &Server, now: Instant) {
         self.end(server);
-        self.failing.remove(server);
+        if !self.failing.get(server).is_some_and(|it| it.is_asked && it.until > now) {
+            self.failing.remove(server);
+        }
     }
 
     /// Pauses a server, for as long as it says, if it says so. Requests that were already on their
@@ -92,7 +97,12 @@ impl Servers {
     pub(super) fn failed(&mut self, server: &Server, asked: Option<Duration>, now: Instant) {
         self.end(server);
         let failing = self.failing.entry(server.clone());
-        let failing = failing.or_insert(Failing { failures: 0, until: now, is_tried: false });
+        let failing = failing.or_insert(Failing {
+            failures: 0,
+            until: now,
+            is_tried: false,
+            is_asked: false,
+        });
         if failing.until > now && !failing.is_tried {
             return;
         }
@@ -100,6 +110,7 @@ impl Servers {
         failing.until = now + asked.map_or(usual, |asked| asked.clamp(PAUSE_MIN, ASKED_PAUSE_MAX));
         failing.failures += 1;
         failing.is_tried = false;
+        failing.is_asked = asked.is_some();
     }
 }
 
@@ -126,9 +137,11 @@ mod tests {
             assert_eq!(servers.ask(&one, now), Permission::AfterTrial);
             servers.failed(&one, None, now);
         }
-        servers.succeeded(&one);
+        servers.succeeded(&one, now);
         assert_eq!(servers.ask(&one, now), Permission::Now);
         servers.failed(&one, Some(Duration::from_secs(7)), now);
+        // Another request was already on its way.
+        servers.succeeded(&one, now);
         assert_eq!(servers.ask(&one, now), Permission::At(now + Duration::from_secs(7)));
     }
 
@@ -138,7 +151,7 @@ mod tests {
         (0..EMAILS_MAX).for_each(|_| servers.begin(&mail));
         assert_eq!(servers.ask(&mail, now), Permission::AfterTrial);
         assert_eq!(servers.ask(&server("web"), now), Permission::Now);
-        servers.succeeded(&mail);
+        servers.succeeded(&mail, now);
         assert_eq!(servers.ask(&mail, now), Permission::Now);
     }
 
