@@ -128,6 +128,7 @@ impl Api {
             services,
             outages: pbx.outages,
             places: Places::default(),
+            key_turns: Default::default(),
             route_list: LazyLock::new(|| openapi::list_of(&routes::all())),
             openapi: LazyLock::new(|| openapi::document_of(&routes::all())),
         });

@@ -64,6 +64,7 @@ pub struct ApiState {
     pub outages: Outages,
     pub https_address: std::net::SocketAddr,
     pub places: Places,
+    pub key_turns: crate::runtime::calls::key_turns::KeyTurns,
     /// What `GET /v2` returns.
     pub route_list: LazyLock<Value>,
     /// What `GET /openapi.json` returns. Building it takes megabytes, and most nodes are never

@@ -2,6 +2,7 @@
 //! `history`.
 
 pub mod history;
+pub mod key_turns;
 pub mod placing;
 pub mod state;
 pub mod steering;

@@ -69,6 +69,7 @@ pub fn call_id(
 /// Returns as soon as the switch has the call.
 pub async fn place(state: &Arc<ApiState>, call: NewCall) -> Result<Placed, Failure> {
     let NewCall { account, id, is_keyed, .. } = &call;
+    let _turn = if *is_keyed { Some(state.key_turns.wait_for(id).await) } else { None };
     let switches = switches_of(state, account);
     let first = |calls: Calls| async move { calls.first_reached(&switches).await };
     let switch = Switch { state, name: state.ask_calls(first).await? };
