@@ -17,8 +17,7 @@ local WAIT_MS = 2200
 local TICK_MS = 250
 
 -- Reading the timers is an SQL query, and the database is up to 400 ms behind.
-local TIMERS_EVERY_TICKS = 4
-local TIMER_SEEN_AFTER_MS = TIMERS_EVERY_TICKS * TICK_MS + 400
+local TIMERS_EVERY_MS, DATABASE_LAG_MS = 900, 400
 
 -- A thread keeps its code through an upgrade, so it starts a successor after a minute.
 local TERM_TICKS = 240
@@ -77,12 +76,12 @@ local function read_keys(now)
   end
 end
 
----@param now number
-local function read_timers(now)
+---@param last_read number a new timer was not in the database at that tick
+local function read_timers(last_read)
   for uuid in ask("show", "tasks as delim |"):gmatch("|fipple%-([^|\n]+)|%d+|") do
     -- Each prepaid leg has a task too, which is not worth a lookup.
     if not uuid:find("^credit%-") and get(uuid, "current_application") == "park" then
-      follow(uuid, now - TIMER_SEEN_AFTER_MS)
+      follow(uuid, last_read - DATABASE_LAG_MS)
     end
   end
 end
@@ -164,13 +163,16 @@ end
 
 local token = ask("create_uuid", ""):match("%S+") or "none"
 local ticks = 0
+local timers_read = (Common.tick() or 0) - TIMERS_EVERY_MS
 Common.hash("insert", "fipplecomfort", "watcher", token)
 while Common.hash("select", "fipplecomfort", "watcher") == token do
   local now = Common.tick() or 0
   read_keys(now)
-  if ticks % TIMERS_EVERY_TICKS == 0 then
+  -- By the clock, because a tick takes longer while many calls wait.
+  if Common.ms_since(timers_read, now) >= TIMERS_EVERY_MS then
     Common.hash("insert", "fipplecomfort", "watched", string.format("%.0f", now))
-    read_timers(now)
+    read_timers(timers_read)
+    timers_read = now
   end
   local _, has_waits = Common.try(attend, now)
   ticks = ticks + 1
