@@ -246,8 +246,10 @@ impl Config {
     /// pattern has habits, and somebody carries it to the other switch.
     #[must_use]
     pub fn with_trunks(mut self, called_party: Vec<Step>) -> Self {
-        // Nodes give emergency routes only to a switch that has these.
-        for name in ["fipple_emergency_script", "fipple_emergency_gateway"] {
+        // Nodes read these, to see that the dialplan is current and takes emergency routes.
+        for name in
+            ["fipple_emergency_script", "fipple_emergency_gateway", "fipple_contacts_prefix"]
+        {
             let value = self.xml_dialplan.global(name);
             self.globals.extend(value.map(|value| (name.to_owned(), value.to_owned())));
         }
