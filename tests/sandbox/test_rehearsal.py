@@ -58,7 +58,8 @@ def test_a_backup_is_enough(saved):
     assert {"machine node-1 fails", "switch switch-1 fails"} == report["faults"].keys()
     assert report["callers"]["total"]["messages"] > 0
     # No caller waits as long as the queue allows.
-    assert all('after acdc_member "Support"' in text for text in report["untested"])
+    overflow, carrier = report["untested"]
+    assert 'after acdc_member "Support"' in overflow and f"the only trunk, {TRUNK}" in carrier
     assert any(TRUNK in text for text in report["stood_in"])
     assert not any(fault["disagreements"] for fault in report["faults"].values())
 
@@ -125,7 +126,7 @@ def test_five_mistakes_are_named(saved, tmp_path):
         assert len(found) == 1, (kind, site, call)
         return found[0]
 
-    assert "no emergency route" in problem("emergency calls", "shop", "911")
+    assert "no emergency route works" in problem("emergency calls", "shop", "911")
     assert ("emergency", "hq") not in failing(report)
     alpha = report["faults"]["machine alpha fails"]
     assert failing(alpha) >= {("inbound", None), ("outbound", "shop"), ("emergency", "hq")}
@@ -142,6 +143,32 @@ def test_five_mistakes_are_named(saved, tmp_path):
     assert "switch gamma" in shown["machines"]
     calls = [it for it in shown["events"] if it["kind"] == "call" and it["name"] == "911"]
     assert [(it["machine"], it["subject"]) for it in calls] == [("switch gamma", shown["subject"])]
+
+
+def test_forwards_and_transfers_pass_unless_they_lead_nowhere(saved, tmp_path):
+    office = Export(saved)
+    maya, daniel = (office.find("user", first_name=name) for name in ("Maya", "Daniel"))
+    daniel["call_forward"] = {"enabled": True, "number": "101"}
+    transfer = {"module": "transfer", "data": {"target": "103"}}
+    office.find("callflow", name="Main number")["flow"]["children"]["4"] = transfer
+    report = rehearse(office.save(tmp_path / "good.jsonl"), *SITES, "--no-faults", status=0)
+    assert not any("transfer" in text for text in report["untested"])
+
+    maya["call_forward"] = {"enabled": True, "number": "119"}
+    transfer["data"]["target"] = "119"
+    office.find("menu")["media"]["greeting"] = "deleted"
+    report = rehearse(office.save(tmp_path / "bad.jsonl"), *SITES, "--no-faults")
+    [settings] = [one for one in report["failures"] if one["kind"] == "settings"]
+    assert sorted(settings["calls"]) == ["Main number", "Maya Chen", "Welcome"]
+
+
+def test_a_second_trunk_saves_outbound_calls_but_no_inbound_ones(saved, tmp_path):
+    office = Export(saved)
+    gateways = [{"register": False, "server": "127.0.0.3"}]
+    spare = {"name": "Spare", "weight_cost": 90, "gateways": gateways}
+    office.documents["spare"] = office.find("resource") | spare
+    report = rehearse(office.save(tmp_path / "two.jsonl"), *SITES, "--fault", TRUNK, status=0)
+    assert any(f"inbound calls while the carrier of {TRUNK}" in it for it in report["untested"])
 
 
 def test_an_application_is_not_called_and_its_steps_are_listed(saved, tmp_path):
@@ -168,5 +195,6 @@ def test_what_cannot_be_rehearsed_is_refused(saved, tmp_path):
         ([backup, "--account", "Nobody"], "no account Nobody"),
         ([backup, "--fault", "flood"], "machine node-1 fails"),
         ([backup, "--emergency-gateway", "far=telco"], "no switch far"),
+        ([backup, "--emergency-gateway", "switch-1=telco"], f"no trunk telco, only [{TRUNK}]"),
     ):
         assert why in run(*words, status=2).stderr, words

@@ -38,7 +38,7 @@ pub(crate) struct RehearseArguments {
     /// A zone with edges, which serves the accounts that have phones there
     #[arg(long, value_name = "ZONE=MACHINE,...", requires = "site")]
     branch: Vec<Site>,
-    /// A switch's emergency gateway, as a trunk's name. Repeat it for a second one
+    /// A switch's emergency gateway, as a trunk's name or xml:GATEWAY. Repeat it for a second one
     #[arg(long, value_name = "SWITCH=TRUNK", value_parser = assignment)]
     emergency_gateway: Vec<(String, String)>,
     /// Dial only this account, by name or ID. It can be repeated

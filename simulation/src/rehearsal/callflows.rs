@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use fipple_callflow::Routing;
 use fipple_callflow::engine::{Account, Compiler, Cursor, Node, Program};
+use fipple_callflow::number::normalized;
 use fipple_emulator::Ledger;
 use fipple_model::{Callflow, Document, Fields};
 use fipple_pbx::accounts::types::CALLFLOW;
@@ -16,6 +17,7 @@ pub(super) type StepId = (String, u32);
 
 pub(super) struct Callflows {
     pub(super) routing: Routing,
+    country: String,
     /// By the ID of the callflow where they begin, whose own steps come first.
     programs: BTreeMap<String, Program>,
 }
@@ -37,6 +39,7 @@ impl Callflows {
         };
         Self {
             routing: Routing::new(country, all().map(|(id, fields)| (id.as_str(), fields))),
+            country: country.to_owned(),
             programs: all().map(compile).collect(),
         }
     }
@@ -63,9 +66,7 @@ impl Callflows {
 
     /// Whether a call to this number can come to a time condition, or to another number.
     pub(super) fn may_depend_on_time(&self, number: &str) -> bool {
-        let selected = self.routing.select(number, true);
-        let program = selected.and_then(|selected| self.programs.get(&selected.callflow));
-        let mut steps = program.into_iter().flat_map(|program| &program.nodes);
+        let mut steps = self.program_for(number).into_iter().flat_map(|program| &program.nodes);
         steps.any(|step| ["temporal_route", "transfer"].contains(&step.module.as_str()))
     }
 
@@ -81,12 +82,17 @@ impl Callflows {
         sent.sort_by_key(|(at, _)| *at);
         let words = sent.iter().flat_map(|(_, text)| text.split_ascii_whitespace());
         let mut visited = Vec::new();
+        let dialed = ledger.call(leg).map_or("", |leg| &leg.destination);
         let mut previous: Option<Cursor> = None;
         for cursor in words.filter_map(|word| word.parse::<Cursor>().ok()) {
-            let selected = self.routing.select(&cursor.route.number, true);
-            let Some(program) = selected.and_then(|it| self.programs.get(&it.callflow)) else {
-                continue;
+            let (number, node) = match &previous {
+                Some(previous) => (previous.route.number.as_str(), previous.node),
+                None => (dialed, 0),
             };
+            if number != cursor.route.number {
+                visited.extend(self.way_to_transfer(number, node, &cursor.route.number));
+            }
+            let Some(program) = self.program_for(&cursor.route.number) else { continue };
             let from = previous.as_ref().filter(|previous| previous.program == cursor.program);
             let path = path(program, from.map_or(0, |previous| previous.node), cursor.node);
             visited.extend(path.into_iter().map(|node| step_id(program, node)));
@@ -94,6 +100,23 @@ impl Callflows {
         }
         visited.dedup();
         visited
+    }
+
+    /// The steps from one in a number's callflow to a `transfer` to `target`, if there is one.
+    fn way_to_transfer(&self, number: &str, from: u32, target: &str) -> Vec<StepId> {
+        let Some(program) = self.program_for(number) else { return Vec::new() };
+        let leads_there = |(node, _): &(&Node, u32)| {
+            let stored = node.settings().target().map(|it| normalized(it, &self.country));
+            node.module == "transfer" && stored == Some(normalized(target, &self.country))
+        };
+        let transfers = program.nodes.iter().zip(0..).filter(leads_there);
+        let ways = transfers.map(|(_, to)| path(program, from, to)).filter(|way| !way.is_empty());
+        let shortest = ways.min_by_key(Vec::len).unwrap_or_default();
+        shortest.into_iter().map(|node| step_id(program, node)).collect()
+    }
+
+    fn program_for(&self, number: &str) -> Option<&Program> {
+        self.programs.get(&self.routing.select(number, true)?.callflow)
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fipple_callflow::schema::BranchKeys;
 use fipple_emulator::Time;
+use fipple_rest::account::Usage;
 use fipple_store::documents::{MAILBOX_INDEX, database_of};
 use serde::Deserialize;
 
@@ -26,6 +27,10 @@ use crate::{history, log};
 /// How many calls are made at a time.
 const CALLERS: usize = 12;
 
+/// How many more phones make an internal call that has gone wrong: the first two may be the one
+/// that is called and the one that it forwards to.
+const OTHER_PHONES: usize = 2;
+
 /// How long phones and trunks may take to fail over: the manual promises two minutes.
 const FAILOVER: Duration = Duration::from_secs(130);
 
@@ -45,6 +50,10 @@ pub(super) struct Baseline {
     /// The phones that cannot register, each with its site and the SIP status.
     pub(super) refused_phones: Vec<(PhoneId, String, u16)>,
     pub(super) have_proxy: bool,
+    /// The settings that point at nothing, each with the number of its office.
+    pub(super) dangling: Vec<(usize, Usage)>,
+    /// The name of the trunk on which each office's DIDs arrive.
+    pub(super) inbound_trunks: BTreeMap<usize, String>,
     /// What `fipple status` says there. Only the first performance asks.
     pub(super) predictions: Vec<Prediction>,
 }
@@ -94,6 +103,8 @@ impl<'a> Performance<'a> {
         let unanswered = unanswered(system, &calls);
         calls.extend(self.dial(&[unanswered, emergencies].concat(), |_, it| problem(system, it)));
         self.finish(&mut calls);
+        let dangling = self.dangling_references();
+        let inbound_trunk = |it: &usize| Some((*it, self.stage.inbound_trunk(*it)?.name.clone()));
         let phones = &self.stage.phones;
         let refused =
             phones.all.iter().filter_map(|(id, it)| Some((*id, it.site.clone(), it.refusal?)));
@@ -101,30 +112,52 @@ impl<'a> Performance<'a> {
             calls,
             refused_phones: refused.collect(),
             have_proxy: phones.have_proxy,
+            dangling,
+            inbound_trunks: system.dialed.iter().filter_map(inbound_trunk).collect(),
             predictions,
         }
     }
 
-    /// A phone does not ring itself. So an internal call that has gone wrong is made again from
-    /// another phone at the site. If there is none, a call to the caller's own phone is left out.
+    /// Calls may get past these, as with a forward to an extension that nobody has.
+    fn dangling_references(&mut self) -> Vec<(usize, Usage)> {
+        let system = self.stage.system;
+        let mut all = Vec::new();
+        for office in system.dialed.iter().copied() {
+            let path = format!("/v2/accounts/{}/dangling_references", system.offices[office].id);
+            let found: Vec<Usage> = self.stage.get(0, &path).unwrap_or_default();
+            all.extend(found.into_iter().map(|usage| (office, usage)));
+        }
+        all
+    }
+
+    /// A phone does not ring itself, not even through a forward. So an internal call that has gone
+    /// wrong is made again from the next phones at the site. If there is none, a call to the
+    /// caller's own phone is left out.
     fn try_other_phones(&mut self, round: &mut Vec<Dialed>) {
         let system = self.stage.system;
-        let phones = &self.stage.phones.all;
-        let mut again = Vec::new();
         round.retain(|dialed| {
-            let is_suspect = dialed.call.kind == Kind::Internal && dialed.problem.is_some();
-            let Some(own) = dialed.call.phone.filter(|_| is_suspect) else { return true };
-            let other = phones.range((own.0, 0)..(own.0 + 1, 0)).find(|(id, phone)| {
-                **id != own && phone.site == phones[&own].site && phone.refusal.is_none()
-            });
-            if let Some((id, _)) = other {
-                again.push(Call { phone: Some(*id), ..dialed.call.clone() });
-                return false;
-            }
+            let Some(own) = suspected_phone(dialed) else { return true };
             let office = &system.offices[own.0];
-            !dialed.steps.iter().any(|id| office.is_about(office.callflows.step(id), own.1))
+            let is_about_own = |id| office.is_about(office.callflows.step(id), own.1);
+            self.next_phone(own).is_some() || !dialed.steps.iter().any(is_about_own)
         });
-        round.extend(self.dial(&again, |_, dialed| problem(system, dialed)));
+        for _ in 0..OTHER_PHONES {
+            let mut again = Vec::new();
+            round.retain(|dialed| {
+                let next = suspected_phone(dialed).and_then(|own| self.next_phone(own));
+                again.extend(next.map(|id| Call { phone: Some(id), ..dialed.call.clone() }));
+                next.is_none()
+            });
+            round.extend(self.dial(&again, |_, dialed| problem(system, dialed)));
+        }
+    }
+
+    /// The next registered phone of the same office and site.
+    fn next_phone(&self, (office, place): PhoneId) -> Option<PhoneId> {
+        let phones = &self.stage.phones.all;
+        let site = &phones[&(office, place)].site;
+        let mut later = phones.range((office, place + 1)..(office + 1, 0));
+        later.find(|(_, phone)| phone.site == *site && phone.refusal.is_none()).map(|(id, _)| *id)
     }
 
     /// Repeats calls once everything has failed over that can.
@@ -385,6 +418,11 @@ impl<'a> Performance<'a> {
     }
 }
 
+/// The caller's phone, if it may be the reason why a call has gone wrong.
+fn suspected_phone(dialed: &Dialed) -> Option<PhoneId> {
+    dialed.call.phone.filter(|_| dialed.call.kind == Kind::Internal && dialed.problem.is_some())
+}
+
 /// What is wrong with a call that has met no fault.
 fn problem(system: &System, dialed: &Dialed) -> Option<String> {
     let Dialed { call, outcome, steps, .. } = dialed;
@@ -409,7 +447,7 @@ fn problem(system: &System, dialed: &Dialed) -> Option<String> {
 
 fn emergency_problem(dialed: &Dialed) -> String {
     match dialed.leg {
-        Some(_) => "fails, because no emergency route takes it".to_owned(),
+        Some(_) => "fails, because no emergency route works".to_owned(),
         None => dialed.outcome.to_string(),
     }
 }

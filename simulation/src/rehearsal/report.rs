@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fipple_model::Callflow;
+use fipple_rest::account::Usage;
 use serde::Serialize;
 
 use super::Example;
@@ -53,7 +54,7 @@ pub struct Rehearsal {
 pub struct Finding {
     /// The account's name.
     pub account: String,
-    /// Such as `emergency calls`, or `registrations`.
+    /// Such as `emergency calls`, `registrations` or `settings`.
     pub kind: &'static str,
     /// The callers' site; `None` for inbound calls.
     pub site: Option<String>,
@@ -61,7 +62,7 @@ pub struct Finding {
     pub problem: String,
     /// What their timelines say about that.
     pub reasons: Vec<String>,
-    /// Each number with the keys that were pressed, or each phone.
+    /// Each number with the keys that were pressed, or each phone or setting.
     pub calls: Vec<String>,
 }
 
@@ -118,7 +119,9 @@ pub(super) struct Reporter<'a> {
     times: Vec<String>,
     sites: BTreeMap<String, CallerTally>,
     baseline: Results,
-    refused_phones: Vec<Finding>,
+    /// What is wrong without a call: phones that cannot register, and settings.
+    other_failures: Vec<Finding>,
+    inbound_trunks: BTreeMap<usize, String>,
     outages: Vec<(Outage, Results)>,
     predictions: Vec<Prediction>,
     /// By the number of their office.
@@ -133,7 +136,8 @@ impl<'a> Reporter<'a> {
             times: Vec::new(),
             sites: BTreeMap::new(),
             baseline: Results::default(),
-            refused_phones: Vec::new(),
+            other_failures: Vec::new(),
+            inbound_trunks: BTreeMap::new(),
             outages: outages.iter().map(|outage| (outage.clone(), Results::default())).collect(),
             predictions: Vec::new(),
             visited: BTreeSet::new(),
@@ -155,8 +159,12 @@ impl<'a> Reporter<'a> {
                     reasons: Vec::new(),
                     calls: vec![office.phones[*phone].name.clone()],
                 };
-                merge(&mut self.refused_phones, finding);
+                merge(&mut self.other_failures, finding);
             }
+            for (office, usage) in &baseline.dangling {
+                merge(&mut self.other_failures, dangling(&self.system.offices[*office], usage));
+            }
+            self.inbound_trunks.clone_from(&baseline.inbound_trunks);
         }
         self.times.push(moment.to_string());
         for Dialed { call, steps, .. } in &baseline.calls {
@@ -219,7 +227,7 @@ impl<'a> Reporter<'a> {
             });
         }
         let mut failures = self.findings(&self.baseline);
-        failures.append(&mut self.refused_phones);
+        failures.append(&mut self.other_failures);
         let mut examples =
             self.outages.iter().filter_map(|(it, results)| results.example(Some(it)));
         let machine = |it: &super::layout::Machine| format!("{} ({})", it.name, it.site());
@@ -347,6 +355,7 @@ impl<'a> Reporter<'a> {
             if office.outside_number().is_none() {
                 lines.push("outbound calls, since it has no DID or caller ID".to_owned());
             }
+            lines.extend(self.untested_carrier(place, office));
             let is_missing = |id: &&str| self.system.offices.iter().all(|other| other.id != *id);
             if let Some(id) = office.account().ancestors().filter(is_missing).last() {
                 lines.push(format!("the trunks of its parent {id}, whose export is missing"));
@@ -359,6 +368,19 @@ impl<'a> Reporter<'a> {
             all.push("the comparison with `fipple status`, which did not answer".to_owned());
         }
         all
+    }
+
+    /// What no setting can save from a carrier's outage is not dialed.
+    fn untested_carrier(&self, place: usize, office: &Office) -> Option<String> {
+        let trunk = self.inbound_trunks.get(&place)?;
+        let is_tried = |(outage, _): &(Outage, Results)| *outage == Outage::Carrier(trunk.clone());
+        if self.system.trunks_of(place).len() == 1 && !self.outages.is_empty() {
+            Some(format!("an outage of the only trunk, {trunk}: it would stop all calls on it"))
+        } else if office.dids().next().is_some() && self.outages.iter().any(is_tried) {
+            Some(format!("inbound calls while the carrier of {trunk} is down: none would arrive"))
+        } else {
+            None
+        }
     }
 
     /// The steps that were not run, without those that only they lead to.
@@ -392,6 +414,18 @@ impl<'a> Reporter<'a> {
             lines.push(format!("the star codes {}", Vec::from_iter(star_codes).join(", ")));
         }
         lines
+    }
+}
+
+fn dangling(office: &Office, Usage { name, path, number, .. }: &Usage) -> Finding {
+    let target = number.as_ref().map(|number| format!(" is {number}")).unwrap_or_default();
+    Finding {
+        account: office.name.clone(),
+        kind: "settings",
+        site: None,
+        problem: "points at something that is empty or does not exist".to_owned(),
+        reasons: vec![format!("{name}: {path}{target}")],
+        calls: vec![name.clone()],
     }
 }
 

@@ -83,9 +83,7 @@ impl System {
         for (switch, name) in chosen {
             let missing = || unusable(format!("--emergency-gateway: there is no switch {switch}"));
             let switch = self.layout.switch_named(switch).ok_or_else(missing)?;
-            let trunk = self.trunks().find(|trunk| trunk.name.eq_ignore_ascii_case(name));
-            let gateway = trunk.and_then(|trunk| trunk.gateways.first()).map(|it| &it.name);
-            by_switch.entry(switch).or_default().push(gateway.unwrap_or(name).clone());
+            by_switch.entry(switch).or_default().push(self.gateway_named(name)?);
         }
         for (switch, gateways) in by_switch {
             if gateways.len() > 2 {
@@ -94,6 +92,20 @@ impl System {
             self.layout.switches[switch].emergency_gateways = gateways;
         }
         Ok(())
+    }
+
+    /// The first gateway of a trunk, or one from a switch's own XML.
+    fn gateway_named(&self, name: &str) -> Result<String, Error> {
+        let trunk = self.trunks().find(|trunk| trunk.name.eq_ignore_ascii_case(name));
+        let gateway = trunk.and_then(|trunk| trunk.gateways.first()).map(|it| it.name.as_str());
+        gateway.or(name.strip_prefix("xml:")).map(str::to_owned).ok_or_else(|| {
+            let trunks = Vec::from_iter(self.trunks().map(|trunk| trunk.name.as_str()));
+            unusable(format!(
+                "--emergency-gateway: there is no trunk {name}, only [{}]. For a gateway in the \
+                 switch's own XML, write xml:{name}",
+                trunks.join(", ")
+            ))
+        })
     }
 
     /// Does what `fipple zones add` does, for each account with phones at a branch.
