@@ -346,10 +346,8 @@ fn the_rule_in_the_manual_holds_and_can_fail() {
     let example = include_str!("../scenarios/own-rule.toml");
     assert!(include_str!("../../docs/developer/simulator.md").contains(example));
     assert!(example.lines().count() <= 30);
-    // On a fast network, hardly any caller is still waiting when the rule looks, once a second.
-    let slow = "[network]\nlatency_min_ms = 100\nlatency_max_ms = 120\n";
-    for (limit, network, status) in [("> 5", "", 0), ("> 0.1", slow, 1)] {
-        let scenario = ScenarioFile::new("manual", &(example.replace("> 5", limit) + network));
+    for (limit, status) in [("> 5", 0), ("> 0", 1)] {
+        let scenario = ScenarioFile::new("manual", &example.replace("> 5", limit));
         let output = fipple_sim(&["sweep", "--seeds", "0..2", "--scenario", scenario.path()]);
         assert_eq!(output.status.code(), Some(status), "{}", text(&output.stderr));
         let never = "a call goes to the fallback: in 0 of 2 seeds";
