@@ -25,6 +25,8 @@ impl Mark {
 #[derive(Default)]
 pub(crate) struct Contents {
     pub(crate) log: String,
+    /// The webhooks and emails.
+    pub(crate) queue: String,
     pub(crate) documents: String,
     pub(crate) audio: String,
 }
@@ -47,7 +49,8 @@ impl Contents {
             "sounds.redb" => &mut self.audio,
             // Hidden folders have unfinished and damaged files.
             _ if name.starts_with("audio/") && !name.contains("/.") => &mut self.audio,
-            _ if name.ends_with(".jsonl") && !name.starts_with("queue") => &mut self.log,
+            _ if name.ends_with(".jsonl") && name.starts_with("queue") => &mut self.queue,
+            _ if name.ends_with(".jsonl") => &mut self.log,
             _ => return,
         };
         text.extend(bytes.iter().filter(|byte| matches!(byte, 1..128)).map(|it| char::from(*it)));

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use fipple_emulator::Time;
+
 use crate::engine::{Place, World};
 use crate::error::Error;
 use crate::network::LinkQuality;
@@ -15,6 +17,8 @@ pub(crate) struct Faults {
     /// The faults that have begun and not ended.
     pub(crate) ongoing: Vec<Fault>,
     pub(crate) replacements: Replacements,
+    /// When a disk last flipped bits.
+    pub(crate) flipped_at: Option<Time>,
     /// How many faults keep a machine's process from running.
     down: BTreeMap<Place, u32>,
     /// How many faults keep it from doing anything.
@@ -93,7 +97,10 @@ impl Faults {
                 on_node(*place, |node| world.set_disk_delay_ms(node, *delay_ms));
             }
             Fault::FullDisk { place } => on_node(*place, |node| world.set_disk_full(node, true)),
-            Fault::FlippedBits { place } => on_node(*place, |node| world.flip_bits(node)),
+            Fault::FlippedBits { place } => {
+                self.flipped_at = Some(world.now());
+                on_node(*place, |node| world.flip_bits(node));
+            }
             Fault::KillKeeper { place } => {
                 on_switch(*place, |it| world.set_keeper_killed(it, true))
             }

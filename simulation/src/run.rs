@@ -178,6 +178,7 @@ fn play(
             if let Some(node) = fault.wipes() {
                 filing.forget_copies(node);
                 workload.forget_writes(node);
+                people.episodes.iter_mut().for_each(office::Episodes::forget_logins);
             }
         })?;
         for node in played.faults.ongoing.iter().filter_map(Fault::replaced) {

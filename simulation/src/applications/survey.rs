@@ -34,7 +34,9 @@ struct Caller {
     delivered: BTreeSet<usize>,
     is_judged: bool,
     has_crashed: bool,
-    /// Whether its owner has had the switch within reach, but not the application.
+    /// The owners that have lost the application. Their requests may time out after the repair.
+    cut_off_owners: BTreeSet<usize>,
+    /// Whether such an owner has had the switch within reach, so that no other took over.
     was_cut_off: bool,
 }
 
@@ -126,8 +128,9 @@ impl Survey {
             let owner = switch.channel_variable(uuid, "fipple_owner");
             if let Some(owner) = owner.and_then(|id| world.node_ids().get(id)) {
                 let is_cut = |to| faults.iter().any(|it| it.degrades(Place::Node(*owner), to));
+                caller.cut_off_owners.extend(is_cut(Place::Client).then_some(*owner));
                 caller.was_cut_off |=
-                    is_cut(Place::Client) && !is_cut(Place::Switch(caller.switch));
+                    caller.cut_off_owners.contains(owner) && !is_cut(Place::Switch(caller.switch));
             }
             let asked = call.executions.iter().filter(|it| it.application == "read").count();
             if asked > QUESTIONS {

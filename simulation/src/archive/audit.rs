@@ -107,7 +107,9 @@ impl Audit<'_> {
         }
         let Some(sum) = whole_sum(&reading.charges) else {
             let problem = reading.charges.as_ref().err().map_or("incomplete", String::as_str);
-            return match is_settled && !self.may_have_lost() {
+            let period = (reading.began, self.world.now());
+            let all_answer = self.timeline.held(SETTLED, period, |it| !it.has_slow_disk);
+            return match is_settled && all_answer && !self.may_have_lost() {
                 true => Err(format!("has no whole sum, although all members are up: {problem}")),
                 false => Ok(()),
             };

@@ -33,12 +33,15 @@ pub(super) fn excuse(
         !loss.has_left
             || !timeline.held(SETTLED, (loss.at, loss.at), |it| it.targets(loss.node) > 1)
     });
-    let alone_since = previous.map_or(since, |loss| loss.at.max(since));
+    let damaged = timeline.between(since, last.at).iter().rfind(|second| second.has_damage);
+    let alone_since = previous.map(|loss| loss.at).max(damaged.map(|it| it.at)).unwrap_or(since);
+    let alone_since = alone_since.max(since);
     let can_copy = |it: &Second| it.connected.contains(&last.node) && it.targets(last.node) > 0;
     let chances = timeline.between(alone_since, last.at).split(|second| !can_copy(second));
     let longest_s = chances.map(<[Second]>::len).max().unwrap_or(0) as u64;
     let is_healthy = |it: &Second| it.is_whole && it.full.is_empty() && can_copy(it);
     let was_due_at_once = previous.is_none()
+        && damaged.is_none()
         && since + FIRST_COPY < last.at
         && timeline.held(SETTLED, (since, since + FIRST_COPY), is_healthy);
     if was_due_at_once || longest_s > REPAIR.as_secs() {
@@ -86,6 +89,8 @@ mod tests {
             at: at(second),
             connected: (0..3).collect(),
             full: full.iter().copied().collect(),
+            has_slow_disk: false,
+            has_damage: false,
             is_whole: true,
         };
         let timeline = Timeline((0..1_000).map(second).collect());

@@ -95,7 +95,7 @@ impl Archivist {
             return Ok(());
         }
         self.next_tick = now + TICK;
-        let second = Second::of(world, &faults.ongoing);
+        let second = Second::of(world, faults);
         if now > START && self.timeline.0.last().is_some_and(|it| it.connected != second.connected)
         {
             self.next_reading = self.next_reading.min(now + READ_AFTER_CHANGE);

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use fipple_emulator::Time;
 
+use super::TICK;
 use crate::engine::{NodeState, Place, World};
+use crate::faults::Faults;
 use crate::scenario::Fault;
 
 #[derive(Clone, Default)]
@@ -15,12 +17,16 @@ pub(super) struct Second {
     pub(super) connected: BTreeSet<usize>,
     /// The nodes whose disks are full.
     pub(super) full: BTreeSet<usize>,
+    /// Whether a node may be too slow to answer, because its searches wait behind writes.
+    pub(super) has_slow_disk: bool,
+    /// Whether a disk has just flipped bits, which may have destroyed a copy.
+    pub(super) has_damage: bool,
     /// Whether all machines run and reach each other.
     pub(super) is_whole: bool,
 }
 
 impl Second {
-    pub(super) fn of(world: &World, faults: &[Fault]) -> Self {
+    pub(super) fn of(world: &World, Faults { ongoing: faults, flipped_at, .. }: &Faults) -> Self {
         let outages = faults.iter().filter(|fault| !fault.spares_calls());
         let affected: Vec<Place> = outages.flat_map(Fault::places).collect();
         let connected = world.full_members().into_iter().filter(|node| {
@@ -30,6 +36,8 @@ impl Second {
             at: world.now(),
             connected: connected.collect(),
             full: (0..world.node_count()).filter(|node| world.disk(*node).is_full()).collect(),
+            has_slow_disk: faults.iter().any(|fault| matches!(fault, Fault::SlowDisk { .. })),
+            has_damage: flipped_at.is_some_and(|at| at + 2 * TICK > world.now()),
             is_whole: affected.is_empty(),
         }
     }

@@ -5,11 +5,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use fipple_emulator::Time;
 use fipple_emulator::journal::Entry;
 
 use super::control::SharedControl;
 use super::{Checker, Finding, Rest, Verdict};
 use crate::cases::{self, NOT_DUE};
+use crate::copies::{Contents, Loss};
 use crate::engine::{Place, Seen};
 use crate::groups::CUT_OFF;
 
@@ -26,6 +28,18 @@ impl WebhooksHearOfCalls {
     pub(super) fn new(control: SharedControl) -> Self {
         Self { control, for_other_switches: BTreeSet::new() }
     }
+}
+
+/// A CDR that is restored from its switch is not announced again, so its webhook may be only in the
+/// queue of a node that cannot send it.
+fn why_unsent(uuid: &str, rest: &Rest<'_>) -> Option<&'static str> {
+    let disks = Contents::of_all(rest.world);
+    let holders = Vec::from_iter((0..disks.len()).filter(|node| disks[*node].queue.contains(uuid)));
+    if holders.is_empty() {
+        let had_it = |loss: &Loss| !loss.has_left && loss.disks[loss.node].queue.contains(uuid);
+        return rest.losses.iter().any(had_it).then_some("only copy destroyed");
+    }
+    (!holders.iter().any(|node| rest.groups.can_announce(*node))).then_some(CUT_OFF)
 }
 
 impl Checker for WebhooksHearOfCalls {
@@ -48,6 +62,11 @@ impl Checker for WebhooksHearOfCalls {
         let repaired = outages.last_repair(|it| outages.affects_webhooks(it));
         let heard = rest.world.heard_by_web_server();
         let heard: BTreeSet<_> = heard.iter().map(|event| event.subject.as_str()).collect();
+        // Each refusal doubles a pause that may have grown during an outage.
+        let refused = rest.world.refused_by_web_server().into_iter();
+        let last_refusal =
+            refused.filter(|it| !heard.contains(it.subject.as_str())).map(|it| it.at);
+        let repaired = last_refusal.fold(repaired, Time::max);
         let mut counted = BTreeSet::new();
         // A leg is excused only if no node that has its record reaches the server.
         let mut recorded: Vec<_> = rest.recorded.iter().collect();
@@ -57,8 +76,9 @@ impl Checker for WebhooksHearOfCalls {
             let missing = own.find(|leg| {
                 let is_missing = !heard.contains(leg.uuid.as_str());
                 let excuse = match rest.groups.can_announce(*node) {
-                    true => (leg.at.max(repaired) + DELIVERY > rest.world.now()).then_some(NOT_DUE),
                     false => Some(CUT_OFF),
+                    true if leg.at.max(repaired) + DELIVERY > rest.world.now() => Some(NOT_DUE),
+                    true => is_missing.then(|| why_unsent(&leg.uuid, rest)).flatten(),
                 };
                 if counted.insert(&leg.uuid) {
                     cases::count(self.invariant(), excuse.filter(|_| is_missing));

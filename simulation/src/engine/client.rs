@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use super::CLIENT_ADDRESS;
 use super::runtime::{ClockError, RuntimeHost};
-use super::web_server::{Accepted, Heard, hang, serve};
+use super::web_server::{Heard, Received, hang, serve};
 use crate::clock;
 use crate::error::Error;
 use crate::network::{Fabric, HostId, HostNetwork};
@@ -85,7 +85,7 @@ pub(super) struct ClientHost {
     running: RuntimeHost,
     network: Arc<HostNetwork>,
     answers: Arc<Mutex<VecDeque<RestAnswer>>>,
-    accepted: Accepted,
+    received: Received,
 }
 
 impl ClientHost {
@@ -94,11 +94,11 @@ impl ClientHost {
         let clock = ClockError::default();
         let mut running = RuntimeHost::start(fabric, id, "client", now, clock, libc)?;
         let network = Arc::new(HostNetwork { fabric: fabric.clone(), host: id });
-        let accepted = Accepted::default();
-        let serving = serve(network.clone(), CLIENT_ADDRESS.into(), accepted.clone());
+        let received = Received::default();
+        let serving = serve(network.clone(), CLIENT_ADDRESS.into(), received.clone());
         running.enter(|runtime| runtime.spawn(serving));
         running.enter(|runtime| runtime.spawn(hang(network.clone(), CLIENT_ADDRESS.into())));
-        Ok(Self { running, network, answers: Arc::default(), accepted })
+        Ok(Self { running, network, answers: Arc::default(), received })
     }
 
     pub(super) fn run(&mut self, until: Time) {
@@ -165,9 +165,9 @@ impl ClientHost {
         }
     }
 
-    /// The events that the web server has accepted.
+    /// The events that the web server has received.
     pub(super) fn heard(&self) -> Vec<Heard> {
-        lock(&self.accepted).clone()
+        lock(&self.received).clone()
     }
 
     pub(super) fn next_answer(&self) -> Option<RestAnswer> {

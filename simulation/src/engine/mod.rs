@@ -601,7 +601,12 @@ impl World {
 
     /// The events that a customer's web server has accepted, oldest first.
     pub(crate) fn heard_by_web_server(&self) -> Vec<Heard> {
-        self.client.heard()
+        self.client.heard().into_iter().filter(|event| event.is_accepted).collect()
+    }
+
+    /// The events that it has answered with an error.
+    pub(crate) fn refused_by_web_server(&self) -> Vec<Heard> {
+        self.client.heard().into_iter().filter(|event| !event.is_accepted).collect()
     }
 
     /// Adds a line to the trace.

@@ -27,28 +27,29 @@ pub(crate) const HANGING_PORT: u16 = 81;
 /// One in this many requests about calls fails, starting with the first.
 const FAILS_EACH: usize = 5;
 
-/// An event that the server has accepted.
+/// An event that the server has accepted or refused.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Heard {
-    /// When it was accepted.
+    /// When it came.
     pub(crate) at: Time,
     /// The leg or the document that it is about.
     pub(crate) subject: String,
+    pub(crate) is_accepted: bool,
 }
 
-/// The events that the server has accepted.
-pub(super) type Accepted = Arc<Mutex<Vec<Heard>>>;
+/// The events that the server has got.
+pub(super) type Received = Arc<Mutex<Vec<Heard>>>;
 
 /// Serves until the machine is switched off.
-pub(super) async fn serve(network: Arc<HostNetwork>, address: IpAddr, accepted: Accepted) {
+pub(super) async fn serve(network: Arc<HostNetwork>, address: IpAddr, received: Received) {
     let Ok(mut listener) = network.listen_tcp(SocketAddr::new(address, WEB_PORT)).await else {
         return;
     };
     let requests = Arc::new(Mutex::new(0));
     while let Ok((stream, _)) = listener.accept().await {
-        let (requests, accepted) = (requests.clone(), accepted.clone());
+        let (requests, received) = (requests.clone(), received.clone());
         let service =
-            service_fn(move |request| answer(request, requests.clone(), accepted.clone()));
+            service_fn(move |request| answer(request, requests.clone(), received.clone()));
         tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));
     }
 }
@@ -66,7 +67,7 @@ pub(super) async fn hang(network: Arc<HostNetwork>, address: IpAddr) {
 async fn answer(
     request: Request<Incoming>,
     requests: Arc<Mutex<usize>>,
-    accepted: Accepted,
+    received: Received,
 ) -> Result<Response<Empty<Bytes>>, Infallible> {
     let mut response = Response::new(Empty::new());
     let body = request.into_body().collect().await.map(|body| body.to_bytes());
@@ -74,12 +75,12 @@ async fn answer(
     let mut requests = requests.lock().unwrap_or_else(PoisonError::into_inner);
     let leg = event["call_id"].as_str();
     *requests += usize::from(leg.is_some());
-    match leg.or(event["id"].as_str()) {
-        Some(subject) if leg.is_none() || *requests % FAILS_EACH != 1 => {
-            let heard = Heard { at: clock::now(), subject: subject.to_owned() };
-            accepted.lock().unwrap_or_else(PoisonError::into_inner).push(heard);
-        }
-        _ => *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE,
+    let subject = leg.or(event["id"].as_str()).map(str::to_owned);
+    let is_accepted = subject.is_some() && (leg.is_none() || *requests % FAILS_EACH != 1);
+    let heard = subject.map(|subject| Heard { at: clock::now(), subject, is_accepted });
+    received.lock().unwrap_or_else(PoisonError::into_inner).extend(heard);
+    if !is_accepted {
+        *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
     }
     Ok(response)
 }

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{CALLERS, DESK, device_of};
 use crate::cases;
-use crate::copies::{Contents, Loss, Mark};
+use crate::copies::{Contents, Loss};
 use crate::engine::{Place, Purpose, RestAnswer, RestRequest, World};
 use crate::experience::{self, Message};
 use crate::groups::{CUT_OFF, Groups};
@@ -22,6 +22,9 @@ pub(crate) const RULE: &str = "text messages arrive";
 /// How long a message can take after the last fault. The node that delivers searches the log every
 /// 15 s, and pauses for up to 30 s between attempts.
 const DELIVERY: Duration = Duration::from_secs(55);
+
+/// What the journal says of a message that came back from a switch's copy.
+const RESTORED: &str = "restored from its switch";
 
 /// A phone number of the office.
 const SENDER: &str = "+13125550411";
@@ -170,13 +173,16 @@ impl Texts {
         let spooled = self.spooled.iter().map(|(body, (at, ..))| (body, Place::Switch(*at)));
         for (body, origin) in self.accepted.iter().map(|(body, at)| (body, *at)).chain(spooled) {
             let is_missing = !self.delivered.contains_key(body);
-            let mark = Mark::Line(vec![format!("\"{body}\"")]);
+            let quoted = format!("\"{body}\"");
+            // What is restored from a switch's copy is not sent again.
+            let is_to_send = |line: &str| line.contains(&quoted) && !line.contains(RESTORED);
+            let has_it = |disk: &Contents| disk.log.lines().any(is_to_send);
             let has_last_copy = |loss: &Loss| {
                 let mut disks = loss.disks.iter().enumerate();
-                !loss.has_left && disks.all(|(node, disk)| disk.has(&mark) == (node == loss.node))
+                !loss.has_left && disks.all(|(node, disk)| has_it(disk) == (node == loss.node))
             };
             let disks = if is_missing { Contents::of_all(world) } else { Vec::new() };
-            let holders = (0..disks.len()).filter(|node| disks[*node].has(&mark)).map(Place::Node);
+            let holders = (0..disks.len()).filter(|node| has_it(&disks[*node])).map(Place::Node);
             let mut holders: Vec<_> = holders.collect();
             holders
                 .extend((holders.is_empty() || self.spooled.contains_key(body)).then_some(origin));

@@ -131,8 +131,8 @@ impl Shape {
         }
     }
 
-    /// The least share that this has of every seed's trouble. It is 0 unless the scenario's machines
-    /// or tenants are there to meet it.
+    /// The least share that this has of every seed's trouble. It is 0 unless the scenario's
+    /// machines or tenants are there to meet it.
     pub(super) fn weight(self, scenario: &Scenario) -> usize {
         let has_programs = !scenario.streams.is_off() || !scenario.applications.is_off();
         let has_archive = !scenario.archive.is_off();

@@ -13,6 +13,7 @@ use fipple_emulator::{InboundCall, Reply, Switch, Time, Uuid};
 use super::TICK;
 use super::party::{self, Party, Role, State};
 use super::plot::{Cue, Plot};
+use super::queue::is_login;
 use crate::office::customers::carrier_call;
 use crate::office::phone;
 
@@ -89,6 +90,12 @@ impl Episode {
         self.excuse.get_or_insert(excuse);
         self.cues.clear();
         self.cast.iter_mut().for_each(|party| party.keeps = None);
+    }
+
+    /// Whether a node has hung up on a party, because it could not save an agent's login.
+    pub(super) fn has_failed_login(&self, switch: &Switch) -> bool {
+        let mut calls = self.legs().filter_map(|leg| switch.ledger().call(leg));
+        calls.any(|call| is_login(&call.destination) && call.cause == "NORMAL_TEMPORARY_FAILURE")
     }
 
     /// Plays one tick. Returns the outcome when the episode ends.

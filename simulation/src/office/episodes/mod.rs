@@ -149,6 +149,7 @@ pub(crate) struct Episodes {
     next_episode: Time,
     last_episode: Time,
     next_tick: Time,
+    had_full_disk: bool,
     /// By switch and index in [`THEMES`].
     stages: BTreeMap<(usize, usize), Stage>,
     calls: u64,
@@ -166,6 +167,7 @@ impl Episodes {
             last_episode: Time(0)
                 + Duration::from_secs(scenario.disturbed_s + AFTERMATH_S.min(scenario.quiet_s)),
             next_tick: Time(0),
+            had_full_disk: false,
             stages: BTreeMap::new(),
             calls: 0,
         })
@@ -213,12 +215,32 @@ impl Episodes {
         }
     }
 
+    /// A node loses its documents, and may have had the only copy of an agent's login.
+    pub(crate) fn forget_logins(&mut self) {
+        let queues = self.stages.iter_mut().filter(|((_, theme), _)| THEMES[*theme].team.is_some());
+        for episode in queues.filter_map(|(_, stage)| stage.episode.as_mut()) {
+            episode.abandon("a node lost its documents");
+        }
+    }
+
+    fn excuse_failed_logins(&mut self, world: &World) {
+        self.had_full_disk |= (0..world.node_count()).any(|node| world.disk(node).is_full());
+        for (&(number, _), stage) in self.stages.iter_mut().filter(|_| self.had_full_disk) {
+            if let Some((episode, switch)) = stage.episode.as_mut().zip(world.switch(number))
+                && episode.has_failed_login(switch)
+            {
+                episode.abandon("disk full");
+            }
+        }
+    }
+
     /// Does what is due. The error is a broken rule, and what was seen.
     pub(crate) fn act(&mut self, world: &mut World) -> Result<(), (&'static str, String)> {
         if world.now() < self.next_tick {
             return Ok(());
         }
         self.next_tick = world.now() + TICK;
+        self.excuse_failed_logins(world);
         for (&(number, theme), stage) in &mut self.stages {
             let outcome = world.act(number, |switch, now| stage.advance(switch, now));
             // The switch may never come back.

@@ -37,6 +37,11 @@ pub(super) const fn theme<const TEAM: usize>() -> Theme {
     }
 }
 
+/// Whether agents dial this number to log in or out.
+pub(super) fn is_login(number: &str) -> bool {
+    TEAMS.iter().any(|team| team.numbers[1..].contains(&number))
+}
+
 fn documents(team: &Team) -> Vec<(String, Value)> {
     let (id, [number, log_in, log_out]) = (team.fifo.trim_start_matches("office-"), team.numbers);
     let queue = json!({
