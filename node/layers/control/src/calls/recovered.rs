@@ -32,7 +32,9 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn of(machine: &CallMachine) -> Self {
-        let (done, place) = (machine.done(), machine.place().cloned());
+        let place = machine.place().cloned();
+        // The place is read after the count, so it may be a step ahead.
+        let done = machine.done().max(place.as_ref().map_or(0, |place| place.step));
         Self { done, place, is_parked: machine.is_parked() }
     }
 }
