@@ -14,6 +14,7 @@ local TONE = "tone_stream://v=-15;%(" .. BEEP_MS .. ",0,400)"
 local POLL_MS = 40
 
 local api, uuid = freeswitch.API(), session:get_uuid()
+local Common = dofile(api:execute("global_getvar", "script_dir") .. "/fipple_common.lua")
 local epoch, done, application = argv[1], argv[2], argv[3] or ""
 
 ---@param name string
@@ -38,9 +39,11 @@ local function beep()
   local idle_silence = variable("send_silence_when_idle")
   session:setVariable("send_silence_when_idle", "-1")
   api:execute("uuid_displace", uuid .. " start " .. TONE .. " 0 mux")
+  local began = Common.tick()
   for _ = 1, BEEP_MS / POLL_MS do
     session:sleep(POLL_MS)
-    if not is_idle() or variable("fipple_epoch") ~= epoch then
+    -- On an overloaded switch, each round takes much longer than its sleep.
+    if Common.ms_since(began) >= BEEP_MS or not is_idle() or variable("fipple_epoch") ~= epoch then
       break
     end
   end

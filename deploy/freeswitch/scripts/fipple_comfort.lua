@@ -137,6 +137,13 @@ local function comfort(uuid)
   end
 end
 
+-- Such as audio that an application plays. `sofia recover` restores only the command's variable.
+---@param uuid string
+---@return boolean
+local function runs_command(uuid)
+  return get(uuid, "current_loop") ~= "" and get(uuid, "current_application") ~= "park"
+end
+
 -- Returns whether any call is still waiting.
 ---@param now number
 ---@return boolean
@@ -146,8 +153,7 @@ local function attend(now)
   for uuid, wait in pairs(waits) do
     if expects_step(uuid, wait) then
       has_waits = true
-      -- current_loop is set while a command runs, such as audio that an application plays.
-      if Common.ms_since(wait.since, now) >= WAIT_MS and get(uuid, "current_loop") == "" then
+      if Common.ms_since(wait.since, now) >= WAIT_MS and not runs_command(uuid) then
         wait.since = now
         is_busy = is_busy or Common.script("fipple_busy.lua")
         if not is_busy(uuid) and get(uuid, "fipple_comfort_tone") ~= "false" then

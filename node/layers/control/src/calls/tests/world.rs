@@ -396,7 +396,7 @@ impl World {
 
     /// What really happened to a call, once it is over.
     pub(super) async fn record_at_end(&self, uuid: &str) -> CallRecord {
-        for _ in 0..400 {
+        for _ in 0..600 {
             let record = self.record(uuid).await;
             if record.ended.is_some() {
                 return record;
