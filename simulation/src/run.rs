@@ -170,12 +170,18 @@ fn play(
     let mut next_sample = Time(0);
     let mut ending = Ending::new(scenario);
     let mut is_decided = false;
+    let mut damaged = None;
     while !is_decided && checks.violation().is_none() {
         played.play(&mut world, &mut checks, |world, fault, is_permanent| {
-            if is_permanent || fault.wipes().is_some() {
+            // A node finds flipped bits at its next start, and then loses its later writes too.
+            let wiped = fault.wipes().or(damaged.take_if(|it| fault.stops(Place::Node(*it))));
+            if let Fault::FlippedBits { place: Place::Node(node) } = fault {
+                damaged = Some(*node);
+            }
+            if is_permanent || wiped.is_some() {
                 filing.count_copies(world);
             }
-            if let Some(node) = fault.wipes() {
+            if let Some(node) = wiped {
                 filing.forget_copies(node);
                 workload.forget_writes(node);
                 people.episodes.iter_mut().for_each(office::Episodes::forget_logins);

@@ -164,8 +164,9 @@ def test_forwards_and_transfers_pass_unless_they_lead_nowhere(saved, tmp_path):
 
 def test_a_second_trunk_saves_outbound_calls_but_no_inbound_ones(saved, tmp_path):
     office = Export(saved)
-    gateways = [{"register": False, "server": "127.0.0.3"}]
-    spare = {"name": "Spare", "weight_cost": 90, "gateways": gateways}
+    server = "127.0.0.3"
+    gateways = [{"register": False, "server": server}]
+    spare = {"name": "Spare", "weight_cost": 90, "gateways": gateways, "pvt_addresses": [server]}
     office.documents["spare"] = office.find("resource") | spare
     report = rehearse(office.save(tmp_path / "two.jsonl"), *SITES, "--fault", TRUNK, status=0)
     assert any(f"inbound calls while the carrier of {TRUNK}" in it for it in report["untested"])

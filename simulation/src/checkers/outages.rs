@@ -68,7 +68,14 @@ impl Outages {
 
     /// Whether a node's store was destroyed or damaged after a moment.
     pub(super) fn has_lost_store(&self, node: usize, since: Time) -> bool {
-        self.any((since, Time(u64::MAX)), |fault| fault.wipes() == Some(node))
+        let stops = self.all.iter().filter(|it| it.fault.stops(Place::Node(node)));
+        // Flipped bits are found at the next start.
+        let running_since = stops.map(|it| it.began).filter(|at| *at < since).max();
+        let mut wipes = self.all.iter().filter(|it| it.fault.wipes() == Some(node));
+        wipes.any(|it| match it.fault {
+            Fault::FlippedBits { .. } => Some(it.began) > running_since,
+            _ => it.ended.is_none_or(|ended| ended >= since),
+        })
     }
 
     /// Whether a fault can keep two nodes from talking. Full members relay between edges.

@@ -30,6 +30,17 @@ impl WebhooksHearOfCalls {
     }
 }
 
+/// When the server last refused an event that is missing, or is from the backlog of an outage. Each
+/// refusal doubles a pause, which has grown during that outage.
+fn last_delaying_refusal(rest: &Rest<'_>, heard: &BTreeSet<&str>, repaired: Time) -> Time {
+    let legs = rest.recorded.iter().flat_map(|(_, legs)| legs);
+    let backlog: BTreeSet<_> = legs.filter(|it| it.at <= repaired).map(|it| &it.uuid).collect();
+    let refused = rest.world.refused_by_web_server().into_iter();
+    let delaying =
+        refused.filter(|it| backlog.contains(&it.subject) || !heard.contains(&*it.subject));
+    delaying.map(|it| it.at).max().unwrap_or_default()
+}
+
 /// A CDR that is restored from its switch is not announced again, so its webhook may be only in the
 /// queue of a node that cannot send it.
 fn why_unsent(uuid: &str, rest: &Rest<'_>) -> Option<&'static str> {
@@ -62,11 +73,7 @@ impl Checker for WebhooksHearOfCalls {
         let repaired = outages.last_repair(|it| outages.affects_webhooks(it));
         let heard = rest.world.heard_by_web_server();
         let heard: BTreeSet<_> = heard.iter().map(|event| event.subject.as_str()).collect();
-        // Each refusal doubles a pause that may have grown during an outage.
-        let refused = rest.world.refused_by_web_server().into_iter();
-        let last_refusal =
-            refused.filter(|it| !heard.contains(it.subject.as_str())).map(|it| it.at);
-        let repaired = last_refusal.fold(repaired, Time::max);
+        let repaired = repaired.max(last_delaying_refusal(rest, &heard, repaired));
         let mut counted = BTreeSet::new();
         // A leg is excused only if no node that has its record reaches the server.
         let mut recorded: Vec<_> = rest.recorded.iter().collect();

@@ -111,6 +111,7 @@ pub(crate) struct Agency {
     waiting: Vec<Call>,
     /// The test of a trunk that is running, and since when.
     test: Option<(Pending<Result<Value, String>>, Time)>,
+    has_tested: bool,
     calls: u64,
 }
 
@@ -128,6 +129,7 @@ impl Agency {
             outages: Outages::new(seed),
             waiting: Vec::new(),
             test: None,
+            has_tested: false,
             calls: 0,
         })
     }
@@ -186,7 +188,10 @@ impl Agency {
         // INVITEs are matched to calls by their number, so each number has one call at a time.
         let is_free = |number| self.waiting.iter().all(|call| call.number != number);
         let (dialed, number) = match self.draw.in_range(0..=11) {
-            0 if self.test.is_none() => return self.begin_test(world),
+            // Every run has at least one test of a trunk.
+            draw if (draw == 0 || !self.has_tested) && self.test.is_none() => {
+                return self.begin_test(world);
+            }
             1 | 2 if is_free(MOBILE) => (GROUP.to_owned(), MOBILE.to_owned()),
             3 | 4 if is_free(EMERGENCY) => (EMERGENCY.to_owned(), EMERGENCY.to_owned()),
             5 | 6 if is_free(ANSWERING_SERVICE) => (DID.to_owned(), ANSWERING_SERVICE.to_owned()),
@@ -268,6 +273,7 @@ impl Agency {
         let path = format!("/v2/accounts/{ACCOUNT}/resources/{}/test", self.outages.spared.0);
         let test = async move { api.send("POST", &path, &json!({ "number": TEST_NUMBER })).await };
         self.test = Some((world.spawn(test), world.now()));
+        self.has_tested = true;
     }
 
     fn judge_test(&mut self, now: Time) -> Result<(), String> {
