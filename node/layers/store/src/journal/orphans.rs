@@ -31,10 +31,6 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Which member sends for an account also depends on who keeps its documents.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
-/// When to look again after the members have changed: a slow disk may still have been storing the
-/// absent node's last copies.
-const SECOND_LOOK: Duration = Duration::from_secs(30);
-
 /// How long newer entries wait for orphans to be found, so that a call's events stay in order.
 const ORDER_WAIT: Duration = Duration::from_secs(3);
 
@@ -80,17 +76,15 @@ impl Log {
 
     /// Looks for orphans whenever the members change, until the task is aborted.
     pub(super) async fn keep_finding_orphans(self) {
-        let mut has_changed = false;
         loop {
             let pause = match self.find_orphans().await {
-                Ok(()) if has_changed => SECOND_LOOK,
                 Ok(()) => REFRESH_INTERVAL,
                 Err(error) => {
                     tracing::warn!(%error, "cannot list what absent members had to send");
                     RETRY_PAUSE * ATTEMPTS as u32
                 }
             };
-            has_changed = timeout(pause, self.inner.orphans_due.notified()).await.is_ok();
+            let _elapsed = timeout(pause, self.inner.orphans_due.notified()).await;
         }
     }
 
