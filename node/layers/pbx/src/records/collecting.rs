@@ -292,6 +292,8 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             records.push(record);
             fates.push(Fate::Delete);
         }
+        #[cfg(feature = "planted")]
+        let documents = super::planted::stored_messages(&self.records.inner.host, documents);
         self.records.copy_documents(&*self, &documents).await?;
         self.records.deliver(documents).await?;
         self.records.replace_guesses(&records, &recovered).await?;

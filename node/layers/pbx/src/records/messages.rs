@@ -187,8 +187,6 @@ impl Records {
     /// Stores messages. Those that another node has stored already stay as they are.
     pub(super) async fn deliver(&self, messages: Vec<Write>) -> Result<(), Error> {
         let Some(sounds) = self.inner.sounds.get() else { return Ok(()) };
-        #[cfg(feature = "planted")]
-        let messages = super::planted::stored_messages(&self.inner.host, messages);
         for message in messages {
             sounds.report(message).await?;
         }
