@@ -23,6 +23,9 @@ const FILES_MAX_BYTES: usize = 400 * 1024;
 /// How long a member may be missing. It, or this node, may have just restarted.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How often a member is asked. A thin link can stall for longer than one timeout.
+const ATTEMPTS: usize = 3;
+
 /// Questions that may wait for their answer: one for each running backup. More are dropped.
 const QUEUE: usize = 8;
 
@@ -174,8 +177,16 @@ impl Engine {
         // Branches are often switched off, and full members have copies of their data.
         let gap = if self.cluster.is_full(node) { Item::Omission } else { Item::Note };
         let is_full = self.cluster.is_full(self.cluster.local());
-        let report = self.machines.report_of(&self.cluster, node).await;
-        if members.all.get(&node).is_some_and(|member| was_missed(&report, member, is_full)) {
+        let is_missed = |report: &PeerResult<Report>| {
+            members.all.get(&node).is_some_and(|member| was_missed(report, member, is_full))
+        };
+        let mut report = self.machines.report_of(&self.cluster, node).await;
+        for _ in 1..ATTEMPTS {
+            if is_missed(&report) {
+                report = self.machines.report_of(&self.cluster, node).await;
+            }
+        }
+        if is_missed(&report) {
             items.push(gap(format!(
                 "node {name} did not answer, so its configuration files are missing. Try again"
             )));
