@@ -44,7 +44,8 @@ fn last_delaying_refusal(rest: &Rest<'_>, heard: &BTreeSet<&str>, repaired: Time
 /// A CDR that is restored from its switch is not announced again, so its webhook may be only in the
 /// queue of a node that cannot send it.
 fn why_unsent(uuid: &str, rest: &Rest<'_>) -> Option<&'static str> {
-    let (disks, field) = (Contents::of_all(rest.world), format!("\"call_id\":\"{uuid}\""));
+    let disks = Contents::of_all(rest.world);
+    let field = format!("\"call_id\":\"{uuid}\"");
     let holders =
         Vec::from_iter((0..disks.len()).filter(|node| disks[*node].queue.contains(&field)));
     if holders.is_empty() {

@@ -47,7 +47,8 @@ pub(super) async fn serve(network: Arc<HostNetwork>, address: IpAddr, received: 
     };
     let requests = Arc::new(Mutex::new(0));
     while let Ok((stream, _)) = listener.accept().await {
-        let (requests, received) = (requests.clone(), received.clone());
+        let requests = requests.clone();
+        let received = received.clone();
         let service =
             service_fn(move |request| answer(request, requests.clone(), received.clone()));
         tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));

@@ -68,7 +68,8 @@ impl Probes {
         sleep(SETTLES).await;
         let (mut changed, mut count) = (self.documents.changed(), None);
         let (mut schedule, mut switches) = (Schedule::new(), self.routes.catalog.watch());
-        let (mut calls, mut lines) = (FuturesUnordered::new(), Lines::default());
+        let mut calls = FuturesUnordered::new();
+        let mut lines = Lines::default();
         loop {
             changed.mark_unchanged();
             let (next, places) = self.documents.changed_since(count);
@@ -80,7 +81,8 @@ impl Probes {
             let (due, later) = waiting.split_at(waiting.partition_point(|(_, due)| *due <= now));
             let latest = now + if count.is_some() { WAIT_MAX } else { RETRY_PAUSE };
             let wake = later.first().map_or(latest, |(_, due)| latest.min(*due));
-            let (due, all) = (due.iter().map(|it| &it.0), waiting.iter().map(|it| &it.0));
+            let due = due.iter().map(|(path, _)| path);
+            let all = waiting.iter().map(|(path, _)| path);
             for path in lines.seize(due, all, &self.routes.catalog.now()) {
                 calls.push(self.attend(path.clone()));
             }

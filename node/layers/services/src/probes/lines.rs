@@ -55,7 +55,8 @@ impl Lines {
         };
         let mut seized = Vec::new();
         for path in due {
-            let (key, lines) = (path.key(), lines_of(path, switches));
+            let key = path.key();
+            let lines = lines_of(path, switches);
             let calls_on = |line: &Line| self.0.values().filter(|it| it.contains(line)).count();
             let is_free = self.0.len() < CALLS_MAX
                 && !self.0.contains_key(&key)
