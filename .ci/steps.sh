@@ -41,13 +41,16 @@ in_spare_time() {
     stages "$@"
 }
 
+# Waits for the steps that were started last with `beside`, and prints their output.
+join_last() {
+    local number=$((${#background[@]} - 1))
+    wait "${background[number]}" || touch "$scratch/failed"
+    cat "$scratch/output.$number"
+    unset "background[number]"
+}
+
 join_all() {
-    local number
-    for number in "${!background[@]}"; do
-        wait "${background[number]}" || touch "$scratch/failed"
-        cat "$scratch/output.$number"
-    done
-    background=()
+    while [ ${#background[@]} -gt 0 ]; do join_last; done
 }
 
 # Installs the missing ones, as root on Debian. Elsewhere, the tests say what they lack.
