@@ -7,6 +7,7 @@ use std::time::Duration;
 use fipple::Node;
 use fipple_emulator::ledger::CallRecord;
 use fipple_emulator::{Switch, Time};
+use serde_json::Value;
 
 use super::TICK;
 use super::bank::{Bank, millionths};
@@ -384,11 +385,14 @@ impl Audit {
         let [ledger, records] = bank.ledger_and_records();
         for (uuid, leg) in &self.legs {
             let entries = ledger.iter().filter(|entry| entry["id"] == **uuid);
+            // Its pot books a leg that has died with its switch, which may recover it later still.
+            let is_lost = |entry: &Value| entry["metadata"]["lost_with_switch"] == true;
+            let was_given_up = leg.is_down && entries.clone().any(is_lost);
             let booked: Vec<_> = entries.map(|entry| millionths(&entry["amount"])).collect();
             let record = records.iter().find(|record| record["uuid"] == **uuid);
             let price = record.and_then(|record| record.get("price")).map(millionths);
             let is_missing = booked.is_empty() || price.is_none();
-            let excuse = match self.is_near_fault(leg) {
+            let excuse = match self.is_near_fault(leg) || was_given_up {
                 true => Some("switch crashed"),
                 false if bank.has_gaps && is_missing => Some("ledger incomplete"),
                 false => (price.is_none() && self.was_destroyed(leg.switch)).then_some(DISK_LOST),
