@@ -2,6 +2,8 @@
 -- FreeSWITCH looks up a name, and a silent DNS server holds a call for minutes. The dialplan also
 -- accepts inbound calls from these addresses.
 --
+--   Startup: fipple_resolver.lua start
+--          Accepts inbound calls from the stored addresses again, even if no node is running.
 --   API: luarun fipple_resolver.lua refresh
 --          Looks up the servers of all gateways that are up, and stores their addresses. The global
 --          variable fipple_resolved changes whenever these do.
@@ -149,6 +151,20 @@ local function admit(gateway, addresses)
     if ip and not admitted[pair] then
       admitted[pair] = true
       update_servers(ip, gateway.server)
+    end
+  end
+end
+
+-- mod_sofia may not be loaded yet, so the files have to tell which gateways there are.
+local function admit_stored()
+  local folder = api:execute("global_getvar", "storage_dir")
+  for _, file in ipairs(Common.script("fipple_files.lua").list(folder) or {}) do
+    local name = file:match("^fipple_resolved%.(.+)%.txt$")
+    if name and Gateway.trunk_file("gateways", name) .. Gateway.trunk_file("gateways6", name) ~= ""
+    then
+      local addresses = Common.words(read("resolved", name))
+      local server = table.remove(addresses, 1)
+      admit({ server = server }, addresses)
     end
   end
 end
@@ -397,6 +413,8 @@ elseif command == "families" and OTHER_FAMILY[argv[2]] then
   reply = families(argv[2], Common.words_from(3))
 elseif command == "family" and OTHER_FAMILY[argv[2]] and argv[4] then
   note_family(argv[2], argv[3], argv[4])
+elseif command == "start" then
+  admit_stored()
 elseif command == "refresh" then
   refresh()
 elseif command == "registered" and argv[2] then

@@ -297,6 +297,9 @@ impl Switch {
                 self.api_luarun(None, &format!("{script} start"));
             }
         }
+        if self.config.mod_lua && self.has_trunks() {
+            self.api_luarun(None, "fipple_resolver.lua start");
+        }
         // The other one has nothing to do without calls on the disk.
         let has_script = self.config.lua_scripts.contains_key("fipple_recovery.lua");
         if self.config.mod_lua && has_script && !self.recoverable.is_empty() {

@@ -75,6 +75,7 @@
         <param name="startup-script" value="fipple_credit.lua start"/>
         <param name="startup-script" value="fipple_state.lua start"/>
         <param name="startup-script" value="fipple_comfort.lua start"/>
+        <param name="startup-script" value="fipple_resolver.lua start"/>
       </settings>
     </configuration>
     <configuration name="sofia.conf">

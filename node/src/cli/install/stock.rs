@@ -106,10 +106,12 @@ fn core(text: &str) -> String {
 }
 
 /// After a restart, these correct the calls that `sofia recover` is about to bring back, end
-/// prepaid calls on time, and give waiting callers a tone, even if no node is running.
+/// prepaid calls on time, give waiting callers a tone, and accept calls from trunks' servers, even
+/// if no node is running.
 fn lua(text: &str) -> String {
     let line = |script| format!("{} value=\"{script} start\"/>", parameter("startup-script"));
-    let scripts = ["fipple_recovery.lua", "fipple_credit.lua", "fipple_comfort.lua"];
+    let scripts =
+        ["fipple_recovery.lua", "fipple_credit.lua", "fipple_comfort.lua", "fipple_resolver.lua"];
     insert(&undo(text), "</settings>", &scripts.map(line))
 }
 
