@@ -207,12 +207,15 @@ impl Log {
 
     /// Of the members that cannot be read, those that may have the only copy of an entry.
     pub(super) fn may_lack(&self, unread: &[NodeId]) -> Vec<NodeId> {
-        let full = self.holders().into_iter().filter(|it| it.is_full).map(|it| it.node);
+        let mut holders = self.holders();
+        holders.retain(|holder| holder.is_full);
+        let full = holders.iter().map(|holder| holder.node);
         let (missing, read): (Vec<_>, Vec<_>) = full.partition(|node| unread.contains(node));
+        let takes_copies = holders.iter().any(|it| it.can_store && read.contains(&it.node));
         let has_entries = |counts: &Counts| counts.cdrs > 0 || counts.log_entries > 0;
         let is_needed = |node: &NodeId| {
-            // Two members may share entries that are newer than their reports.
-            missing.len() > 1 && missing.contains(node)
+            // Its latest entries are in no report, and those who are read may have got no copy.
+            (missing.len() > 1 || !takes_copies) && missing.contains(node)
                 || self.copy_report(*node).is_some_and(|report| {
                     let mut partners = report.partners.iter();
                     report.is_counting

@@ -265,6 +265,10 @@ impl Log {
         self.others().is_some_and(|others| others.is_full(self.inner.node))
     }
 
+    pub fn is_on_edge(&self) -> bool {
+        self.others().is_some_and(|others| !others.is_full(self.inner.node))
+    }
+
     /// What time it is for most members, in Unix milliseconds. A clock that runs years ahead must
     /// not make files that never expire.
     pub fn now_ms(&self) -> u64 {
@@ -392,8 +396,10 @@ impl Log {
         question: impl Fn(NodeId) -> Question,
     ) -> (Vec<(NodeId, Answer)>, Vec<NodeId>) {
         let Some(others) = self.others() else { return Default::default() };
-        let able = others.alive().into_iter().filter(|other| other.has_log || !needs_log);
-        let questions = able.map(|other| (question(other.node), other));
+        // A member that has only just been met has not stated its format yet.
+        let (able, unable): (Vec<_>, Vec<_>) =
+            others.alive().into_iter().partition(|other| other.has_log || !needs_log);
+        let questions = able.into_iter().map(|other| (question(other.node), other));
         let wanted =
             questions.filter(|(question, other)| other.is_full || !question.is_for_full_members());
         let asked = wanted.map(|(question, other)| async move {
@@ -401,7 +407,7 @@ impl Log {
             (other.node, self.ask_within(other.node, question, patience).await)
         });
         let mut answers = Vec::new();
-        let mut unanswered = Vec::new();
+        let mut unanswered = Vec::from_iter(unable.iter().map(|other| other.node));
         for (node, answer) in join_all(asked).await {
             match answer {
                 PeerResult::Found(answer) => answers.push((node, answer)),
