@@ -1,6 +1,6 @@
 //! A client places calls, each to another number, which is also its idempotency key. It repeats the
-//! request on any node until one succeeds, and a few times at random. Each number rings once,
-//! except that each side of a partition can call it from its own switch.
+//! request on any full member until one succeeds, and a few times at random. Each number rings
+//! once, except that each side of a partition can call it from its own switch.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -95,7 +95,9 @@ impl Placer {
                 ),
                 purpose: Purpose::Originate(number),
             };
-            let node = self.draw.in_range(0..=world.node_count() as u64 - 1) as usize;
+            // No edge keeps this account.
+            let nodes = world.full_members();
+            let node = nodes[self.draw.in_range(0..=nodes.len() as u64 - 1) as usize];
             world.send_rest(node, request);
         }
         (0..world.switch_count()).try_for_each(|switch| self.watch(world, switch))
