@@ -181,7 +181,10 @@ pub(crate) fn plant_in_scripts(
         // another node decides it meanwhile.
         PlantedBug::ToggledTwice => {
             let begins = "refusal = begin_step(is_first, method)";
-            let waits = "if cursor and step == \"2\" then freeswitch.msleep(2000) end";
+            // Only for the first owner. A second pause would break the rule about silence first.
+            let waits = r#"if cursor and step == "2" and epoch == "1" then
+                freeswitch.msleep(2000)
+            end"#;
             ("fipple_step.lua", begins, format!("{waits} {begins}"))
         }
         // The script rejects nodes that have lost the gate, which would hide these bugs.
