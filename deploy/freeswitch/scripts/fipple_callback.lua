@@ -61,7 +61,7 @@ local function expect(key)
   if admitted ~= "" and is_free(1 / 4) then
     admitted = admitted:gsub("%" .. IN_SLOT, "")
   end
-  api:execute("hash", ("insert/%s/%d%s"):format(key, os.time(), admitted))
+  api:execute("hash", ("insert/%s/%.0f%s"):format(key, os.time(), admitted))
   for digits, time in api:execute("hash_dump", "db fipple_callbacks"):gmatch("s_(%d+)/(%d+)") do
     if not is_recent(time) then
       api:execute("hash", "delete/fipple_callbacks/" .. digits)
@@ -134,7 +134,7 @@ end
 
 local function remember(Common, account, device, number)
   recent_callers(Common)
-  local entry = ("%d %s"):format(Common.tick(), number)
+  local entry = ("%.0f %s"):format(Common.tick(), number)
   Common.hash("insert", "fipple_callers", device .. "*" .. account, entry)
   api:execute("global_setvar", "fipple_after_emergency=true")
 end

@@ -35,7 +35,7 @@ local function rewind_leases(seconds)
     api:execute("hash", "delete/fipplewatched/" .. node)
     api:execute("lua", "fipple_watchdog.lua renew " .. arguments .. " " .. node)
     if age < 0 or age > FRESH_SECONDS then
-      api:execute("hash", string.format("insert/fipplelease/%s/%d", node, renewed - seconds))
+      api:execute("hash", string.format("insert/fipplelease/%s/%.0f", node, renewed - seconds))
       -- The old task may have been due at once, and the new one waits a whole interval.
       api:execute("lua", "fipple_watchdog.lua " .. node .. " " .. arguments)
       count = count + 1
@@ -83,7 +83,7 @@ local function watch(token, fallback)
       api:execute("lua", string.format("fipple_clock.lua rewind %d %s", before - second, fallback))
     end
     before = second
-    api:execute("hash", string.format("insert/fippleclock/watched/%d", second))
+    api:execute("hash", string.format("insert/fippleclock/watched/%.0f", second))
     freeswitch.msleep(LOOK_MS)
   end
 end

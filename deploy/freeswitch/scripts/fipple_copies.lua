@@ -189,7 +189,7 @@ local function store(name, content, audio, audio_bytes)
   if not file then
     return "-ERR " .. problem .. "\n"
   end
-  local head = ("%d %.0f %s\n"):format(Common.now() or 0, bytes, audio or "")
+  local head = ("%.0f %.0f %s\n"):format(Common.now() or 0, bytes, audio or "")
   local is_written = file:write(head .. content .. "\n")
   -- A full disk can also show up here.
   if not (file:close() and is_written and os.rename(path .. ".new", path)) then

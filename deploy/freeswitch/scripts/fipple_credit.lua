@@ -142,8 +142,8 @@ local function ask_for_attention(account, reason)
 end
 
 local function keep_sweeping()
-  if is_ok(hash(string.format("insert_ifempty/fipple_sweeps/since/%d", now()))) then
-    local command = "@%d fipple-credit lua fipple_credit.lua sweep &"
+  if is_ok(hash(string.format("insert_ifempty/fipple_sweeps/since/%.0f", now()))) then
+    local command = "@%.0f fipple-credit lua fipple_credit.lua sweep &"
     api:execute("sched_api", command:format(SWEEP_SECONDS))
   end
 end

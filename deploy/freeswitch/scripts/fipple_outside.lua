@@ -327,7 +327,7 @@ function Outside:add(target, own, is_alone, watcher)
   local account, abroad = self:variable("fipple_account"), own:match(",fipple_abroad=([+%d]+)")
   if account ~= "" then
     local seconds_now = math.floor(now_ms() / 1000)
-    hash(string.format("insert/%s/%s/%s %s %d", DIALLED, uuid, account, abroad or "-", seconds_now))
+    hash(("insert/%s/%s/%s %s %.0f"):format(DIALLED, uuid, account, abroad or "-", seconds_now))
     -- Routers and older nodes never ask for the list, so one leg in 256 cleans it up.
     if uuid:sub(1, 2) == "00" then
       list_legs()

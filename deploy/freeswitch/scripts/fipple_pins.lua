@@ -70,7 +70,7 @@ local function judge(is_right)
         and math.min(FIRST_PAUSE_SECONDS * 2 ^ math.min(beyond - 1, 20), one.longest) or 0
       -- The present time would turn into a pause if the clock were set back.
       local ends = pause > 0 and present + pause or 0
-      hash("insert", one.name, string.format("%d %d", one.wrong + 1, ends))
+      hash("insert", one.name, string.format("%d %.0f", one.wrong + 1, ends))
       api:execute("sched_api",
         "+" .. KEPT_SECONDS .. " " .. timer .. " hash delete/fipplepins/" .. one.name)
       rest = math.max(rest, pause)

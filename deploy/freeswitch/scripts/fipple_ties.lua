@@ -88,7 +88,7 @@ local function write(name, text)
 end
 
 local function remember(key, value, seconds)
-  api:execute("hash", ("insert/fipple_ties/%s/%d:%s"):format(key, now + seconds, value))
+  api:execute("hash", ("insert/fipple_ties/%s/%.0f:%s"):format(key, now + seconds, value))
 end
 
 -- Returns the value, and whether it still counts.
@@ -417,7 +417,7 @@ function commands.test(name)
   local result
   repeat
     freeswitch.msleep(1000)
-    result = api:execute("lua", ("fipple_probe.lua call tie%d - - %s"):format(now, hex))
+    result = api:execute("lua", ("fipple_probe.lua call tie%.0f - - %s"):format(now, hex))
   until not result:find("running")
   if result:find("delay_ms") or result:find("obstacle") then
     remember("test." .. name, "up", HEARD_SECONDS)

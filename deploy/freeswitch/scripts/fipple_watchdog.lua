@@ -102,7 +102,7 @@ local function make_task(node, marker, look_seconds, arguments)
   local group = "fipple-watchdog-" .. api:execute("create_uuid")
   if hash("insert_ifempty", "fipplewatchdog", node,
     group .. " " .. arguments):sub(1, 3) == "+OK" then
-    hash("insert", "fipplewatched", node, string.format("%d", now()))
+    hash("insert", "fipplewatched", node, string.format("%.0f", now()))
     -- The & runs the task in a thread of its own: checking all calls of a busy switch takes a
     -- second.
     local task = "@" .. look_seconds .. " " .. group
@@ -132,14 +132,14 @@ local function excuse_lost_time(node, look_seconds, second)
   local since = second - (tonumber(hash("select", "fipplewatched", node)) or second)
   if since > LOOKS_MISSED_MAX * look_seconds and hash("select", "fipplewatchdog", node) ~= "" then
     local renewed = (tonumber(hash("select", "fipplelease", node)) or 0) + since - look_seconds
-    hash("insert", "fipplelease", node, string.format("%d", math.min(second, renewed)))
+    hash("insert", "fipplelease", node, string.format("%.0f", math.min(second, renewed)))
   end
 end
 
 local function look(lease_seconds, words)
   local node, second = words[1], now()
   excuse_lost_time(node, look_seconds_of(lease_seconds), second)
-  hash("insert", "fipplewatched", node, string.format("%d", second))
+  hash("insert", "fipplewatched", node, string.format("%.0f", second))
   if not is_expired(node, lease_seconds) then
     return "+OK fresh\n"
   end
@@ -158,7 +158,7 @@ local function watch_clock(target, second)
   if silence > WATCHER_SILENCE_SECONDS_MAX
     or hash("select", "fippleclock", "watcher"):match("^%S+ (.*)$") ~= target then
     local arguments = api:execute("create_uuid") .. " " .. target
-    hash("insert", "fippleclock", "watched", string.format("%d", second))
+    hash("insert", "fippleclock", "watched", string.format("%.0f", second))
     hash("insert", "fippleclock", "watcher", arguments)
     api:execute("luarun", "fipple_clock.lua watch " .. arguments)
   end
@@ -180,7 +180,7 @@ local function renew(lease_text, target, nodes)
   local look_seconds, second = look_seconds_of(lease_seconds), now()
   local arguments = lease_text .. " " .. target
   for _, node in ipairs(nodes) do
-    hash("insert", "fipplelease", node, string.format("%d", second))
+    hash("insert", "fipplelease", node, string.format("%.0f", second))
     local marker = hash("select", "fipplewatchdog", node)
     local watched = tonumber(hash("select", "fipplewatched", node)) or 0
     local stands = marker:match("^%S+ (.*)$") == arguments
