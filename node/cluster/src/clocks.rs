@@ -14,6 +14,10 @@ use crate::{Role, Standing};
 /// century. Beyond lie years that no certificate can name.
 pub const CLOCK_SKEW_MAX_MS: i64 = 100 * 365 * 86_400_000;
 
+/// How far an edge's clock may be off before the full members' replaces it. Opening hours go by the
+/// minute.
+pub const CLOCK_TOLERANCE_MS: u64 = 60_000;
+
 /// The clocks of connected peers, each by how far it is ahead of this machine's, in milliseconds.
 #[derive(Default)]
 pub(super) struct Clocks {
@@ -22,6 +26,24 @@ pub(super) struct Clocks {
     readings: BTreeMap<NodeId, (u64, Instant)>,
     /// Whether this clock was found to be too far from the others', which is said once.
     is_off: bool,
+    /// On an edge: what the full members last agreed on.
+    last_agreed: Option<Agreement>,
+}
+
+/// How far the members' clock was ahead of this machine's at one moment.
+#[derive(Clone, Copy)]
+struct Agreement {
+    ahead_ms: i64,
+    own_ms: u64,
+    at: Instant,
+}
+
+impl Agreement {
+    /// None if this machine's clock has been set since.
+    fn ahead_ms(self, own_ms: u64) -> Option<i64> {
+        let expected_ms = self.own_ms.saturating_add(self.at.elapsed().as_millis() as u64);
+        (own_ms.abs_diff(expected_ms) <= CLOCK_TOLERANCE_MS).then_some(self.ahead_ms)
+    }
 }
 
 impl Clocks {
@@ -81,6 +103,8 @@ pub fn is_off(skew_ms: i64) -> bool {
 impl Peers {
     /// How far the clock that all members go by is ahead of this machine's, in milliseconds. Edges
     /// have no say, because others can walk away with them, nor has a clock that cannot be right.
+    ///
+    /// An edge that is cut off remembers it, because routers have no battery for their clocks.
     pub(super) fn agreed_ahead_ms(&self) -> Option<i64> {
         let (clock_ms, trust) = (self.endpoint().time().clock_ms(), self.trust());
         let earliest_ms = self.confirmation.locked().earliest_ms();
@@ -89,7 +113,15 @@ impl Peers {
                 && trust.standing(node) == Standing::Enrolled(Role::Full)
         };
         let own_counts = counts(self.local(), 0);
-        self.lock().clocks.agreed(own_counts, counts)
+        let is_edge = trust.standing(self.local()) == Standing::Enrolled(Role::Edge);
+        let clocks = &mut self.lock().clocks;
+        let Some(ahead_ms) = clocks.agreed(own_counts, counts) else {
+            return clocks.last_agreed?.ahead_ms(clock_ms);
+        };
+        if is_edge {
+            clocks.last_agreed = Some(Agreement { ahead_ms, own_ms: clock_ms, at: Instant::now() });
+        }
+        Some(ahead_ms)
     }
 
     /// Takes note of what a peer's clock said when it sent this.
@@ -148,6 +180,14 @@ mod tests {
         let clocks = Clocks { ahead_ms: [(node(1), month_ms)].into(), ..Clocks::default() };
         assert_eq!(clocks.agreed(false, |_, _| true), Some(month_ms), "ours cannot be right");
         assert_eq!(clocks.agreed(true, |_, _| false), None, "an edge has no say");
+    }
+
+    #[test]
+    fn an_agreement_holds_until_the_clock_is_set() {
+        let day_ms = 86_400_000;
+        let agreement = Agreement { ahead_ms: day_ms as i64, own_ms: day_ms, at: Instant::now() };
+        assert_eq!(agreement.ahead_ms(day_ms + 1_000), Some(day_ms as i64));
+        assert_eq!(agreement.ahead_ms(2 * day_ms), None);
     }
 
     #[test]

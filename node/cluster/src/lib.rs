@@ -93,7 +93,7 @@ use relay::socket::RELAY_QUEUE_PACKETS;
 use time::Time;
 use trust::Trust;
 
-pub use clocks::is_off;
+pub use clocks::{CLOCK_TOLERANCE_MS, is_off};
 pub use compat::{
     APPLICATIONS_FORMAT, AUDIO_FILES_FORMAT, DOCUMENT_FORMAT, LOG_FORMAT, OFFICES_FORMAT,
     PERMANENT_AGENTS_FORMAT, REPAIR_FORMAT, SIP_SETTINGS_FORMAT, SPEECH_FORMAT,
@@ -463,6 +463,11 @@ impl Cluster {
     /// has reported its time.
     pub fn clock_skew_ms(&self) -> Option<i64> {
         self.inner.peers.endpoint().time().skew_ms()
+    }
+
+    /// Whether a member is known to run the router build.
+    pub fn is_router(&self, node: NodeId) -> bool {
+        self.members().borrow().all.get(&node).is_some_and(|it| it.is_steward == Some(false))
     }
 
     /// How far the clock that all members use is ahead of this machine's, in milliseconds; none

@@ -12,7 +12,7 @@ use crate::net::{Host, Locked};
 use crate::peers::Peers;
 use crate::planted::Planted;
 use crate::saved_file::SavedFile;
-use crate::{Cluster, Role, encode};
+use crate::{CLOCK_TOLERANCE_MS, Cluster, Role, encode};
 
 pub use judge::Doubt;
 
@@ -141,6 +141,15 @@ impl Cluster {
     pub fn agreed_ms(&self) -> u64 {
         let clock_ms = self.inner.peers.endpoint().time().clock_ms();
         clock_ms.saturating_add_signed(self.clock_correction_ms())
+    }
+
+    /// The time for opening hours: this machine's, unless it is an edge whose clock is off. A full
+    /// member keeps its own, because of two clocks the other one may be the wrong one.
+    pub fn wall_ms(&self) -> u64 {
+        let clock_ms = self.inner.peers.endpoint().time().clock_ms();
+        let ahead_ms = (!self.is_full(self.local())).then(|| self.agreed_ahead_ms()).flatten();
+        let ahead_ms = ahead_ms.filter(|ahead_ms| ahead_ms.unsigned_abs() > CLOCK_TOLERANCE_MS);
+        clock_ms.saturating_add_signed(ahead_ms.unwrap_or_default())
     }
 
     /// What to add to this machine's clock for a timestamp. A node that is alone with a clock far

@@ -78,7 +78,7 @@ impl Pbx {
             host.clone(),
             documents.clone(),
             (carriers.clone(), rates.clone()),
-            KeyStates::new(documents.clone(), catalog.clone(), host.clock.clone()),
+            KeyStates::new(documents.clone(), catalog.clone()),
             (sounds.clone(), speech.clone()),
             events.clone(),
             announcer.clone(),

@@ -14,6 +14,7 @@ use fipple_protocol::peer::Refusal;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::facts::{Event, EventKind};
+use super::lag::Lag;
 use super::messages::{self, Recorded};
 use super::record::Record;
 use super::script::{self, Content};
@@ -252,6 +253,8 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
         }
         let answer = self.api(script::read(names)).await?;
         let now_ms = self.records.inner.log.now_ms();
+        let is_on_edge = self.records.inner.log.is_on_edge();
+        let lag = if is_on_edge { Lag::of(&*self, now_ms).await? } else { None };
         let (mut fates, mut records) = (Vec::new(), Vec::new());
         let (mut documents, mut stories, mut ended) = (Vec::new(), Vec::new(), Vec::new());
         let (mut recovered, mut callbacks) = (BTreeSet::new(), Vec::new());
@@ -274,6 +277,9 @@ impl<A: Link + Send> Consumer for Collector<'_, A> {
             };
             let parsed = cdr::parse(content);
             let mut record = cdr::read(&script::uuid_of(name), &parsed, self.switch, now_ms);
+            if let Some(lag) = &lag {
+                lag.correct(&mut record);
+            }
             self.complete(&mut record, SwitchCdr::of(&parsed.0)).await;
             stories.extend(steps::entry(&parsed.0, &record));
             for recorded in messages::read(content, &record) {

@@ -20,6 +20,7 @@ mod events;
 pub mod export;
 mod facts;
 mod faxes;
+mod lag;
 mod lost;
 mod media;
 mod messages;

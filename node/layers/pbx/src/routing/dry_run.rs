@@ -122,7 +122,7 @@ impl Router {
         let mut facts = Facts {
             call: "dry-run".to_owned(),
             step: 1,
-            now_ms: self.host.clock.unix_ms(),
+            now_ms: self.documents.wall_ms(),
             caller_number: self.trial_caller(account, call).await,
             device: call.device.map(str::to_owned),
             context: PHONE_CONTEXT.to_owned(),

@@ -8,7 +8,7 @@ use fipple_base::Error;
 use fipple_base::hex::to_hex;
 use fipple_callflow::engine::Account;
 use fipple_callflow::{GREGORIAN_1970_S, queue_name, rule_applies};
-use fipple_cluster::net::{Clock, Locked};
+use fipple_cluster::net::Locked;
 use fipple_control::calls::Calls;
 use fipple_model::{
     AgentStatus, CallForward, Device, Document, FeatureKey, Fields, Folder, Message, Queue,
@@ -48,7 +48,6 @@ type Logouts = Option<Arc<str>>;
 pub(crate) struct KeyStates {
     documents: Documents,
     catalog: Catalog,
-    clock: Arc<dyn Clock>,
     /// Weak, because call control owns the router, which owns this.
     calls: Mutex<Weak<Calls>>,
     /// By switch, with the time of the reply.
@@ -58,10 +57,10 @@ pub(crate) struct KeyStates {
 }
 
 impl KeyStates {
-    pub(crate) fn new(documents: Documents, catalog: Catalog, clock: Arc<dyn Clock>) -> Self {
+    pub(crate) fn new(documents: Documents, catalog: Catalog) -> Self {
         let (calls, logouts) = Default::default();
         let agent_phones = PerAccount::new(ACCOUNTS_KEPT);
-        Self { documents, catalog, clock, calls, logouts, agent_phones }
+        Self { documents, catalog, calls, logouts, agent_phones }
     }
 
     /// Lets it ask other switches, until this is canceled.
@@ -82,7 +81,7 @@ impl KeyStates {
         let user = User::new(id, &fields);
         let (is_on, lasts) = match key {
             FeatureKey::NightService => {
-                let now_ms = self.clock.unix_ms();
+                let now_ms = self.documents.wall_ms();
                 let now_s = now_ms / 1_000 + GREGORIAN_1970_S;
                 let left = TimeRule(&fields).forced_until().and_then(|end| end.checked_sub(now_s));
                 // A schedule changes on the minute.

@@ -402,7 +402,7 @@ impl Router {
         Ok(Facts {
             call: channel.uuid.clone(),
             step: channel.done.saturating_add(1),
-            now_ms: self.host.clock.unix_ms(),
+            now_ms: self.documents.wall_ms(),
             caller_number,
             raw_caller_number,
             caller_name,

@@ -382,6 +382,11 @@ impl Documents {
         self.inner.scope(cluster)
     }
 
+    /// See [`Cluster::wall_ms`].
+    pub fn wall_ms(&self) -> u64 {
+        self.cluster().map_or_else(|| self.inner.host.clock.unix_ms(), |cluster| cluster.wall_ms())
+    }
+
     /// The wall-clock time; none if this machine does not know it, such as a router that has just
     /// booted, or one whose unconfirmed clock is earlier than its last start.
     pub fn now_ms(&self) -> Option<u64> {
